@@ -1,11 +1,13 @@
-// kvctl exec --engine postgres --hold -- npm test
+// With one worker:       kvctl exec --engine postgres --hold -- npm test
+// With parallel workers: kvctl exec --engine postgres --delay 200 -- npm test
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createNote, createNoteCorrected, find, migrate, primary, replica } from './notes.js';
 
 /** Returns when the replicas have everything that was committed before the call. */
 async function catchUp() {
   if (process.env.KVCTL_URL === undefined) return;
-  const response = await fetch(`${process.env.KVCTL_URL}/catch-up`, { method: 'POST' });
+  // Skipping the delay would hide the stale reads of tests in other workers.
+  const response = await fetch(`${process.env.KVCTL_URL}/catch-up?skip_delay=0`, { method: 'POST' });
   if (!response.ok) throw new Error(await response.text());
 }
 

@@ -177,8 +177,10 @@ export interface PrimaryControl {
   /**
    * Ends the writes of the primary, also on open connections, until the next `lead`. When it returns, the primary's position
    * includes every write that was acknowledged, and replicas can still read its log.
+   *
+   * @param isPromoting true if a promotion is about to give the node a role, so that writes may wait for that instead of failing
    */
-  fence(node: number): Promise<void>;
+  fence(node: number, isPromoting?: boolean): Promise<void>;
   /**
    * Makes a node other than the primary a connected replica, or the source, and stops one that cannot be either. It is called for all
    * nodes about once a second, so it must be cheap if nothing has to change.

@@ -5,6 +5,7 @@ import {
   accessOf,
   connectionVariables,
   guardVariables,
+  haveCatchUpsOverlapped,
   holdFollowers,
   isReplicaUnused,
   prepareApplication,
@@ -65,6 +66,7 @@ export async function run(context: Context, options: ExecOptions, command: reado
     const connection = connectionVariables(state, leaderOf(state), { isAdmin: options.admin ?? false });
     const exitCode = await runUserCommand(context, command, { ...(await guardVariables(state)), ...connection, KVCTL_HOME: stateHome() });
     if (exitCode === 0 && (await isReplicaUnused(state))) out.warn('nothing connected to REPLICA_DATABASE_URL');
+    if (await haveCatchUpsOverlapped(state, leaderOf(state))) out.warn(overlapWarning(options));
     return exitCode;
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
@@ -94,7 +96,8 @@ function requireHoldable({ store, quorum, followers }: ClusterSpec, { delay }: E
   if (quorum > 0)
     throw usage(`--hold cannot be used with --quorum ${quorum}, because writes would wait for a replica that is held: omit --quorum`);
   if (followers === 0) throw usage('--hold cannot be used with --followers 0, because there is no replica to hold');
-  if (delay !== undefined) throw usage('--hold cannot be used with --delay, because POST /catch-up skips every delay: omit one of them');
+  if (delay !== undefined)
+    throw usage('--hold cannot be used with --delay, because a held replica lags until POST /catch-up: omit one of them');
 }
 
 async function warningsFor({ store, quorum, followers }: ClusterSpec, options: ExecOptions, command: readonly string[]): Promise<string[]> {
@@ -109,6 +112,11 @@ async function warningsFor({ store, quorum, followers }: ClusterSpec, options: E
   if (options.admin && access?.administratorRisk !== undefined)
     warnings.push(`the user is ${access.administrator}. ${access.administratorRisk}`);
   return warnings;
+}
+
+function overlapWarning({ hold }: ExecOptions): string {
+  const advice = `call /catch-up?skip_delay=0${hold ? `, and use --delay ${DELAY} instead of --hold` : ''}`;
+  return `calls of /catch-up overlapped, so one test may have hidden the stale reads of another. If tests run in parallel, ${advice}`;
 }
 
 function start({ out, signal }: Context, spec: ClusterSpec, options: ExecOptions): Promise<ClusterState> {

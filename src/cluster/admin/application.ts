@@ -100,11 +100,25 @@ export function holdFollowers(state: ClusterState, leader: NodeAddress, withinMs
   return new KvClient(accessTo(state)).hold(leader.url, Math.min(withinMs, MAX_LOG_WAIT_MS), signal);
 }
 
-/** Returns true if it is known that a command has neither connected to `REPLICA_DATABASE_URL` nor promoted a replica. */
+/**
+ * Returns true if it is known that a command has neither connected to `REPLICA_DATABASE_URL` nor promoted a replica. Connections to a
+ * node's own address are not counted, so it returns false for the tests that need those: with several replicas, or with an outage.
+ *
+ * @param state the state from before the command, in which a process that was replaced counts as stopped
+ */
 export async function isReplicaUnused(state: ClusterState): Promise<boolean> {
-  const [first, second] = state.nodes;
-  if (accessOf(state.spec.store) === null || first === undefined || second === undefined) return false;
+  const [first, ...replicas] = state.nodes;
+  if (accessOf(state.spec.store) === null || first === undefined || replicas.length !== 1) return false;
   const client = new KvClient({ ...accessTo(state), timeoutMs: RESPONSE_MS });
   const [counts, health] = (await Promise.all([client.roleConnections(first.url), client.health(first.url)]).catch(() => null)) ?? [];
-  return counts?.replica === 0 && health?.epoch === 1;
+  if (counts?.replica !== 0 || health?.epoch !== 1) return false;
+  const nodes = await observeNodes(state).catch(() => null);
+  return nodes?.every((node) => node.state !== 'stopped') ?? false;
+}
+
+/** Returns true if it is known that calls of `POST /catch-up` have released writes at the same time. */
+export async function haveCatchUpsOverlapped(state: ClusterState, node: NodeAddress): Promise<boolean> {
+  if (!isEngine(state.spec.store)) return false;
+  const calls = await new KvClient({ ...accessTo(state), timeoutMs: RESPONSE_MS }).catchUps(node.url).catch(() => null);
+  return calls !== null && calls.overlapping > 0;
 }

@@ -38,6 +38,8 @@ export class Gateway {
   readonly engine: Pick<Engine, 'read' | 'list' | 'scan' | 'hidesPending'>;
   readonly servers: Servers;
   readonly trace: GatewayTrace;
+  /** Called when a replica has started and accepts connections. */
+  onReplicaStart: () => void = () => undefined;
   readonly #context: Context;
   readonly #opening: Opening;
   readonly #monitor: Monitor;
@@ -60,7 +62,7 @@ export class Gateway {
     this.servers = new Servers({ state, engine, time, ids, title: traitsOf(config.engine).title });
     this.#context = { ...state, ...host, config, servers: this.servers, reconciler: new Reconciler(state, engine, links) };
     this.#opening = new Opening(this.#context);
-    this.#monitor = new Monitor(this.#context, this.#opening);
+    this.#monitor = new Monitor(this.#context, this.#opening, () => this.onReplicaStart());
     this.#writer = new Writer(this.#context, this.#opening);
     this.#reporter = new Reporter(this.#context, this.#opening);
     this.trace = this.#writer.trace;
@@ -140,8 +142,12 @@ export class Gateway {
     this.#context.hold.turnOn();
   }
 
-  catchUp(waitMs: Ms, signal: AbortSignal): Promise<FollowerLog[]> {
-    return catchUp(this.#context, waitMs, signal);
+  catchUp(waitMs: Ms, signal: AbortSignal, { skipsDelays = true } = {}): Promise<FollowerLog[]> {
+    return catchUp(this.#context, waitMs, signal, skipsDelays);
+  }
+
+  get overlappingCatchUps(): number {
+    return this.#context.hold.overlaps;
   }
 
   admitsClient(node: number): Promise<boolean> {

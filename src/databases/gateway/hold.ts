@@ -1,11 +1,16 @@
 /** `kvctl exec --hold`: the replicas apply nothing, except during `POST /catch-up` and during a promotion. */
 import type { Stored } from '../record-file.ts';
 
-export type ReleaseReason = 'catch-up' | 'promotion';
+export interface Release {
+  readonly reason: 'catch-up' | 'promotion';
+  /** This also applies to a cluster without a hold. */
+  readonly skipsDelays: boolean;
+}
 
 export class Hold {
   readonly #file: Stored<boolean>;
-  readonly #releases = { 'catch-up': 0, promotion: 0 };
+  readonly #releases: Release[] = [];
+  #overlaps = 0;
 
   constructor(file: Stored<boolean>) {
     this.#file = file;
@@ -16,12 +21,16 @@ export class Hold {
   }
 
   get isReleased(): boolean {
-    return this.skipsDelays || this.#releases.promotion > 0;
+    return this.#releases.length > 0;
   }
 
-  /** A catch-up skips the delays, also in a cluster without a hold. */
   get skipsDelays(): boolean {
-    return this.#releases['catch-up'] > 0;
+    return this.#releases.some(({ skipsDelays }) => skipsDelays);
+  }
+
+  /** How many catch-ups began to release writes while another one did, as those of parallel tests do. */
+  get overlaps(): number {
+    return this.#overlaps;
   }
 
   turnOn(): void {
@@ -29,10 +38,10 @@ export class Hold {
   }
 
   /** Returns the function that ends this release. */
-  release(reason: ReleaseReason): () => void {
-    this.#releases[reason] += 1;
-    return () => {
-      this.#releases[reason] -= 1;
-    };
+  release(release: Release): () => void {
+    const counts = ({ reason, skipsDelays }: Release): boolean => reason === 'catch-up' && (skipsDelays || this.isOn);
+    if (counts(release) && this.#releases.some(counts)) this.#overlaps += 1;
+    this.#releases.push(release);
+    return () => void this.#releases.splice(this.#releases.indexOf(release), 1);
   }
 }

@@ -16,18 +16,23 @@ const POLL_MS: Ms = 2;
 const SLOWEST_POLL_MS: Ms = 20;
 /** How long the primary may take to write its log to disk. */
 const FLUSH_MS: Ms = 5_000;
+/** How long a server may take to respond during a catch-up with a shorter timeout. */
+const MIN_RESPONSE_MS: Ms = 1_000;
 
 interface Waiting {
   /** How long to wait for a follower that is behind. */
   readonly waitMs: Ms;
+  /** Shortens the timeout of each call to a server. */
+  readonly responseMs?: Ms;
   readonly waitsForStopped: boolean;
   readonly signal: AbortSignal;
 }
 
 /** Returns when the followers have what was committed before the call. Stopped ones serve no reads. Throws `not_caught_up`. */
-export function catchUp(context: Context, waitMs: Ms, signal: AbortSignal): Promise<FollowerLog[]> {
-  return whileReleased(context, 'catch-up', async () => {
-    const followers = await logStatusOf(context, { waitMs, waitsForStopped: false, signal });
+export function catchUp(context: Context, waitMs: Ms, signal: AbortSignal, skipsDelays: boolean): Promise<FollowerLog[]> {
+  const responseMs = Math.max(waitMs, MIN_RESPONSE_MS);
+  return whileReleased(context, { reason: 'catch-up', skipsDelays }, async () => {
+    const followers = await logStatusOf(context, { waitMs, responseMs, waitsForStopped: false, signal });
     const late = followers.filter(({ state }) => state !== 'applied' && state !== 'stopped');
     if (late.length === 0) return followers;
     const nodes = late.map(({ node }) => node);
@@ -37,14 +42,16 @@ export function catchUp(context: Context, waitMs: Ms, signal: AbortSignal): Prom
   });
 }
 
-export async function logStatusOf(context: Context, { waitMs, waitsForStopped, signal }: Waiting): Promise<FollowerLog[]> {
+export async function logStatusOf(context: Context, waiting: Waiting): Promise<FollowerLog[]> {
+  const { waitMs, responseMs = FLUSH_MS, waitsForStopped, signal } = waiting;
   const { engine, servers, leadership, time } = context;
   const { primary } = leadership.roles;
-  if (engine.flush !== undefined) await servers.awaitResponse(primary, FLUSH_MS, engine.flush(primary));
-  let goal = await servers.observe(primary, NODE_STATUS_TIMEOUT_MS);
+  const statusMs = Math.min(responseMs, NODE_STATUS_TIMEOUT_MS);
+  if (engine.flush !== undefined) await servers.awaitResponse(primary, Math.min(responseMs, FLUSH_MS), engine.flush(primary));
+  let goal = await servers.observe(primary, statusMs);
   const look = async (node: number): Promise<FollowerLog> => {
     goal = await renewed(servers, primary, goal);
-    return followerLogOf(context, node, goal);
+    return followerLogOf(context, node, goal, statusMs);
   };
   const pollOptions = { withinMs: waitMs, everyMs: POLL_MS, slowingToMs: SLOWEST_POLL_MS, signal, time };
   const isFinal = ({ state }: FollowerLog): boolean =>
@@ -62,9 +69,9 @@ export async function renewed(servers: Servers, node: number, goal: Observation)
   return now.log === goal.log || now.incarnation !== goal.incarnation ? goal : now;
 }
 
-async function followerLogOf({ servers, replicas, hold }: Context, index: number, goal: Observation): Promise<FollowerLog> {
+async function followerLogOf({ servers, replicas, hold }: Context, index: number, goal: Observation, timeoutMs: Ms): Promise<FollowerLog> {
   const node = servers.idOf(index);
-  const seen = await servers.observe(index, NODE_STATUS_TIMEOUT_MS).catch((error: Error) => error);
+  const seen = await servers.observe(index, timeoutMs).catch((error: Error) => error);
   if (seen instanceof Error) return { node, state: isRefused(seen.cause) ? 'stopped' : 'unknown', error: null };
   // A position counts only in a log that the primary continues. A replica that still connects would not be held afterwards.
   const counts = replicas.mayFollow(index) && seen.isComplete && !(hold.isOn && replicas.isConnecting(index));

@@ -35,7 +35,7 @@ function rolePortsOf(
   const leader = new RolePort(leaderPort, primary, isManagedServer);
   return {
     leader,
-    replica: replicaPort === leaderPort ? leader : new RolePort(replicaPort, () => [...followers(), ...primary()], isManagedServer),
+    replica: replicaPort === leaderPort ? leader : new RolePort(replicaPort, followers, isManagedServer, primary),
   };
 }
 
@@ -78,6 +78,7 @@ async function main(): Promise<void> {
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };
   const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile) });
+  gateway.onReplicaStart = () => rolePorts?.replica.endFallbacks();
   await Promise.all(links.map((link) => link.open()));
   for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) {
     port.admits = (server) => gateway.admitsClient(ports.indexOf(server));

@@ -33,13 +33,15 @@ interface Watch {
 export class Monitor {
   readonly #context: Context;
   readonly #opening: Opening;
+  readonly #onReplicaStart: () => void;
   readonly #watches: readonly Watch[];
   readonly #startedAt: Ms;
   #isStopped = false;
 
-  constructor(context: Context, opening: Opening) {
+  constructor(context: Context, opening: Opening, onReplicaStart: () => void) {
     this.#context = context;
     this.#opening = opening;
+    this.#onReplicaStart = onReplicaStart;
     this.#startedAt = context.time.now();
     this.#watches = context.servers.all.map(() => ({
       incarnation: null,
@@ -99,6 +101,7 @@ export class Monitor {
       replicas.connects(node);
     }
     watch.incarnation = incarnation;
+    if (node !== leadership.roles.primary) this.#onReplicaStart();
     this.wake([node, leadership.roles.primary]);
     return true;
   }

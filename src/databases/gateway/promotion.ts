@@ -60,7 +60,7 @@ export async function promote(context: Context, opening: Opening, candidate: num
     if (isPrimary && !isLeading && gather !== 'none') throw notOpenError(context);
     const unchanged = { assessment: before, recovered: 0, missing: before.unreachable };
     if (isDryRun) return responseOf(context, order, unchanged, true);
-    return await whileReleased(context, 'promotion', async () => {
+    return await whileReleased(context, { reason: 'promotion', skipsDelays: false }, async () => {
       const outcome = isLeading ? unchanged : await replacePrimary(context, opening, order, before);
       leadership.release(claim);
       if (isLeading) await changeQuorum(context, quorum);

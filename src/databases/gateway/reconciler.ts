@@ -113,7 +113,7 @@ export class Reconciler {
 
   async #take(node: number, role: ServerRole, throwIfSuperseded: () => void): Promise<void> {
     const { control } = this.#engine;
-    if (role.name === 'fenced') await control?.fence(node);
+    if (role.name === 'fenced') await control?.fence(node, this.#state.leadership.phase.name === 'promoting');
     if (role.name === 'retired') await control?.retire?.(node);
     // A member that the others have elected leads already.
     if (role.name !== 'primary' || (control === null && this.#state.leadership.phase.name === 'open')) return;

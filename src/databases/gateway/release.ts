@@ -2,19 +2,19 @@
 import type { Ms } from '../../lib/units.ts';
 import { isRefused } from '../engine.ts';
 import type { Context } from './context.ts';
-import type { ReleaseReason } from './hold.ts';
+import type { Release } from './hold.ts';
 import { POLL_TIMEOUT_MS } from './servers.ts';
 
 /** How long a replica may take to stop applying. MariaDB first completes the transactions that it has begun. */
 const PAUSE_MS: Ms = 10_000;
 
 /** A catch-up throws `storage_failed` if a replica that runs could not be held again. A promotion has taken place even then. */
-export async function whileReleased<T>(context: Context, reason: ReleaseReason, work: () => Promise<T>): Promise<T> {
-  const endRelease = context.hold.release(reason);
+export async function whileReleased<T>(context: Context, release: Release, work: () => Promise<T>): Promise<T> {
+  const endRelease = context.hold.release(release);
   await reconcileReplicas(context, POLL_TIMEOUT_MS);
   const [result] = await Promise.allSettled([work()]);
   endRelease();
-  const mustHold = reason === 'catch-up' && result.status === 'fulfilled';
+  const mustHold = release.reason === 'catch-up' && result.status === 'fulfilled';
   const [failure] = await reconcileReplicas(context, mustHold ? PAUSE_MS : POLL_TIMEOUT_MS);
   if (result.status === 'rejected') throw result.reason;
   if (mustHold && failure !== undefined) throw failure;

@@ -20,16 +20,26 @@ export class RolePort {
   readonly #port: number;
   readonly #candidates: () => readonly number[];
   readonly #isManagedServer: (port: number) => boolean;
+  readonly #fallbacks: () => readonly number[];
+  /** The clients that no candidate has accepted. */
+  readonly #fallenBack = new Set<Socket>();
   readonly #server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => void this.#serve(client));
 
   /**
    * @param candidates returns the ports of the servers that may take a connection, the preferred one first
    * @param isManagedServer returns false if another program has the port of a server. It gets no connection, and so no password
+   * @param fallbacks returns the ports of the servers that take a connection if no candidate does
    */
-  constructor(port: number, candidates: () => readonly number[], isManagedServer: (port: number) => boolean) {
+  constructor(
+    port: number,
+    candidates: () => readonly number[],
+    isManagedServer: (port: number) => boolean,
+    fallbacks: () => readonly number[] = () => [],
+  ) {
     this.#port = port;
     this.#candidates = candidates;
     this.#isManagedServer = isManagedServer;
+    this.#fallbacks = fallbacks;
   }
 
   /** Rejects with the error of `listen`, for example EADDRINUSE. */
@@ -37,10 +47,15 @@ export class RolePort {
     await once(this.#server.listen(this.#port, HOST), 'listening');
   }
 
+  /** Call it when a candidate has returned. A pool would otherwise read from the primary for ever, and hide all later stale reads. */
+  endFallbacks(): void {
+    for (const client of this.#fallenBack) client.destroy();
+  }
+
   async #serve(client: Socket): Promise<void> {
     this.connections += 1;
     client.on('error', () => undefined);
-    const server = await this.#connect();
+    const server = (await this.#connect(this.#candidates())) ?? (await this.#fallBack(client));
     if (server === null || client.destroyed) {
       server?.destroy();
       client.destroy();
@@ -50,8 +65,14 @@ export class RolePort {
     join(server, client);
   }
 
-  async #connect(): Promise<Socket | null> {
-    for (const port of this.#candidates()) {
+  async #fallBack(client: Socket): Promise<Socket | null> {
+    if (client.destroyed) return null;
+    this.#fallenBack.add(client.once('close', () => this.#fallenBack.delete(client)));
+    return this.#connect(this.#fallbacks());
+  }
+
+  async #connect(ports: readonly number[]): Promise<Socket | null> {
+    for (const port of ports) {
       if (!(await this.admits(port))) continue;
       const server = connect({ host: HOST, port, noDelay: true, allowHalfOpen: true }).on('error', () => undefined);
       const isConnected = await once(server, 'connect').then(Boolean, () => false);

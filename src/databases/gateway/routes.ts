@@ -2,6 +2,7 @@
  * Serves kvctl's HTTP API in front of an engine: the calls of docs/http.md that an engine supports. The server, the middleware and the
  * parsers are those of a node. Each node has a separate port.
  */
+
 import type { Server } from 'node:http';
 import { Readable } from 'node:stream';
 import Router from '@koa/router';
@@ -10,6 +11,7 @@ import type * as z from 'zod/mini';
 import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import {
+  type catchUpsResponse,
   type healthResponse,
   type logStatusResponse,
   MAX_LOG_WAIT_MS,
@@ -29,7 +31,7 @@ import { type Authorize, authorizer, hostChecker, proofFor } from '../../store/n
 import { Bodies } from '../../store/node/body.ts';
 import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
 import { parseNetworkBody, parsePromoteBody, parseQuorumBody } from '../../store/node/routes/body.ts';
-import { ANY_KEY, parseReadOptions } from '../../store/node/routes/parameters.ts';
+import { ANY_KEY, flagOf, parseReadOptions } from '../../store/node/routes/parameters.ts';
 import { parseWriteOptions, writeResponse } from '../../store/node/routes/write.ts';
 import { formatSeq, seqOf } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
@@ -262,6 +264,10 @@ function addAdminRoutes({ router, gateway, rolePorts, node, id }: RouteContext):
     context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
   });
 
+  router.get('/admin/catch-ups', (context) => {
+    context.body = { overlapping: gateway.overlappingCatchUps } satisfies z.infer<typeof catchUpsResponse>;
+  });
+
   if (rolePorts !== null) {
     router.post('/admin/hold', (context) => {
       gateway.turnHoldOn();
@@ -287,10 +293,10 @@ function addAdminRoutes({ router, gateway, rolePorts, node, id }: RouteContext):
 }
 
 async function serveCatchUp(context: Koa.Context, gateway: Gateway): Promise<void> {
-  const { timeout_ms: timeout = `${CATCH_UP_MS}` } = parseQuery(context.querystring, ['timeout_ms']);
+  const { timeout_ms: timeout = `${CATCH_UP_MS}`, skip_delay: skip = '1' } = parseQuery(context.querystring, ['timeout_ms', 'skip_delay']);
   const waitMs = integerParameter('timeout_ms', timeout, 0, MAX_LOG_WAIT_MS);
   const signal = abortOnDisconnect(context);
-  const followers = await gateway.catchUp(waitMs, signal);
+  const followers = await gateway.catchUp(waitMs, signal, { skipsDelays: flagOf('skip_delay', skip) });
   context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
 }
 

@@ -112,8 +112,7 @@ export class PostgresEngine implements Engine {
         (id) => `select pg_terminate_backend(${id})`,
       ),
     pausesReplay: true,
-    setHeld: async (node, isHeld) =>
-      void (await this.#query(node, `select pg_wal_replay_${isHeld ? 'pause' : 'resume'}() where pg_is_in_recovery()`)),
+    setHeld: (node, isHeld) => this.#setHeld(node, isHeld),
     retire: async (node) => void (await this.#query(node, SHUT_DOWN)),
   };
   readonly #options: EngineOptions;
@@ -152,6 +151,14 @@ export class PostgresEngine implements Engine {
     const [now] = await this.#query<{ time: string }>(node, 'select now()::text as time');
     while ((await this.#query(node, END_SESSIONS, [now?.time])).length > 0) await sleep(POLL_MS);
     await this.#query(node, FLUSH);
+  }
+
+  /** The time of a hold counts against the 30 s for which a replay waits for a query. A held standby would soon cancel queries at once. */
+  async #setHeld(node: number, isHeld: boolean): Promise<void> {
+    const change = `pg_wal_replay_${isHeld ? 'pause' : 'resume'}()`;
+    const query = `select ${change}, current_setting('max_standby_streaming_delay') <> '-1' as cancels where pg_is_in_recovery()`;
+    const [standby] = await this.#query<{ cancels: boolean }>(node, query);
+    if (standby?.cancels) await this.#configure(node, { max_standby_archive_delay: '-1', max_standby_streaming_delay: '-1' });
   }
 
   #compareLog(node: number, other: number): Promise<LogRelation> {

@@ -49,9 +49,15 @@ const MAX_CONNECTIONS = 5_000;
 const CONTROL_CONNECT_MS = 1_000;
 /** How much later than its timeout the response of WAIT may come. The server counts that time itself, from when it gets the command. */
 const WAIT_GRACE_MS = 1_000;
-/** A primary rejects every write while it has fewer replicas than this. Unlike CLIENT PAUSE, that does not end by itself. */
+/** A primary rejects every write while it has fewer replicas than this. */
 const FENCE = ['CONFIG', 'SET', 'min-replicas-to-write', '1000000'];
 const UNFENCE = ['CONFIG', 'SET', 'min-replicas-to-write', '0'];
+/**
+ * The fence during a promotion. As with Redis's own FAILOVER, writes wait and then get READONLY, for which clients are prepared. It lasts
+ * ten years, so that it outlives a gateway that crashes. It cannot be added to FENCE, because the server rejects before it pauses.
+ */
+const PAUSE = ['CLIENT', 'PAUSE', '315360000000', 'WRITE'];
+const UNPAUSE = ['CLIENT', 'UNPAUSE'];
 
 /** What a server reports of itself. */
 interface Report {
@@ -113,7 +119,7 @@ export class RedisEngine implements Engine {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
     maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
-    fence: (node) => this.#connections.withControl(node, async (client) => void (await client.sendCommand(FENCE))),
+    fence: (node, isPromoting = false) => this.#fence(node, isPromoting),
     keepData: (node, source) => this.#keepData(node, source),
     pausesReplay: false,
     setHeld: async (node, isHeld) =>
@@ -125,6 +131,8 @@ export class RedisEngine implements Engine {
   readonly #replaced: ReplacedData;
   /** By node: its last report as a master, by which a new id of its log is recognised. */
   readonly #masters = new Map<number, Report>();
+  /** The nodes that were not fenced since they began to lead. A write to another one could block its control connection. */
+  readonly #writable = new Set<number>();
   #lastSerial = 0;
   /** By node: the file that has a mark, and the offset at which the node has the first mark of its session. */
   readonly #marked = new Map<number, Pick<Report, 'session' | 'file' | 'offset'>>();
@@ -153,8 +161,17 @@ export class RedisEngine implements Engine {
       const seq = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
       const renumber = ['SET', COUNTER, `${(epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE)}`];
       // These are sent together, so that no write of a client comes between them.
-      await Promise.all([UNFENCE, this.#nextMark(epoch), renumber].map((command) => client.sendCommand(command)));
+      await Promise.all([UNFENCE, UNPAUSE, this.#nextMark(epoch), renumber].map((command) => client.sendCommand(command)));
+      this.#writable.add(node);
       this.#marked.set(node, report);
+    });
+  }
+
+  async #fence(node: number, isPromoting: boolean): Promise<void> {
+    this.#writable.delete(node);
+    await this.#connections.withControl(node, async (client) => {
+      // A primary that has not opened since its start is a replica, whose replication a pause would stop.
+      await client.sendCommand(isPromoting && (await reportOf(client)).isMaster ? PAUSE : FENCE);
     });
   }
 
@@ -266,7 +283,7 @@ export class RedisEngine implements Engine {
       // Only a master serves replicas without a link of its own, so the source of a promotion becomes one.
       if (node === roles.primary || (node === roles.source) === before.isMaster) return before;
       throwIfSuperseded();
-      if (before.isMaster) await client.sendCommand(['REPLICAOF', '127.0.0.1', `${this.#options.linkPorts[node]}`]);
+      if (before.isMaster) await becomeReplica(client, this.#options.linkPorts[node] as number);
       else await becomeFencedMaster(client);
       this.#masters.delete(node);
       const after = await this.#recordLog(node, client);
@@ -327,7 +344,8 @@ export class RedisEngine implements Engine {
     if (isMarked()) return;
     await this.#connections.withControl(source, async (client) => {
       if (isMarked() || (await this.#recordLog(source, client)).log !== log) return;
-      // A source that is fenced or closed rejects the mark. A primary writes one when it opens.
+      // A source that is fenced or closed takes no mark. A primary writes one when it opens.
+      if (!this.#writable.has(source)) return;
       const written = await client.sendCommand(this.#nextMark(epoch)).catch((error: Error) => error);
       if (written instanceof Error) return;
       const before = this.#marked.get(node);
@@ -394,6 +412,11 @@ async function reportOf(client: Client): Promise<Report> {
 async function becomeFencedMaster(client: Client): Promise<void> {
   await client.sendCommand(FENCE);
   await client.sendCommand(['REPLICAOF', 'NO', 'ONE']);
+}
+
+/** The commands are sent together, so that no replica stays paused. FENCE takes over from the pause in case REPLICAOF fails. */
+async function becomeReplica(client: Client, linkPort: number): Promise<void> {
+  await Promise.all([FENCE, ['REPLICAOF', '127.0.0.1', `${linkPort}`], UNPAUSE].map((command) => client.sendCommand(command)));
 }
 
 function scriptOf(body: string, isOwnOnly = false): string {

@@ -108,6 +108,9 @@ export type FollowerLog = z.infer<typeof followerLog>;
 /** `GET /admin/connections` of a gateway: how many connections were made to the addresses of `kvctl env`. */
 export const roleConnectionsResponse = z.object({ leader: z.int(), replica: z.int() });
 
+/** `GET /admin/catch-ups` of a gateway: how many calls of `POST /catch-up` began to release writes while another one did. */
+export const catchUpsResponse = z.object({ overlapping: z.int() });
+
 /** `GET /admin/log-status` and `POST /catch-up`, which only the gateway of a database has. */
 export const logStatusResponse = z.object({ followers: z.array(followerLog) });
 export const MAX_LOG_WAIT_MS = 86_400_000;

@@ -10,6 +10,7 @@ import https from 'node:https';
 import type * as z from 'zod/mini';
 import { type HttpRequest, type HttpResponse, sendRequest } from '../../io/http.ts';
 import {
+  catchUpsResponse,
   type Dump,
   type DumpHeader,
   dumpHeader,
@@ -251,6 +252,10 @@ export class KvClient {
   async hold(url: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const path = `/admin/hold${queryText({ timeout_ms: timeoutMs })}`;
     await this.#call({ method: 'POST', url, path, signal }, logStatusResponse, '{}', timeoutMs + this.#timeoutMs);
+  }
+
+  catchUps(url: string): Promise<z.infer<typeof catchUpsResponse>> {
+    return this.#call({ method: 'GET', url, path: '/admin/catch-ups' }, catchUpsResponse);
   }
 
   roleConnections(url: string): Promise<z.infer<typeof roleConnectionsResponse>> {

@@ -13,6 +13,7 @@ export interface Notes {
   isLagging?(): Promise<boolean>;
   /** Returns the text in lower case, as the server computes it. */
   lower?(text: string): Promise<unknown>;
+  setting?(name: string): Promise<unknown>;
 }
 
 /** The usual query. It returns null on a standby that has replayed no commit since its start. */
@@ -31,6 +32,7 @@ export const CLIENTS = {
       has: async (text) => (await client.query('select from notes where text = $1', [text])).rows.length > 0,
       isLagging: async () => (await client.query(POSTGRES_LAG)).rows[0].seconds !== 0,
       lower: async (text) => (await client.query('select lower($1) as text', [text])).rows[0].text,
+      setting: async (name) => (await client.query('select current_setting($1) as value', [name])).rows[0].value,
     };
   },
 
@@ -62,6 +64,9 @@ export const CLIENTS = {
 
 /** What the server says to a write on a replica. */
 export const READ_ONLY = { postgres: /read-only transaction/, mariadb: /--read-only/, redis: /READONLY/ } as const;
+
+/** What the clients say if their connection was closed. */
+export const BROKEN = /terminat|not queryable|closed|ECONNRESET|EPIPE/;
 
 export function catchUp(kvctlUrl: string, timeoutMs = 60_000): Promise<Response> {
   return fetch(`${kvctlUrl}/catch-up?timeout_ms=${timeoutMs}`, { method: 'POST' });

@@ -1,44 +1,20 @@
 /** With `kvctl exec --hold`, a replica applies nothing until `POST /catch-up`. The test takes the place of the command. */
-import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import type { EngineName } from '../../../src/store/api/store.ts';
-import { succeed } from '../../cli/here.ts';
-import { NODE } from '../../cli/kvctl.ts';
 import { requireEngine } from '../../support/require.ts';
 import { OPEN_SESSION } from '../contract/sessions.ts';
-import { home, homePerTest } from '../home-per-test.ts';
-import { CLIENTS, catchUp, type Notes } from './application-clients.ts';
+import { homePerTest } from '../home-per-test.ts';
+import { BROKEN } from './application-clients.ts';
+import { startExec } from './running-exec.ts';
 
 homePerTest();
 
 const ROUNDS = 200;
-const PRINT_AND_WAIT =
-  'console.log(JSON.stringify(Object.fromEntries(Object.entries(process.env).filter(([name]) => /^KVCTL_|_URL$/.test(name))))); process.stdin.resume()';
-
-/** Returns the variables of a command that runs until the end of the test. */
-async function variablesOfExec(engine: EngineName): Promise<(name: string) => string> {
-  const child = home.start(['exec', '--engine', engine, '--hold', '--wait-timeout', '100s', '--', NODE, '--eval', PRINT_AND_WAIT]);
-  const ended = once(child, 'exit');
-  onTestFinished(async () => {
-    child.stdin?.end();
-    await ended;
-  });
-  const [line] = await Promise.race([once(child.stdout as NodeJS.ReadableStream, 'data'), ended]);
-  const variables = JSON.parse(`${line}`);
-  return (name) => variables[name];
-}
 
 test.for(['postgres', 'mariadb', 'redis'] as const)(
   '%s: a hold lasts through a blocked replay, an outage of the replica, and a promotion',
   async (engine, ctx) => {
     requireEngine(ctx, engine);
-    const variable = await variablesOfExec(engine);
-    const connect = (name: string): Promise<Notes> => CLIENTS[engine](variable(name));
-    const kvctl = (...words: string[]): Promise<string> => succeed(home, ...words, '-n', variable('KVCTL_NAME'));
-    const release = async (): Promise<void> => {
-      const response = await catchUp(variable('KVCTL_URL'));
-      expect(response.status, await response.text()).toBe(200);
-    };
+    const { variable, connect, kvctl, release, end } = await startExec(engine, '--hold');
     const expectHeld = async (text: string): Promise<void> => {
       const [primary, replica] = [await connect('DATABASE_URL'), await connect('REPLICA_DATABASE_URL')];
       await primary.add(text);
@@ -71,6 +47,8 @@ test.for(['postgres', 'mariadb', 'redis'] as const)(
       onTestFinished(() => writer.close());
       await writer.prepare();
       await release();
+      // With the default, the replay would cancel this reader at once in a suite that has run for 30 s.
+      if (engine === 'postgres') expect(await replica.setting?.('max_standby_streaming_delay')).toBe('-1');
       await reader.run('begin');
       await reader.all();
       await writer.clear(0);
@@ -85,7 +63,10 @@ test.for(['postgres', 'mariadb', 'redis'] as const)(
     expect(await kvctl('kill', 'n2')).toContain('REPLICA_DATABASE_URL now leads to the primary, too; N2_DATABASE_URL');
     await expect(connect('N2_DATABASE_URL')).rejects.toThrow('ECONNREFUSED');
     await release();
+    const fallenBack = await connect('REPLICA_DATABASE_URL');
+    expect(await fallenBack.has('at first')).toBe(true);
     await kvctl('restart', 'n2');
+    await expect(fallenBack.has('at first')).rejects.toThrow(BROKEN);
     await expectHeld('after a restart');
 
     await primary.add('held at the promotion');
@@ -93,5 +74,6 @@ test.for(['postgres', 'mariadb', 'redis'] as const)(
     await kvctl('restart', 'n1');
     expect(await (await connect('N2_DATABASE_URL')).has('held at the promotion')).toBe(true);
     await expectHeld('after a promotion');
+    expect(await end()).not.toContain('overlapped');
   },
 );

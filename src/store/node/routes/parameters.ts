@@ -59,7 +59,7 @@ export function parseDumpOptions(query: string): { readonly hasTombstones: boole
   return { hasTombstones: flagOf('tombstones', tombstones), hasRows: flagOf('rows', rows) };
 }
 
-function flagOf(name: string, text: string): boolean {
+export function flagOf(name: string, text: string): boolean {
   if (ON.includes(text)) return true;
   if (OFF.includes(text)) return false;
   throw new KvctlError('bad_request', `expected ${name} to be 0 or 1, got ${JSON.stringify(text)}`);
