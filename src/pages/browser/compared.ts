@@ -36,7 +36,9 @@ export function compare(first: Feed, other: Feed, quorum: number): Compared | nu
   const cluster = first.clusters.at(-1)?.cluster ?? null;
   const second = other.clusters.at(-1)?.cluster ?? null;
   if (cluster === null || second === null) return null;
-  const all = first.writes.map(holdersAt(first, cluster, first.atMs));
+  // A dashboard reports the number of lost writes before it marks them, and the page may show a moment in between.
+  const markedMs = cluster.lost ? first.writes.flatMap(({ atMs, lostMs }) => (lostMs === undefined ? [] : atMs + lostMs)) : [];
+  const all = first.writes.map(holdersAt(first, cluster, Math.max(first.atMs, ...markedMs)));
   const firstLost = all.findIndex(({ fate }) => fate === 'lost');
   const lost = all[firstLost];
   if (lost === undefined) return null;

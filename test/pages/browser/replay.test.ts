@@ -52,3 +52,10 @@ test('every lower quorum of the run is raised, the first one too, and no higher 
   const { settings, deeds } = withQuorum(run, 2);
   expect([settings.quorum, ...deeds.map(({ action }) => (action.kind === 'quorum' ? action.quorum : null))]).toEqual([2, 4, 2]);
 });
+
+test('the runs are also compared at a moment before the dashboard has marked the lost writes', () => {
+  const seen = ended(simulateAgain(runOf(1), 'first', UNTIL_MS));
+  const writes = seen.writes.map((write) => (write.lostMs === undefined ? write : { ...write, lostMs: write.lostMs + 1_000 }));
+  const first = { ...seen, writes };
+  expect(compare(first, ended(countAgain(first, 2)), 2)?.runs.map(({ lost }) => lost > 0)).toEqual([true, false]);
+});
