@@ -17,12 +17,14 @@
 import { assert } from '../lib/assert.ts';
 import { list } from '../lib/text.ts';
 import { type EarliestViolation, earliestViolation } from './earliest.ts';
-import { explainByRecorder, explainUnlinearizable, faultBefore, operationText, showOperations, valueText } from './explain.ts';
+import { explainUnlinearizable, faultBefore } from './explain.ts';
 import { judgeAcknowledgedWrites, judgeDefiniteErrors, judgeMonotonicReads, judgeReadYourWrites, type Regression } from './guarantees.ts';
 import type { History, Operation, Values } from './history.ts';
 import { JUDGES, type Judgement, type JudgeName, type JudgeRow, type JudgeVerdict, type ShownOrder, type Verdict } from './judgement.ts';
 import { judgeLinearizability, type Linearizability } from './linearizability.ts';
 import { demandOf, isObservation, isRefusal, isRequired } from './model.ts';
+import { findRecordingMistake } from './recording-mistakes.ts';
+import { operationText, showOperations, valueText } from './show-operations.ts';
 import { judgeZones } from './zones.ts';
 
 export interface JudgeOptions {
@@ -97,7 +99,7 @@ export function judgeHistory(history: History, { only = JUDGES, shouldStop = () 
       why,
       ops: keyHistory.operations.length,
       is_smallest: isSmallest,
-      hint: isSmallest ? explainByRecorder(evidence, keyHistory.operations, values) : null,
+      hint: isSmallest ? findRecordingMistake(evidence, keyHistory.operations, values) : null,
       ...showOperations(evidence, history),
       fault_before: last === null ? null : faultBefore(last, history),
     })),

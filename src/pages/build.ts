@@ -14,7 +14,7 @@ import { packageRoot } from '#entry';
 import { allLessons, elementOf } from './lesson-files.ts';
 import { PLAYGROUND_FILE } from './playground-file.ts';
 
-/** What stands in the page with other people's code. */
+/** The bundled packages whose licences the page embeds. */
 const NOTICES = ['preact', 'sorted-btree'];
 
 const TITLE = 'Lose an acknowledged write: a replication playground';

@@ -42,9 +42,7 @@ describe('check-history', () => {
   });
 
   test('of a history that cannot be judged in time says unknown, and ends with 5', async () => {
-    const shape = { operations: 5_000, clients: 60, reads: 0.3, cas: 0.3, unknown: 0.3, wrong: 0.01, values: 4 };
-    writeFileSync(there('hard.ndjson'), historyLines(randomHistory(shape, new Prng(1), 'hard')).join('\n'));
-    const ran = await runHere(home, ['check-history', there('hard.ndjson'), '--timeout', '1ms']);
+    const ran = await runHere(home, ['check-history', writeHardHistory(), '--timeout', '1ms']);
     expect(ran.exitCode).toBe(5);
     expect(ran.stdout).toMatch(/key "hard" is unknown: not decided in the time given \(\d+ steps of the search\)/);
     expect(ran.stdout).toMatch(/unknown: linearizability of 1 of the keys is not decided: .*\(5000 operations on 1 key\)\n$/);
@@ -93,10 +91,17 @@ describe('check-history', () => {
   });
 
   test('Ctrl-C ends it in the middle of its judging', async () => {
-    const child = home.start(['check-history', there('hard.ndjson'), '--timeout', '10m', '--only', 'linearizability']);
+    const child = home.start(['check-history', writeHardHistory(), '--timeout', '10m', '--only', 'linearizability']);
     await new Promise<void>((resolve) => child.stderr?.once('data', () => resolve()));
     child.kill('SIGINT');
     const exitCode = await new Promise((resolve) => child.once('close', resolve));
     expect(exitCode).toBe(105);
   });
 });
+
+/** Returns the path of a history that takes very long to decide. */
+function writeHardHistory(): string {
+  const shape = { operations: 5_000, clients: 60, reads: 0.3, cas: 0.3, unknown: 0.3, wrong: 0.01, values: 4 };
+  writeFileSync(there('hard.ndjson'), historyLines(randomHistory(shape, new Prng(1), 'hard')).join('\n'));
+  return there('hard.ndjson');
+}

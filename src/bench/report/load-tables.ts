@@ -1,16 +1,24 @@
-/** The tables with one row per load, and the notes below them. columns.ts has their columns. */
+/**
+ * The tables with one row per measured load: latencies, their details, and reads.
+ *
+ * Each table begins with label columns, which identify the load. The value columns follow: columns.ts chooses them by the id of the
+ * table, and by `TableFacts` such as whether a fault happened.
+ */
+
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import { rowOfReads } from '../measure/metrics.ts';
-import type { BenchResult, Mark, QuorumResult, QuorumTradeoffs } from '../measure/result-schema.ts';
+import type { BenchResult, Mark, QuorumResult } from '../measure/result-schema.ts';
 import { columnsOf, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
+import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { amountText, PARAMETERS, paceText, rowsInRunOrder, sweptHeading } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type Table, THIN_MARK, type TitledTable, tableOf } from './table.ts';
 
 export interface LatencyOptions {
+  /** The faults and leader changes of the run. If one fell into a load, the table shows the longest outage. */
   readonly marks?: readonly Mark[];
   /** False if another table shows what each setting protects. */
   readonly showsProtection?: boolean;
@@ -27,58 +35,46 @@ export function latencyTable(sweep: BenchResult, options: LatencyOptions = {}): 
     ...[explainRowLocks(facts), explainFailures(facts)].filter((note) => note !== null),
     ...explainCaveats(facts).map((note) => `${CAVEAT_MARK} ${note}`),
   ];
-  const title = `Latency${options.isNamed ? ` of ${sweep.name}` : ''} in ms: ${loadText(sweep)}`;
-  return { title, table: latencyRows([sweep], namingColumns(sweep), options, notes) };
+  const title = `Latency${options.isNamed ? ` of ${sweep.name}` : ''} in ms: ${describeWorkload(sweep)}`;
+  return { title, table: buildLatencyTable([sweep], labelColumns(sweep), options, notes) };
 }
 
 /** Returns the loads of several sweeps in one table, in which each row has its whole name, like `one-down quorum=3`. */
 export function loadsTable(sweeps: readonly BenchResult[], options: LatencyOptions = {}): TitledTable {
   const name: ColumnDefinition<Load> = { heading: 'load', value: ({ row }) => row?.row ?? null };
   const notes = explainCaveatsOfSweeps(sweeps.map(factsOf)).map((note) => `${CAVEAT_MARK} ${note}`);
-  return { title: `Latency in ms: ${count(sweeps.length, 'load')}`, table: latencyRows(sweeps, [name], options, notes) };
+  return { title: `Latency in ms: ${count(sweeps.length, 'load')}`, table: buildLatencyTable(sweeps, [name], options, notes) };
 }
 
-function latencyRows(
+function buildLatencyTable(
   sweeps: readonly BenchResult[],
-  naming: readonly ColumnDefinition<Load>[],
+  labels: readonly ColumnDefinition<Load>[],
   options: LatencyOptions,
   remarks: readonly string[],
 ): Table {
   const facts = tableFacts(sweeps, options);
   const rows = sweeps.flatMap(({ results }) => results);
-  const hasUnreachable = facts.showsProtection && rows.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0);
-  const hasCutOff = facts.showsProtection && rows.some((row) => row.cut_off !== undefined);
-  const hasOpenOutage = facts.isDisturbed && rows.some(({ gap }) => gap?.is_over === false);
-  const notes = [
-    ...(options.legend == null ? [] : [options.legend]),
-    ...(hasUnreachable ? ['Unreachable followers are already subtracted from those that may be down.'] : []),
-    ...(hasCutOff ? ['Partitioned followers are already subtracted from those that may be down.'] : []),
-    ...(hasOpenOutage ? [`${OPEN_MARK} no write succeeded from then until the load ended`] : []),
-    ...remarks,
-    ...thinLegend(rows),
-  ];
-  return tableOf([...naming, ...columnsOf('latency', facts).map(withoutMs)], facts.loads, notes);
+  const notes = [...(options.legend == null ? [] : [options.legend]), ...faultNotes(rows, facts), ...remarks, ...smallSampleNote(rows)];
+  return tableOf([...labels, ...columnsOf('latency', facts).map(withoutMs)], facts.loads, notes);
 }
 
-/** Says what a quorum waits for, and what happens to a write without it. Null for a program, whose rules are unknown. */
-export function quorumLegend({ cluster: { store } }: BenchResult): string | null {
-  const { hasKnownRules, withoutQuorum } = traitsOf(store);
-  return hasKnownRules ? QUORUM_LEGENDS[withoutQuorum] : null;
+/** Explains the cells that a fault has changed. */
+function faultNotes(rows: readonly QuorumResult[], { showsProtection, isDisturbed }: TableFacts): string[] {
+  const notes: string[] = [];
+  if (showsProtection && rows.some((row) => row.parity_at_last_ack.unreachable > 0))
+    notes.push('Unreachable followers are already subtracted from those that may be down.');
+  if (showsProtection && rows.some((row) => row.cut_off !== undefined))
+    notes.push('Partitioned followers are already subtracted from those that may be down.');
+  if (isDisturbed && rows.some(({ gap }) => gap?.is_over === false))
+    notes.push(`${OPEN_MARK} no write succeeded from then until the load ended`);
+  return notes;
 }
-
-const QUORUM_LEGENDS = {
-  fails: 'At quorum k, a write waits for k followers, and fails if fewer are up.',
-  waits: 'Quorum k waits for the k fastest followers. With fewer up, new commits hang.',
-  'waits for a time': 'Quorum k waits for the k fastest followers. With fewer up, commits go on unprotected after a timeout.',
-  'is kept':
-    'Quorum k waits for the k fastest followers, if the client sends WAIT k. With fewer up, WAIT returns less, and the write is kept.',
-} as const;
 
 /** Returns the intervals of the means, and the parts of their distance from the model. */
 export function detailsTable(sweep: BenchResult): Table {
-  const isByLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
-  const notes = isByLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
-  return sweepTable('details', sweep, loadsOf(sweep), [...notes, ...thinLegend(sweep.results)]);
+  const comparesSeparateLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
+  const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
+  return buildSweepTable('details', sweep, loadsOf(sweep), [...notes, ...smallSampleNote(sweep.results)]);
 }
 
 /** Returns null if there were no reads. */
@@ -88,26 +84,11 @@ export function readsTable(sweep: BenchResult): Table | null {
     return reads === null ? [] : [{ ...row, ...reads, verdict: 'ok' as const }];
   });
   const loads = rows.map((row) => ({ row }));
-  return rows.length === 0 ? null : sweepTable('reads', sweep, loads, thinLegend(rows));
+  return rows.length === 0 ? null : buildSweepTable('reads', sweep, loads, smallSampleNote(rows));
 }
 
-/** Returns what a failover needs at each quorum. It follows from the rules of the store, for a cluster whose followers are all up. */
-export function failoverTable(answer: QuorumTradeoffs): TitledTable {
-  return { title: 'Safe failover, by the rules of a complete cluster', table: tradeoffTable('failover', answer, []) };
-}
-
-export function forecastTable(answer: QuorumTradeoffs): Table {
-  return tradeoffTable('forecast', answer, [QUORUM_LEGENDS[traitsOf(answer.store ?? 'sqlite').withoutQuorum]]);
-}
-
-function tradeoffTable(id: TableId, { quorums }: QuorumTradeoffs, notes: readonly string[]): Table {
-  const loads = quorums.map((tradeoff) => ({ tradeoff }));
-  const columns = columnsOf(id, { loads, hasKnownRules: true, showsProtection: true, isDisturbed: false });
-  return tableOf([QUORUM, ...columns], loads, notes);
-}
-
-function sweepTable(id: TableId, sweep: BenchResult, loads: readonly Load[], notes: readonly string[]): Table {
-  return tableOf([...namingColumns(sweep), ...columnsOf(id, { ...tableFacts([sweep], {}), loads })], loads, notes);
+function buildSweepTable(id: TableId, sweep: BenchResult, loads: readonly Load[], notes: readonly string[]): Table {
+  return tableOf([...labelColumns(sweep), ...columnsOf(id, { ...tableFacts([sweep], {}), loads })], loads, notes);
 }
 
 function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtection = true }: LatencyOptions): TableFacts {
@@ -123,6 +104,7 @@ function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtectio
   };
 }
 
+/** Pairs each measured row with what its quorum costs and protects. */
 function loadsOf(sweep: BenchResult): Load[] {
   const tradeoffs = sweep.answer?.quorums ?? [];
   return rowsInRunOrder(sweep).map((row) => {
@@ -132,15 +114,13 @@ function loadsOf(sweep: BenchResult): Load[] {
   });
 }
 
-const QUORUM: ColumnDefinition<Load> = { heading: 'quorum', isNumber: true, value: ({ row, tradeoff }) => `${(row ?? tradeoff)?.quorum}` };
-
 /** Returns the swept value, and the settings that differ between the rows besides it. */
-function namingColumns(sweep: BenchResult): ColumnDefinition<Load>[] {
+function labelColumns(sweep: BenchResult): ColumnDefinition<Load>[] {
   const { parameter } = sweep.sweep;
   const delay: ColumnDefinition<Load> = { heading: 'delay', unit: 'ms', priority: 'medium', value: ({ row }) => row?.delay ?? null };
   return [
     { ...sweptHeading(sweep), value: ({ row }) => row?.value ?? null },
-    ...(parameter === 'quorum' || commonQuorum(sweep) !== null ? [] : [QUORUM]),
+    ...(parameter === 'quorum' || commonQuorum(sweep) !== null ? [] : [QUORUM_COLUMN]),
     ...(parameter === 'from' ? [delay] : []),
   ];
 }
@@ -155,7 +135,7 @@ function withoutMs(column: ColumnDefinition<Load>): ColumnDefinition<Load> {
   return column.unit === 'ms' ? { ...column, unit: '' } : column;
 }
 
-function loadText(sweep: BenchResult): string {
+function describeWorkload(sweep: BenchResult): string {
   const { parameter } = sweep.sweep;
   const quorum = parameter === 'quorum' ? null : commonQuorum(sweep);
   return [
@@ -167,7 +147,7 @@ function loadText(sweep: BenchResult): string {
 }
 
 /** A table keeps this note as long as one of its cells is marked. */
-function thinLegend(rows: readonly QuorumResult[]): string[] {
+function smallSampleNote(rows: readonly QuorumResult[]): string[] {
   const isThin = rows.some(({ thin, successes }) => thin.length > 0 && successes > 0);
   return isThin ? [`${THIN_MARK} too few requests for this percentile, so it is the slowest one`] : [];
 }

@@ -10,7 +10,7 @@ import { hasSettingsTable } from '../../bench/report/advice-tables.ts';
 import { titledBlocks } from '../../bench/report/document.ts';
 import { explainRecommendation, isRecommendationAsked } from '../../bench/report/explain/recommendation.ts';
 import { settingBlocks } from '../../bench/report/kinds/settings.ts';
-import { failoverTable, forecastTable } from '../../bench/report/load-tables.ts';
+import { failoverTable, forecastTable } from '../../bench/report/quorum-tables.ts';
 import { nodeIds, specDelays } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { type DelayPlan, formatDelays } from '../../lib/delay-plan.ts';

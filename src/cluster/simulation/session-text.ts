@@ -16,7 +16,7 @@ import type { Simulation } from './timed-cluster.ts';
 
 export interface VirtualRun {
   readonly settings: Simulation;
-  readonly deeds: readonly SessionAction[];
+  readonly actions: readonly SessionAction[];
   readonly untilMs: Ms;
 }
 
@@ -39,11 +39,11 @@ type Name = keyof typeof NUMBERS;
 const TIMES: readonly string[] = ['failover', 'until'];
 const USUAL: Readonly<Record<Name, number>> = { followers: 5, quorum: 3, failover: 0, rate: 12, seed: 1, until: 0 };
 
-export function formatRun({ settings, deeds, untilMs }: VirtualRun): string {
+export function formatRun({ settings, actions, untilMs }: VirtualRun): string {
   const { followers, quorum, delays, failoverMs, rate, seed } = settings;
   const cluster = `followers=${followers} quorum=${quorum} delay=${formatDelays(delays)} failover=${failoverMs}`;
   const first = `${cluster} rate=${rate} seed=${seed} until=${untilMs}`;
-  return [first, ...deeds.map(({ atMs, action }) => `${atMs} ${formatAction(action)}`)].join('\n');
+  return [first, ...actions.map(({ atMs, action }) => `${atMs} ${formatAction(action)}`)].join('\n');
 }
 
 export function parseRun(text: string): Result<VirtualRun> {
@@ -74,19 +74,19 @@ export function parseRun(text: string): Result<VirtualRun> {
   // Without a number of its own the quorum fits a small cluster, too.
   const quorum = /\bquorum=/.test(first) ? numbers.quorum : Math.min(numbers.quorum, followers);
   if (quorum > followers) return fail(`expected a quorum from 0 to ${followers}, got ${quorum}`);
-  const deeds: SessionAction[] = [];
+  const actions: SessionAction[] = [];
   for (const line of lines) {
     const [, time = '', command = ''] = /^(\S+) (.+)$/.exec(line.trim()) ?? [];
     const atMs = Number(time);
-    if (time === '' || !(atMs >= (deeds.at(-1)?.atMs ?? 0) && atMs <= LONGEST_MS))
+    if (time === '' || !(atMs >= (actions.at(-1)?.atMs ?? 0) && atMs <= LONGEST_MS))
       return fail(`expected a time in ms, in order, and a command, like "5000 kill n1", got ${JSON.stringify(line.slice(0, 50))}`);
     const action = parseAction(command);
     if (!action.ok) return action;
     const mistake = mistakeIn(action.value, followers);
     if (mistake !== null) return fail(mistake);
-    deeds.push({ atMs, action: action.value });
+    actions.push({ atMs, action: action.value });
   }
-  return ok({ settings: { followers, quorum, delays: delays.value, failoverMs: failover, rate, seed }, deeds, untilMs: until });
+  return ok({ settings: { followers, quorum, delays: delays.value, failoverMs: failover, rate, seed }, actions, untilMs: until });
 }
 
 /** Says why a cluster with this many followers cannot do this; null if it can. */

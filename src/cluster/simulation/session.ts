@@ -29,7 +29,7 @@ const PIECE_MS: Ms = 50;
 /** A step is never longer, also if nothing happens. */
 const STEP_MS: Ms = 1_000;
 
-/** A cluster, and how many of the deeds it has seen. */
+/** A cluster, and how many of the actions it has seen. */
 interface Track {
   readonly cluster: TimedCluster;
   done: number;
@@ -38,16 +38,16 @@ interface Track {
 export class Session {
   readonly settings: Simulation;
   /** Called before anything is done to the present cluster, so that what it takes with it can still be seen. */
-  onDeed: () => void = () => undefined;
+  onAction: () => void = () => undefined;
   /** The oldest first. Those later than `now` are done when their time comes. */
-  deeds: readonly SessionAction[];
+  actions: readonly SessionAction[];
   #present: Track;
   /** The foremost one comes first. */
   #following: readonly Track[] = [];
 
-  constructor(settings: Simulation, deeds: readonly SessionAction[] = []) {
+  constructor(settings: Simulation, actions: readonly SessionAction[] = []) {
     this.settings = settings;
-    this.deeds = deeds;
+    this.actions = actions;
     this.#present = this.#begin();
     this.#fill();
   }
@@ -66,7 +66,7 @@ export class Session {
 
   /** Lets time go by until a node has received a message, or something is done. */
   step(): void {
-    const until = Math.min(this.now + STEP_MS, this.deeds[this.#present.done]?.atMs ?? Number.POSITIVE_INFINITY);
+    const until = Math.min(this.now + STEP_MS, this.actions[this.#present.done]?.atMs ?? Number.POSITIVE_INFINITY);
     for (let event = this.cluster.next(until); event?.message !== true; event = this.cluster.next(until)) {
       if (event === null) return this.advanceTo(until);
     }
@@ -85,18 +85,18 @@ export class Session {
 
   /** Does it now, and forgets what would have been done later. */
   act(action: PageAction, done: (outcome: ActionOutcome) => void): void {
-    this.onDeed();
-    this.deeds = [...this.deeds.slice(0, this.#present.done), { atMs: this.now, action }];
-    this.#present.done = this.deeds.length;
+    this.onAction();
+    this.actions = [...this.actions.slice(0, this.#present.done), { atMs: this.now, action }];
+    this.#present.done = this.actions.length;
     this.cluster.act(action, done);
   }
 
   /** Does this later instead of what would have been done. Each time counts from now, and the earliest comes first. */
-  plan(deeds: readonly SessionAction[]): void {
+  plan(actions: readonly SessionAction[]): void {
     const { now } = this;
-    this.deeds = [
-      ...this.deeds.slice(0, this.#present.done),
-      ...deeds.map(({ atMs, action }) => ({ atMs: Math.ceil(now) + atMs, action })),
+    this.actions = [
+      ...this.actions.slice(0, this.#present.done),
+      ...actions.map(({ atMs, action }) => ({ atMs: Math.ceil(now) + atMs, action })),
     ];
   }
 
@@ -118,9 +118,9 @@ export class Session {
   }
 
   #advance(track: Track, until: Ms): void {
-    for (let next = this.deeds[track.done]; next !== undefined && next.atMs <= until; next = this.deeds[track.done]) {
+    for (let next = this.actions[track.done]; next !== undefined && next.atMs <= until; next = this.actions[track.done]) {
       track.cluster.advanceTo(next.atMs);
-      if (track === this.#present) this.onDeed();
+      if (track === this.#present) this.onAction();
       track.done += 1;
       track.cluster.act(next.action, () => undefined);
     }

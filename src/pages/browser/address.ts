@@ -20,10 +20,10 @@ export function readHash(hash: string): Named | null {
   } catch {
     return null;
   }
-  const [first = '', ...deeds] = all.split('\n');
+  const [first = '', ...actions] = all.split('\n');
   const words = first.split(' ').filter((word) => word !== '');
   const compared = words.findLast((word) => /^compare=\d{1,2}$/.test(word));
-  const text = [words.filter((word) => word !== compared && word !== 'embed=1').join(' '), ...deeds].join('\n');
+  const text = [words.filter((word) => word !== compared && word !== 'embed=1').join(' '), ...actions].join('\n');
   return {
     text,
     compared: compared === undefined ? null : Number(compared.replace('compare=', '')),

@@ -33,10 +33,10 @@ export function sessionAt({ cluster, steps }: Lesson, at: number): Session | nul
 }
 
 /** Lets the time pass that the last actions need. */
-export function settle(session: Session, actions: number): void {
-  const { cluster, deeds, now } = session;
-  const begunMs = deeds.at(-actions)?.atMs;
-  if (actions === 0 || begunMs === undefined) return;
+export function settle(session: Session, actionCount: number): void {
+  const { cluster, actions, now } = session;
+  const begunMs = actions.at(-actionCount)?.atMs;
+  if (actionCount === 0 || begunMs === undefined) return;
   const hasLost = cluster.lostMs !== null && cluster.lostMs >= begunMs;
-  session.advanceTo(Math.max(now, (deeds.at(-1)?.atMs ?? now) + (hasLost ? LOST_MS : SETTLED_MS)));
+  session.advanceTo(Math.max(now, (actions.at(-1)?.atMs ?? now) + (hasLost ? LOST_MS : SETTLED_MS)));
 }

@@ -107,7 +107,7 @@ function goTo(session: Session, toMs: Ms, isStill: boolean, onEnd: () => void = 
 }
 
 /** Returns what is left of the first task; null if it is done, or if something else was done. */
-function nextTask(actions: Session['deeds']): string | null {
+function nextTask(actions: Session['actions']): string | null {
   const done = actions.map(({ action }) => formatAction(action)).join(', ');
   if (done === 'quorum 1') return NEXT_TASK;
   return done === 'quorum 1, kill n1' ? LAST_TASK : null;
@@ -123,7 +123,7 @@ function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment)
       let isDone = false;
       session.act(action, (outcome) => {
         isDone = true;
-        const next = isInTask ? nextTask(session.deeds) : null;
+        const next = isInTask ? nextTask(session.actions) : null;
         if (next !== null) dispatch({ kind: 'set', change: { note: next, isNoteNext: true } });
         const words =
           action.kind === 'write' ? ` ${outcome.ok ? session.cluster.textOf(outcome.version).replace(' = ', ' ') : 'KEY VALUE'}` : '';
@@ -147,8 +147,8 @@ function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment)
 function begin(lesson: Lesson, at: number): void {
   const before = lesson.steps[at - 1];
   const { session } = run;
-  if (before === undefined || session.deeds.length !== actionsBeforeStep + before.do.length) return enterStep(lesson, at);
-  actionsBeforeStep = session.deeds.length;
+  if (before === undefined || session.actions.length !== actionsBeforeStep + before.do.length) return enterStep(lesson, at);
+  actionsBeforeStep = session.actions.length;
   putStepInAddress(lesson, at);
   settle(session, before.do.length);
   dispatchAll(run.look());
@@ -158,9 +158,9 @@ function begin(lesson: Lesson, at: number): void {
 function enterStep(lesson: Lesson, at: number): void {
   const session = sessionAt(lesson, at);
   if (session === null) return;
-  actionsBeforeStep = session.deeds.length;
+  actionsBeforeStep = session.actions.length;
   putStepInAddress(lesson, at);
-  goTo(new Session(session.settings, session.deeds), session.now, true);
+  goTo(new Session(session.settings, session.actions), session.now, true);
 }
 
 function putStepInAddress({ name }: Lesson, at: number): void {
@@ -190,7 +190,7 @@ function open(hash: string): void {
   else if (defaultRun.ok) openRun(defaultRun.value, null, null);
 }
 
-function openRun({ settings, deeds: actions, untilMs }: VirtualRun, task: string | null, compared: number | null): void {
+function openRun({ settings, actions, untilMs }: VirtualRun, task: string | null, compared: number | null): void {
   const past = untilMs > 0 ? 'This link shows a run up to this moment. Drag the time back to see how it came to this, or continue.' : null;
   dispatch({ kind: 'set', change: { note: task ?? (isEmbedded ? null : past), hasTask: task !== null } });
   const endMs = untilMs || MINUTE_MS;
@@ -206,9 +206,9 @@ function openRun({ settings, deeds: actions, untilMs }: VirtualRun, task: string
 }
 
 /** Returns the run up to this moment. */
-function pastOf(nowMs: Ms): Pick<Session, 'settings' | 'deeds'> {
-  const { settings, deeds: actions } = run.session;
-  return { settings, deeds: actions.filter(({ atMs }) => atMs <= nowMs) };
+function pastOf(nowMs: Ms): Pick<Session, 'settings' | 'actions'> {
+  const { settings, actions } = run.session;
+  return { settings, actions: actions.filter(({ atMs }) => atMs <= nowMs) };
 }
 
 export const playgroundMode: PageMode = {
@@ -230,20 +230,20 @@ export const playgroundMode: PageMode = {
     dispatchAll(run.look());
   },
   link: (nowMs, words) => {
-    const { settings, deeds: actions } = pastOf(nowMs);
+    const { settings, actions } = pastOf(nowMs);
     // Rounded up, so that it has all that was done.
-    const text = formatRun({ settings, deeds: actions, untilMs: Math.ceil(nowMs * 100) / 100 });
+    const text = formatRun({ settings, actions, untilMs: Math.ceil(nowMs * 100) / 100 });
     return { url: `${addressOfPage()}${writeHash(text.replace(/$/m, words.map((word) => ` ${word}`).join('')))}`, clicks: actions.length };
   },
   replay: (quorum, _feed, nowMs) => simulateAgain(withQuorum(pastOf(nowMs), quorum), NAME, nowMs),
   showTask: () => {
     const shown = parseRun(`${DEFAULT_RUN}\n${SHOWN_TASK}`);
-    if (shown.ok) run.session.plan(shown.value.deeds);
+    if (shown.ok) run.session.plan(shown.value.actions);
     dispatch({ kind: 'set', change: { note: SHOWN_NOTE, hasTask: false } });
     dispatch({ kind: 'follow' });
   },
   adopt: (quorum, nowMs) => {
-    const { settings, deeds: actions } = withQuorum(pastOf(nowMs), quorum);
+    const { settings, actions } = withQuorum(pastOf(nowMs), quorum);
     // NaN equals no count, so the next step of a lesson starts a new cluster.
     actionsBeforeStep = Number.NaN;
     goTo(new Session(settings, actions), nowMs, false);

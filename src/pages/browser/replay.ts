@@ -18,13 +18,13 @@ const LATER_MS: Ms = 5_000;
 const PIECE_MS: Ms = 50;
 
 /** What decides a whole simulated run. */
-export type Run = Pick<Session, 'settings' | 'deeds'>;
+export type Run = Pick<Session, 'settings' | 'actions'>;
 
 /** Returns the run with at least this quorum at every moment. */
-export function withQuorum({ settings, deeds }: Run, quorum: number): Run {
+export function withQuorum({ settings, actions }: Run, quorum: number): Run {
   return {
     settings: { ...settings, quorum: Math.max(quorum, settings.quorum) },
-    deeds: deeds.map(({ atMs, action }) => ({
+    actions: actions.map(({ atMs, action }) => ({
       atMs,
       action: action.kind === 'quorum' ? { ...action, quorum: Math.max(quorum, action.quorum) } : action,
     })),
@@ -32,8 +32,8 @@ export function withQuorum({ settings, deeds }: Run, quorum: number): Run {
 }
 
 /** Computes the run up to this moment, and on until a node leads. */
-export function* simulateAgain({ settings, deeds }: Run, name: string, toMs: Ms): Replaying {
-  const session = new Session(settings, deeds);
+export function* simulateAgain({ settings, actions }: Run, name: string, toMs: Ms): Replaying {
+  const session = new Session(settings, actions);
   const run = new WatchedSession(session, name);
   while (run.compute(toMs)) yield session.now / toMs;
   while (session.cluster.leader === null && session.now < toMs + LATER_MS) run.compute(session.now + PIECE_MS);

@@ -25,7 +25,7 @@ export class WatchedSession {
     this.session = session;
     this.#name = name;
     // What is done to the cluster may take the last acks with it.
-    session.onDeed = () => onLines(this.look());
+    session.onAction = () => onLines(this.look());
   }
 
   get lookedMs(): Ms {

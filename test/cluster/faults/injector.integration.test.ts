@@ -1,10 +1,11 @@
 /**
- * Faults in a cluster of three processes. `do` carries out an action, `look` shows what is in force at the nodes, and `nemesis` injects faults that
- * are all due at once, each with the action that ends it. At first n1 and n2 behave like an older kvctl whose files are gone.
+ * Faults in a cluster of three processes. The golden file writes each `Action` in YAML, and its commands are named after the methods
+ * that they call. At first n1 and n2 behave like an older kvctl whose files are gone.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
+import { parse } from 'yaml';
 import { resolveEntry } from '#entry';
 import type { Episode } from '../../../src/bench/plan/chaos-schedule.ts';
 import { Nemesis } from '../../../src/bench/testbeds/cluster/nemesis.ts';
@@ -27,29 +28,22 @@ Server.prototype.emit = function (event, request, response) {
 };
 await import(${JSON.stringify(resolveEntry('node/main'))});`;
 
-const KINDS = Object.keys(TRAITS);
+/** An `Action`, except that a constant delay is a number. */
+type WrittenAction = Action & { readonly nodes?: string; readonly delayMs?: number };
 
-function actionOf([kind = '', ...words]: readonly string[]): Action {
-  expect(KINDS, 'the kind of an action').toContain(kind);
-  const [nodes = '', value = ''] = words;
-  const constant = { kind: 'constant', value: Number(value) };
-  const change = { nodes, delay: { all: constant, perNode: new Map() }, loss: null };
-  const own = {
-    quorum: { quorum: Number(nodes) },
-    network: { change },
-    partition: { groups: words },
-    'one-way': { groups: words },
-    heal: { groups: words },
-  };
-  const ofNodes = { nodes, by: constant, offsetMs: Number(value) * HOUR_MS, failure: value, isAlone: value === 'alone' };
-  return { kind, ...(own[kind as keyof typeof own] ?? ofNodes) } as Action;
+function toAction(written: WrittenAction): Action {
+  const { kind, nodes = '', delayMs = 0 } = written;
+  const delay = { kind: 'constant', value: delayMs } as const;
+  if (kind === 'network') return { kind, change: { nodes, delay: { all: delay, perNode: new Map() }, loss: null } };
+  return kind === 'slow-disk' ? { kind, nodes, by: delay } : written;
 }
 
-function episodeOf(line: string, atMs: number): Episode {
-  const [begin = [], end] = line.split(', then ').map((action) => action.split(' '));
-  const kind = begin[0] as FaultKind;
-  const victims = TRAITS[kind].chaos === 'away' ? begin.slice(1, 2) : [];
-  return { atMs, forMs: 100, fault: { kind, text: begin.join(' '), begin: actionOf(begin), end: end ? actionOf(end) : null, victims } };
+function toEpisode(written: { begin: WrittenAction; end?: WrittenAction }, atMs: number): Episode {
+  const begin = toAction(written.begin);
+  const end = written.end === undefined ? null : toAction(written.end);
+  const targets = 'groups' in begin ? begin.groups : [written.begin.nodes ?? ''];
+  const victims = TRAITS[begin.kind].chaos === 'away' ? targets.slice(0, 1) : [];
+  return { atMs, forMs: 100, fault: { kind: begin.kind as FaultKind, text: describeAction(begin), begin, end, victims } };
 }
 
 goldenTests(import.meta, async () => {
@@ -70,34 +64,41 @@ goldenTests(import.meta, async () => {
     const hours = Math.round((faults.wall_clock_ms - Date.now()) / HOUR_MS);
     const found = [
       cut.length > 0 && `cut from ${cut}`,
-      faults.disk_delay && `disk ${faults.disk_delay}`,
+      faults.disk_delay && `disk delay ${faults.disk_delay} ms`,
       hours !== 0 && `clock ${hours} h`,
     ];
-    return `${id} ${found.filter(Boolean).join(' and ') || 'sound'}`;
+    return `${id} ${found.filter(Boolean).join(' and ') || 'has no fault'}`;
   };
-  const perform = async (words: readonly string[]): Promise<string> => {
-    const done = await control.perform(actionOf(words));
-    const links = done.pairs.map((pair) => ` ${pair.join('-')}`).join('');
-    return `${done.detail.replace(/epoch \d+ \(\d/, 'epoch <number> (<number>')} [${done.nodes}${links}]${done.isObserved ? '' : ', not seen'}`;
+  const perform = async (body: string): Promise<string> => {
+    const { detail, nodes: affected, pairs, isObserved } = await control.perform(toAction(parse(body)));
+    return [
+      detail.replace(/epoch \d+ \(\d/, 'epoch <number> (<number>'),
+      ...(affected.length === 0 ? [] : [`affected nodes: ${affected.join(', ')}`]),
+      ...(pairs.length === 0 ? [] : [`affected links: ${pairs.map((pair) => pair.join('-')).join(', ')}`]),
+      ...(isObserved ? [] : ['no effect was observed']),
+    ].join('\n');
   };
   const commands = {
-    begin: command({
+    'open-control': command({
       run: async () => {
         control = await ClusterControl.open(cluster, signal);
       },
     }),
-    do: command({ rest: 'WORD', run: ({ rest }) => perform(rest) }),
+    perform: command({ body: 'required', run: ({ body }) => perform(body) }),
     promote: command({
       args: { id: text },
       run: async ({ id }) => {
         const isInSync = ({ is_up, link }: { is_up: boolean; link: string }) => is_up && link === 'stream';
         await until('all followers are in sync', async () => (await client.status(cluster.leader.url)).replicas.every(isInSync));
-        await control.perform(actionOf(['promote', id]));
+        await control.perform({ kind: 'promote', nodes: id });
         expect(cluster.leader.id).toBe(id);
       },
     }),
-    shows: command({ rest: 'WORD', run: async ({ rest }) => ((await control.isInForce(actionOf(rest))) ? 'in force' : 'not in force') }),
-    look: command({
+    'is-in-force': command({
+      body: 'required',
+      run: async ({ body }) => ((await control.isInForce(toAction(parse(body)))) ? 'in force' : 'not in force'),
+    }),
+    settings: command({
       isRead: true,
       run: async () => {
         const { id, url } = cluster.leader;
@@ -118,13 +119,13 @@ goldenTests(import.meta, async () => {
         return `${control.faults.cannotFollow(id) ? 'unavailable' : 'available'}, ${responds ? 'responsive' : 'unresponsive'}`;
       },
     }),
-    mend: command({ run: () => control.faults.recoverAll() }),
+    'recover-all': command({ run: () => control.faults.recoverAll() }),
     // A store fails at its next write, so a load runs meanwhile.
-    'do-while-writing': command({
-      rest: 'WORD',
-      run: async ({ rest }) => {
+    'perform-while-writing': command({
+      body: 'required',
+      run: async ({ body }) => {
         let isDone = false;
-        const done = perform(rest).finally(() => {
+        const done = perform(body).finally(() => {
           isDone = true;
         });
         while (!isDone) await client.put(cluster.leader.url, 'a', '1');
@@ -136,7 +137,7 @@ goldenTests(import.meta, async () => {
       body: 'required',
       run: async ({ 'max-away': maxAway, body }) => {
         const done: string[] = [];
-        const schedule = { maxAway: maxAway, episodes: body.split('\n').map(episodeOf) };
+        const schedule = { maxAway, episodes: parse(body).map(toEpisode) };
         const onAction = (action: Action) => done.push(describeAction(action));
         // So late that no fault waits for another one.
         const nemesis = new Nemesis({ cluster, control, schedule, plannedLeader: 'n1', nowMs: () => 10_000, signal, onAction });
@@ -148,7 +149,7 @@ goldenTests(import.meta, async () => {
             of_leader && 'the leader',
             began_ms && 'began',
             ended_ms && 'ended',
-            took_effect && 'seen',
+            took_effect && 'took effect',
           ];
           return `${fault} (${facts.filter(Boolean).join(', ')}): ${effect}`;
         });

@@ -32,8 +32,8 @@ export function readRun(text: string): VirtualRun {
 }
 
 /** Returns the session at the end of the run. `cut` says how far to go from a moment at once. */
-export function play({ settings, deeds, untilMs }: VirtualRun, cut: () => number = () => untilMs): Session {
-  const session = new Session(settings, deeds);
+export function play({ settings, actions, untilMs }: VirtualRun, cut: () => number = () => untilMs): Session {
+  const session = new Session(settings, actions);
   while (session.now < untilMs) session.advanceTo(Math.min(untilMs, session.now + cut()));
   return session;
 }

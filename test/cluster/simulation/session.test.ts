@@ -1,3 +1,4 @@
+/** Runs are written as in a link to the playground (session-text.ts): a line of settings, then one line of `TIME_MS COMMAND` per action. */
 import { expect, test } from 'vitest';
 import { formatRun, parseRun } from '../../../src/cluster/simulation/session-text.ts';
 import { TimedCluster } from '../../../src/cluster/simulation/timed-cluster.ts';
@@ -8,7 +9,7 @@ import { play, randomRun, readRun, storedIn } from './random-run.ts';
 
 const SEEDS = Array.from({ length: 4 }, (_, seed) => seed);
 
-test('a run has the same end, however its time was cut into pieces, and after going back', () => {
+test('the stored data depend neither on the size of the time steps nor on a rewind', () => {
   const ends = new Set<string>();
   for (const seed of SEEDS) {
     const run = readRun(randomRun(seed));
@@ -27,7 +28,7 @@ test('a run has the same end, however its time was cut into pieces, and after go
   expect(ends.size).toBe(SEEDS.length);
 });
 
-test('going back again and again computes only the last minutes again, however long the run is', () => {
+test('repeated rewinds of a long run replay only its last minutes', () => {
   const run = readRun('followers=1 rate=1 until=400000');
   const session = play(run);
   session.follow(() => true);
@@ -39,24 +40,24 @@ test('going back again and again computes only the last minutes again, however l
   }
 });
 
-test('the clusters for going back advance only while there is time', () => {
+test('without idle time for checkpoints, a rewind replays from the start', () => {
   const session = play(readRun('followers=1 rate=0 until=80000'));
   session.follow(() => false);
   session.rewind(75_000);
   expect(session.now).toBe(0);
 });
 
-test('a run survives its text, with what was done by hand', () => {
+test('a session round-trips through its text form, including manual actions', () => {
   const session = play(readRun(randomRun(3)));
   session.act({ kind: 'kill', nodes: 'n1' }, () => undefined);
   session.step();
   session.act({ kind: 'restart', nodes: 'n1' }, () => undefined);
   session.advanceTo(session.now + 1_234.5);
-  const text = formatRun({ settings: session.settings, deeds: session.deeds, untilMs: session.now });
+  const text = formatRun({ settings: session.settings, actions: session.actions, untilMs: session.now });
   expect(storedIn(play(readRun(text)))).toBe(storedIn(session));
 });
 
-test('what was done after a moment is forgotten when something else is done there', () => {
+test('an action after a rewind discards the later actions', () => {
   const session = play(readRun('followers=2 until=3000\n1000 kill n2\n2000 kill n3'));
   session.rewind(1_500);
   session.advanceTo(1_500);
@@ -65,20 +66,20 @@ test('what was done after a moment is forgotten when something else is done ther
   expect(session.cluster.core.nodes.map(({ isRunning }) => isRunning)).toEqual([true, true, true]);
 });
 
-/** Returns what became of each action of a run, and of its writes. */
-function storyOf(input: string): string {
+/** Returns the outcomes of the actions and the final state; for a run without `until`, only its canonical text. */
+function simulate(input: string): string {
   const run = parseRun(input);
   if (!run.ok) return run.message;
-  const { settings, deeds, untilMs } = run.value;
+  const { settings, actions, untilMs } = run.value;
   if (untilMs === 0) return formatRun(run.value);
   const cluster = new TimedCluster(settings);
   const outcomes: string[] = [];
-  for (const { atMs, action } of deeds) {
+  for (const { atMs, action } of actions) {
     cluster.advanceTo(atMs);
     cluster.act(action, (outcome) => {
-      const what = `${atMs} ${action.kind} at ${Math.round(cluster.now)}`;
+      const what = `${action.kind} from ${atMs} to ${Math.round(cluster.now)} ms`;
       if (!outcome.ok) outcomes.push(`${what}: ${outcome.error}, ${outcome.message}`);
-      else if (outcome.version !== null) outcomes.push(`${what}: ${outcome.version} is ${cluster.textOf(outcome.version)}`);
+      else if (outcome.version !== null) outcomes.push(`${what}: version ${outcome.version} sets ${cluster.textOf(outcome.version)}`);
       else if (cluster.now > atMs) outcomes.push(what);
     });
   }
@@ -86,16 +87,16 @@ function storyOf(input: string): string {
   const { leader, lost, lostBefore, lostMs, refused, candidacies, isAsking, core } = cluster;
   const errors = Map.groupBy(refused, ({ error, endedMs }) => `${error} after ${Math.round(endedMs / 100) / 10} s`);
   const facts = [
-    `${leader?.id ?? 'no node'} leads${isAsking ? ', still asking' : ''}`,
-    ...[...candidacies].map(([id, { kind }]) => `${id} ${kind}`),
-    ...(lost.length === 0 ? [] : [`${lostBefore} + ${lost.length - lostBefore} lost at ${lostMs}`]),
-    ...[...errors].map(([error, { length }]) => `${length} ${error}`),
+    `${leader?.id ?? 'no node'} leads${isAsking ? ', dry runs of promotions are pending' : ''}`,
+    ...[...candidacies].map(([id, { kind }]) => `promotion of ${id}: ${kind}`),
+    ...(lost.length === 0 ? [] : [`lost writes: ${lost.length - lostBefore} at ${lostMs} ms, ${lostBefore} earlier`]),
+    ...[...errors].map(([error, { length }]) => `writes that failed with ${error}: ${length}`),
     ...core.nodes.map(
       ({ id, store }) =>
-        `keys a to e of ${id}${cluster.isCut(id) ? ' (cut)' : ''}: ${[...'abcde'].map((key) => store.get(key)?.value ?? '-')}`,
+        `${id}${cluster.isCut(id) ? ' (cut off)' : ''} stores ${JSON.stringify(Object.fromEntries([...'abcde'].map((key) => [key, store.get(key)?.value])))}`,
     ),
   ];
   return [...outcomes, ...facts].join('\n');
 }
 
-goldenTests(import.meta, () => ({ commands: { run: command({ body: 'required', run: ({ body }) => storyOf(body) }) } }));
+goldenTests(import.meta, () => ({ commands: { run: command({ body: 'required', run: ({ body }) => simulate(body) }) } }));

@@ -3,66 +3,97 @@ import { expect, test } from 'vitest';
 import type { NodeCondition } from '../../../src/cluster/model/diagnosis.ts';
 import { columnsOf, lackedBy } from '../../../src/pages/browser/matrix.ts';
 import type { PageEvent } from '../../../src/pages/browser/state.ts';
-import { after, clusterLine, makeCluster, makeWrite, writesLine } from './lines.ts';
+import { after, clusterLine, makeCluster, makeWrite, NODES, writesLine } from './lines.ts';
 
-/** Returns a line for each write: its fate, and a sign for each node that has it. */
-function seen(nowMs: number, ...events: readonly PageEvent[]): string[] {
+/** A follower acknowledges 2 ms after its delay, and never without one. */
+function write({ seq, atMs, quorum = 3, delayMs }: { seq: number; atMs: number; quorum?: number; delayMs: Record<string, number> }) {
+  return makeWrite(
+    seq,
+    atMs,
+    NODES.slice(1).map((id) => delayMs[id] ?? null),
+    quorum,
+  );
+}
+
+/** Returns what the page shows of each write at this time, after these events of its stream. `copies` counts only followers. */
+function columnsAt(nowMs: number, ...events: readonly PageEvent[]) {
   const { feed } = after(...events);
   const cluster = { ...(feed.clusters.at(-1)?.cluster ?? makeCluster()), rate: 1, writesPerSecond: 1 };
   const { columns } = columnsOf(feed, cluster, { nowMs, speed: 1 }, 20);
-  return columns.map(({ fate, has, copies }) => `${fate} ${has.map(Number).join('')} ${copies}`);
+  return columns.map(({ fate, has, copies }) => ({ fate, storedOn: NODES.filter((_, index) => has[index]), copies }));
 }
 
-const slow = makeWrite(1, 1_000, [100, 300, 500, 700, 900]);
+const slow = write({ seq: 1, atMs: 1_000, delayMs: { n2: 100, n3: 300, n4: 500, n5: 700, n6: 900 } });
 
-test('a column fills from the leader on, and is acknowledged with its quorum', () => {
-  const at = (nowMs: number) => seen(nowMs, clusterLine(500), writesLine(3_000, [slow]));
-  expect([999, 1_000, 1_001, 1_200, 1_501, 1_502, 2_000].map((nowMs) => at(nowMs)[0])).toEqual([
-    undefined,
-    'waits 000000 0',
-    'waits 100000 0',
-    'waits 110000 1',
-    'waits 111000 2',
-    'acknowledged 111100 3',
-    'acknowledged 111111 5',
-  ]);
+test.each([
+  [999, undefined],
+  [1_000, { fate: 'waits', storedOn: [], copies: 0 }],
+  [1_001, { fate: 'waits', storedOn: ['n1'], copies: 0 }],
+  [1_200, { fate: 'waits', storedOn: ['n1', 'n2'], copies: 1 }],
+  [1_501, { fate: 'waits', storedOn: ['n1', 'n2', 'n3'], copies: 2 }],
+  [1_502, { fate: 'acknowledged', storedOn: ['n1', 'n2', 'n3', 'n4'], copies: 3 }],
+  [2_000, { fate: 'acknowledged', storedOn: NODES, copies: 5 }],
+])('a column fills from the leader on, and is acknowledged with its quorum: at %i ms', (nowMs, column) => {
+  expect(columnsAt(nowMs, clusterLine(500), writesLine(3_000, [slow]))[0]).toEqual(column);
 });
 
 test('a node that is away keeps what it had, and has everything again when it has caught up', () => {
-  const missed = makeWrite(2, 2_000, [100, 200, 300, 400, null]);
+  const missed = write({ seq: 2, atMs: 2_000, delayMs: { n2: 100, n3: 200, n4: 300, n5: 400 } });
   const line = (atMs: number, condition: NodeCondition) => clusterLine(atMs, { away: { n6: condition } });
   const events = [clusterLine(500), line(1_950, 'stopped'), writesLine(2_500, [slow, missed])];
-  expect(seen(2_600, ...events)).toEqual(['acknowledged 111111 5', 'acknowledged 111110 4']);
-  expect(seen(3_100, ...events, line(3_000, 'catching up'))[1]).toBe('acknowledged 111110 4');
+  expect(columnsAt(2_600, ...events)).toEqual([
+    { fate: 'acknowledged', storedOn: NODES, copies: 5 },
+    { fate: 'acknowledged', storedOn: ['n1', 'n2', 'n3', 'n4', 'n5'], copies: 4 },
+  ]);
+  expect(columnsAt(3_100, ...events, line(3_000, 'catching up'))[1]).toEqual({
+    fate: 'acknowledged',
+    storedOn: ['n1', 'n2', 'n3', 'n4', 'n5'],
+    copies: 4,
+  });
   const back = [...events, line(3_000, 'catching up'), line(3_200, 'running')];
-  expect(seen(3_300, ...back)[1]).toBe('acknowledged 111111 5');
+  expect(columnsAt(3_300, ...back)[1]).toEqual({ fate: 'acknowledged', storedOn: NODES, copies: 5 });
   // It keeps this when it fails again, or when the leader does.
-  expect(seen(3_500, ...back, line(3_400, 'stopped'))[1]).toBe('acknowledged 111111 5');
-  expect(seen(3_500, ...back, clusterLine(3_400, { leader: null, away: { n1: 'stopped' } }))[1]).toBe('acknowledged 111111 5');
+  expect(columnsAt(3_500, ...back, line(3_400, 'stopped'))[1]).toEqual({ fate: 'acknowledged', storedOn: NODES, copies: 5 });
+  expect(columnsAt(3_500, ...back, clusterLine(3_400, { leader: null, away: { n1: 'stopped' } }))[1]).toEqual({
+    fate: 'acknowledged',
+    storedOn: NODES,
+    copies: 5,
+  });
 });
 
 test('a new leader has what it could collect; what it lacks is lost, and stays on the nodes that are down', () => {
-  const gone = { ...makeWrite(2, 2_000, [5, null, null, null, null], 1), lostMs: 1_000 };
-  const kept = makeWrite(3, 2_100, [null, 5, null, null, null], 1);
+  const gone = { ...write({ seq: 2, atMs: 2_000, quorum: 1, delayMs: { n2: 5 } }), lostMs: 1_000 };
+  const kept = write({ seq: 3, atMs: 2_100, quorum: 1, delayMs: { n3: 5 } });
   const away = { n1: 'stopped', n2: 'stopped' } as const;
   const before = [clusterLine(500, { quorum: 1 }), writesLine(2_500, [gone, kept]), clusterLine(2_600, { leader: null, away })];
-  expect(seen(2_700, ...before)).toEqual(['acknowledged 110000 1', 'acknowledged 101000 1']);
+  expect(columnsAt(2_700, ...before)).toEqual([
+    { fate: 'acknowledged', storedOn: ['n1', 'n2'], copies: 1 },
+    { fate: 'acknowledged', storedOn: ['n1', 'n3'], copies: 1 },
+  ]);
   const next = clusterLine(3_000, { leader: 'n4', lastLeader: 'n4', epoch: 2, away });
-  expect(seen(3_100, ...before, next)).toEqual(['lost 110000 1', 'acknowledged 101111 4']);
+  expect(columnsAt(3_100, ...before, next)).toEqual([
+    { fate: 'lost', storedOn: ['n1', 'n2'], copies: 1 },
+    { fate: 'acknowledged', storedOn: ['n1', 'n3', 'n4', 'n5', 'n6'], copies: 4 },
+  ]);
   // Back again, they follow the new leader.
-  expect(seen(4_100, ...before, next, clusterLine(4_000, { leader: 'n4', lastLeader: 'n4', epoch: 2 }))).toEqual([
-    'lost 000000 0',
-    'acknowledged 111111 5',
+  expect(columnsAt(4_100, ...before, next, clusterLine(4_000, { leader: 'n4', lastLeader: 'n4', epoch: 2 }))).toEqual([
+    { fate: 'lost', storedOn: [], copies: 0 },
+    { fate: 'acknowledged', storedOn: NODES, copies: 5 },
   ]);
 });
 
 test('what a node lacks can be counted in the picture', () => {
-  const { feed } = after(clusterLine(500), writesLine(3_000, [slow, makeWrite(2, 1_100, [10, 20, 30, 40, 900])]));
-  expect([...lackedBy(feed, makeCluster(), 1_600)].map(([, lacks]) => lacks)).toEqual([0, 0, 0, 0, 1, 2]);
+  const { feed } = after(
+    clusterLine(500),
+    writesLine(3_000, [slow, write({ seq: 2, atMs: 1_100, delayMs: { n2: 10, n3: 20, n4: 30, n5: 40, n6: 900 } })]),
+  );
+  expect(Object.fromEntries(lackedBy(feed, makeCluster(), 1_600))).toEqual({ n1: 0, n2: 0, n3: 0, n4: 0, n5: 1, n6: 2 });
 });
 
 test('of more writes than can be followed, every 2nd, 4th, … has a column, and none disappears with its delay', () => {
-  const writes = Array.from({ length: 200 }, (_, seq) => makeWrite(seq, 1_000 + 10 * seq, [5, 5, 5, 5, 5]));
+  const writes = Array.from({ length: 200 }, (_, seq) =>
+    write({ seq, atMs: 1_000 + 10 * seq, delayMs: { n2: 5, n3: 5, n4: 5, n5: 5, n6: 5 } }),
+  );
   const { feed } = after(clusterLine(500), writesLine(3_000, writes));
   const strideOf = (rate: number, speed: number) =>
     columnsOf(feed, makeCluster({ rate, writesPerSecond: rate }), { nowMs: 3_000, speed }, 20).stride;

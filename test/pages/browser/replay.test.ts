@@ -49,8 +49,8 @@ test('both runs have the same writes and delays, so only the quorum explains the
 
 test('every lower quorum of the run is raised, the first one too, and no higher one changes', () => {
   const run = readRun('followers=5 quorum=1 delay=10 rate=5 seed=1\n100 quorum 4\n200 quorum 1');
-  const { settings, deeds } = withQuorum(run, 2);
-  expect([settings.quorum, ...deeds.map(({ action }) => (action.kind === 'quorum' ? action.quorum : null))]).toEqual([2, 4, 2]);
+  const { settings, actions } = withQuorum(run, 2);
+  expect([settings.quorum, ...actions.map(({ action }) => (action.kind === 'quorum' ? action.quorum : null))]).toEqual([2, 4, 2]);
 });
 
 test('the runs are also compared at a moment before the dashboard has marked the lost writes', () => {

@@ -26,8 +26,8 @@ const SQUARES = `[...document.querySelectorAll('.column')].map((column) =>
 
 /** Returns the same for this run, as it ends in Node. */
 function squaresOf(run: string): string {
-  const { settings, deeds, untilMs } = readRun(run);
-  const watched = new WatchedSession(new Session(settings, deeds), 'playground');
+  const { settings, actions, untilMs } = readRun(run);
+  const watched = new WatchedSession(new Session(settings, actions), 'playground');
   while (watched.compute(untilMs));
   watched.look();
   const { feed } = watched.history().reduce(step, FIRST_STATE);

@@ -5,9 +5,10 @@ import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } fro
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
 import { concludeSweep, explainDetails, explainLatency } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
-import { failoverTable, latencyTable, quorumLegend } from '../load-tables.ts';
+import { latencyTable } from '../load-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
+import { failoverTable, quorumLegend } from '../quorum-tables.ts';
 import { workloadParts } from '../sweep.ts';
 import { clusterCircumstances, clusterText, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { loadVerdict, mainChart, measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';

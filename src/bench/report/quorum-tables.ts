@@ -1,0 +1,40 @@
+/** The tables and the legend that follow from the rules of a store, with one row per quorum. They need no measurement. */
+import { traitsOf } from '../../databases/traits.ts';
+import type { BenchResult, QuorumTradeoffs } from '../measure/result-schema.ts';
+import { columnsOf, type Load, type TableId } from './columns.ts';
+import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
+
+export const QUORUM_COLUMN: ColumnDefinition<Load> = {
+  heading: 'quorum',
+  isNumber: true,
+  value: ({ row, tradeoff }) => `${(row ?? tradeoff)?.quorum}`,
+};
+
+/** Says what a quorum waits for, and what happens to a write without it. Null for a program, whose rules are unknown. */
+export function quorumLegend({ cluster: { store } }: BenchResult): string | null {
+  const { hasKnownRules, withoutQuorum } = traitsOf(store);
+  return hasKnownRules ? QUORUM_LEGENDS[withoutQuorum] : null;
+}
+
+const QUORUM_LEGENDS = {
+  fails: 'At quorum k, a write waits for k followers, and fails if fewer are up.',
+  waits: 'Quorum k waits for the k fastest followers. With fewer up, new commits hang.',
+  'waits for a time': 'Quorum k waits for the k fastest followers. With fewer up, commits go on unprotected after a timeout.',
+  'is kept':
+    'Quorum k waits for the k fastest followers, if the client sends WAIT k. With fewer up, WAIT returns less, and the write is kept.',
+} as const;
+
+/** Returns what a failover needs at each quorum. It follows from the rules of the store, for a cluster whose followers are all up. */
+export function failoverTable(answer: QuorumTradeoffs): TitledTable {
+  return { title: 'Safe failover, by the rules of a complete cluster', table: tradeoffTable('failover', answer, []) };
+}
+
+export function forecastTable(answer: QuorumTradeoffs): Table {
+  return tradeoffTable('forecast', answer, [QUORUM_LEGENDS[traitsOf(answer.store ?? 'sqlite').withoutQuorum]]);
+}
+
+function tradeoffTable(id: TableId, { quorums }: QuorumTradeoffs, notes: readonly string[]): Table {
+  const loads = quorums.map((tradeoff) => ({ tradeoff }));
+  const columns = columnsOf(id, { loads, hasKnownRules: true, showsProtection: true, isDisturbed: false });
+  return tableOf([QUORUM_COLUMN, ...columns], loads, notes);
+}
