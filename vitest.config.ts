@@ -53,7 +53,7 @@ export default defineConfig({
   test: {
     reporters: ['default', new SkipReporter()],
     globalSetup: ['test/support/run-directory.ts'],
-    setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts'],
+    setupFiles: ['test/support/posix-only.ts', 'test/support/programs.ts', 'test/support/property-seed.ts'],
     watchTriggerPatterns: [{ pattern: /\/(golden|testdata)\//, testsToRun: ownersOf }],
     teardownTimeout: 30_000,
     slowTestThreshold: 2_000,

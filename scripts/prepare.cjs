@@ -2,9 +2,10 @@
 // first links a newer one as node_modules/.bin/node, which `npm run` and `npx` then use. Node 18 can read this file.
 'use strict';
 const { spawnSync } = require('node:child_process');
-const { copyFileSync, existsSync, linkSync, mkdirSync, renameSync, rmSync, symlinkSync } = require('node:fs');
-const { basename, delimiter, dirname, join, relative } = require('node:path');
+const { existsSync, mkdirSync, rmSync } = require('node:fs');
+const { basename, delimiter, dirname, join } = require('node:path');
 const { CLONE_DIRECTORY, isNewEnough, newerNode, tooOldMessage } = require('../bin/bootstrap/find-node.cjs');
+const { linkOrCopy, system } = require('../bin/bootstrap/system.cjs');
 
 const ROOT = dirname(__dirname);
 const BIN = join(ROOT, 'node_modules', '.bin');
@@ -28,18 +29,13 @@ async function prepare() {
  * @param {string} downloaded
  */
 function linkIntoClone(downloaded) {
-  const node = join(CLONE_DIRECTORY, basename(dirname(downloaded)), 'node');
+  const node = join(CLONE_DIRECTORY, basename(dirname(downloaded)), system.nodeFile);
   if (!existsSync(node)) {
     mkdirSync(dirname(node), { recursive: true });
-    try {
-      linkSync(downloaded, node);
-    } catch {
-      copyFileSync(downloaded, `${node}.unfinished`);
-      renameSync(`${node}.unfinished`, node);
-    }
+    linkOrCopy(downloaded, node);
   }
-  rmSync(join(BIN, 'node'), { force: true });
-  symlinkSync(relative(BIN, node), join(BIN, 'node'));
+  rmSync(join(BIN, system.nodeFile), { force: true });
+  system.linkProgram(node, join(BIN, system.nodeFile));
   return node;
 }
 
@@ -50,10 +46,12 @@ function linkIntoClone(downloaded) {
 function installSkippedPackages(node) {
   if (spawnSync(node, ['--eval', 'import("rolldown")'], { cwd: ROOT }).status === 0) return 0;
   const options = ['--no-save', '--no-global', '--no-dry-run', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
-  const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env['PATH']}` };
-  return (
-    spawnSync('npm', ['install', '--prefix', ROOT, ...options], { cwd: ROOT, env, stdio: ['ignore', 'ignore', 'inherit'] }).status ?? 1
-  );
+  process.env['PATH'] = `${dirname(node)}${delimiter}${process.env['PATH']}`;
+  const args = ['install', '--prefix=.', ...options];
+  const script = process.env['npm_execpath'] ?? '';
+  // On Windows, the command `npm` would use the old Node beside it, whatever PATH says.
+  const [program, words] = basename(script) === 'npm-cli.js' ? [node, [script, ...args]] : system.npmCommand(args);
+  return spawnSync(program, words, { cwd: ROOT, stdio: ['ignore', 'ignore', 'inherit'] }).status ?? 1;
 }
 
 /** @param {string} node */

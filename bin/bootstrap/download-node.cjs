@@ -6,7 +6,8 @@
 const { execFile } = require('node:child_process');
 const { createHash } = require('node:crypto');
 const { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } = require('node:fs');
-const { dirname, join } = require('node:path');
+const { basename, dirname, join } = require('node:path');
+const { system } = require('./system.cjs');
 
 /** @typedef {{ name: string, version: string, integrity: string }} NodePackage */
 
@@ -16,8 +17,8 @@ const UNFINISHED = 'unfinished-node-';
 /** A download that is older was killed. */
 const LONGEST_MS = 3_600_000;
 
-/** The place of the program in the archive of each package. */
-const PROGRAM = 'package/bin/node';
+/** npm also unpacks the archive, so that no other program is needed. */
+const UNPACK_OPTIONS = ['--prefix=.', '--no-global', '--no-save', '--no-bin-links', '--no-audit', '--no-package-lock-only', '--offline'];
 
 /** Without a network, npm would wait for more than a minute between its attempts. */
 const NPM_OPTIONS = [
@@ -51,12 +52,27 @@ async function downloadNode(wanted, cache, node) {
   try {
     const program = await fetchProgram(wanted, directory, interrupt.signal);
     mkdirSync(dirname(node), { recursive: true });
-    // Another command may have been faster.
-    if (!existsSync(node)) renameSync(program, node);
+    await moveInPlace(program, node);
   } finally {
     rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
     for (const name of SIGNALS) process.off(name, onSignal);
     if (interrupt.signal.aborted) process.exit(INTERRUPTED);
+  }
+}
+
+/**
+ * Another command may have been faster. A virus scanner may block a new program for some seconds.
+ * @param {string} program
+ * @param {string} node
+ */
+async function moveInPlace(program, node) {
+  for (let attempt = 1; !existsSync(node); attempt += 1) {
+    try {
+      renameSync(program, node);
+    } catch (error) {
+      if (attempt === 50) throw error;
+      await new Promise((resolve) => setTimeout(resolve, 200));
+    }
   }
 }
 
@@ -72,14 +88,15 @@ async function fetchProgram({ name, version, integrity }, directory, signal) {
   // Without this file, npm would use the settings of a project in a directory above.
   writeFileSync(join(directory, 'package.json'), '{}');
   const args = ['pack', `${name}@${version}`, '--pack-destination=.', ...NPM_OPTIONS];
-  await run('npm could not download one', 'npm', args, options).catch((error) => {
+  await run('npm could not download one', ...system.npmCommand(args), options).catch((error) => {
     throw new Error(`${error.message}. npm does not read a project's .npmrc for this; npm_config_registry selects another registry`);
   });
   const archive = join(directory, `${name}-${version}.tgz`);
   const found = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`;
   if (found !== integrity) throw new Error(`the package ${name}@${version} of npm's registry has a wrong checksum`);
-  await run('tar could not unpack the downloaded one', 'tar', ['-xzf', archive, '--no-same-owner', PROGRAM], options);
-  const program = join(directory, PROGRAM);
+  const unpack = ['install', `./${basename(archive)}`, ...UNPACK_OPTIONS, ...NPM_OPTIONS];
+  await run('npm could not unpack the downloaded one', ...system.npmCommand(unpack), options);
+  const program = join(directory, 'node_modules', name, 'bin', system.nodeFile);
   await run('the downloaded one does not start', program, ['--version'], options);
   return program;
 }

@@ -4,6 +4,7 @@
 const { existsSync } = require('node:fs');
 const { dirname, join } = require('node:path');
 const { ownCache } = require('./cache-dir.cjs');
+const { system } = require('./system.cjs');
 
 /**
  * For each system, the npm package that contains Node, and the file without which Linux cannot load it.
@@ -12,7 +13,7 @@ const { ownCache } = require('./cache-dir.cjs');
 const BINARIES = require('./node-binaries.json');
 
 /** The oldest Node that runs kvctl. */
-const [OLDEST_MAJOR = 0, OLDEST_MINOR = 0] = require('../../package.json').config.node.split('.').map(Number);
+const [OLDEST_MAJOR = 0, OLDEST_MINOR = 0] = system.oldestNode.split('.').map(Number);
 
 /** Where scripts/prepare.cjs puts the Node of a clone. Directories above kvctl are not searched, because they may belong to other users. */
 const CLONE_DIRECTORY = join(dirname(dirname(__dirname)), 'node_modules', '.node');
@@ -22,6 +23,7 @@ const SIZE = '60 MB';
 /** Returns true if the Node of this process can run kvctl. */
 function isNewEnough() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+  if (system.brokenMajors.includes(major)) return false;
   return major > OLDEST_MAJOR || (major === OLDEST_MAJOR && minor >= OLDEST_MINOR);
 }
 
@@ -34,7 +36,7 @@ async function newerNode(fallback = null) {
   const binary = BINARIES[`${process.platform}-${process.arch}`];
   if (binary === undefined || (binary.loader !== null && !existsSync(binary.loader))) throw new Error('npm has none for this system');
   // The name includes the system, because different machines may share a home directory.
-  const file = join(`${binary.name}-${binary.version}`, 'node');
+  const file = join(`${binary.name}-${binary.version}`, system.nodeFile);
   if (existsSync(join(CLONE_DIRECTORY, file))) return join(CLONE_DIRECTORY, file);
   const cache = ownCache(process.env) ?? fallback;
   if (cache === null) throw new Error('there is no cache directory of this user to download one to (XDG_CACHE_HOME)');

@@ -6,6 +6,7 @@ const { dirname, join } = require('node:path');
 const { isatty } = require('node:tty');
 const { inheritedStdio } = require('./descriptors.cjs');
 const { isNewEnough, newerNode, tooOldMessage } = require('./find-node.cjs');
+const { system } = require('./system.cjs');
 
 const ROOT = dirname(dirname(__dirname));
 
@@ -75,7 +76,7 @@ function runWith(node) {
   const args = [join(ROOT, 'bin', 'kvctl'), ...process.argv.slice(2)];
   const stdio = inheritedStdio();
   // execve closes all descriptors above 2.
-  if (process.execve !== undefined && stdio.length === 3) {
+  if (system.hasSignals && process.execve !== undefined && stdio.length === 3) {
     // Node warns that this function is experimental, which does not concern users of kvctl.
     process.removeAllListeners('warning');
     process.execve(node, [node, ...args], process.env);
@@ -83,8 +84,10 @@ function runWith(node) {
   // By this variable kvctl knows that it has to end with this process (src/cli/signals.ts).
   const env = { ...process.env, KVCTL_WRAPPER: `${process.pid}` };
   const child = require('node:child_process').spawn(node, args, { stdio, env });
-  // What a terminal sends arrives twice, as under npm; src/cli/signals.ts counts it once.
-  for (const signal of /** @type {const} */ (['SIGINT', 'SIGHUP', 'SIGTERM'])) process.on(signal, () => child.kill(signal));
+  // What a terminal sends arrives twice, as under npm; src/cli/signals.ts counts it once. On Windows, the console sends
+  // Ctrl-C to the child itself, and `kill` would end it without its clean-up.
+  for (const signal of /** @type {const} */ (['SIGINT', 'SIGHUP', 'SIGTERM']))
+    process.on(signal, () => system.hasSignals && child.kill(signal));
   child.on('error', (error) => refuseOldNode(new Error(`the newer one does not start (${error.message})`)));
   child.on('exit', (code, signal) => {
     if (signal === null) process.exit(code);

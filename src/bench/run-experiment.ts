@@ -7,6 +7,7 @@ import { EXIT, type KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
 import type { Sample } from '../store/client/sample.ts';
 import { type ExecuteOptions, type ExperimentEvent, executePlan, type PlanOutcome, type Testbed } from './execute/execute-plan.ts';
+import { requireHostSupport } from './execute/host-support.ts';
 import { addTradeoffs } from './measure/add-tradeoffs.ts';
 import type { RunResult } from './measure/result-schema.ts';
 import { hasFindings } from './measure/run-verdict.ts';
@@ -68,6 +69,7 @@ type SamplesByRow = Map<string, readonly Sample[]>;
 export async function runExperiment(experiment: Experiment, context: RunContext): Promise<FinishedRun> {
   const { plan, openTestbed = openTemporaryTestbed, waitTimeout: waitTimeoutMs } = experiment;
   const { out, observer, signal } = context;
+  requireHostSupport(plan);
   warnOfLeftOverClusters(out);
   const folder = await openFolder(plan, experiment.out, context.command);
   out.note(experiment.description.join('\n'));

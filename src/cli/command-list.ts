@@ -1,4 +1,5 @@
 /** The names of all commands, with their help and what main.ts needs before it loads one. src/commands.ts has their modules. */
+import type { Feature } from '../io/host/types.ts';
 
 export interface CommandTraits {
   /** One line for the list of commands and for the command's own help. */
@@ -14,6 +15,8 @@ export interface CommandTraits {
   readonly hasNoCluster?: boolean;
   /** True if the command deletes data or stops nodes. No typo is corrected to such a command. */
   readonly isDestructive?: boolean;
+  /** The command is refused on a system without this feature. */
+  readonly feature?: Feature;
 }
 
 const LIFE = 'Cluster';
@@ -37,7 +40,7 @@ export const COMMAND_LIST = {
   status: { group: LIFE, summary: 'show roles, versions and lag of every node' },
   logs: { group: LIFE, summary: 'show the logs of the nodes', ...ON_PROCESSES },
   token: { group: LIFE, summary: 'print the token for requests to /admin', ...ON_PROCESSES },
-  exec: { group: LIFE, summary: 'run a command against a temporary cluster', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
+  exec: { group: LIFE, summary: 'run a command against a temporary cluster', feature: 'programs', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
   env: { group: LIFE, summary: 'print the variables that connect an application', ...LOCAL },
   promote: { group: LIFE, summary: 'make another node the leader', ...DESTRUCTIVE },
 
@@ -57,13 +60,13 @@ export const COMMAND_LIST = {
   network: { group: MEASURE, summary: 'show or set the simulated network' },
   parity: { group: MEASURE, summary: 'compare every replica with the leader', ...CLEANS_UP },
 
-  check: { group: JUDGE, summary: 'grade an implementation of the lab assignment', ...CLEANS_UP, ...NO_CLUSTER },
+  check: { group: JUDGE, summary: 'grade an implementation of the lab assignment', feature: 'programs', ...CLEANS_UP, ...NO_CLUSTER },
   'check-history': { group: JUDGE, summary: 'check whether a recorded history is linearizable', ...NO_CLUSTER },
   chaos: { group: JUDGE, summary: 'inject faults under load and check consistency', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
 
   kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...ON_PROCESSES, ...DESTRUCTIVE },
-  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', ...ON_PROCESSES, ...DESTRUCTIVE },
-  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', ...ON_PROCESSES },
+  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', feature: 'pause', ...ON_PROCESSES, ...DESTRUCTIVE },
+  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', feature: 'pause', ...ON_PROCESSES },
   partition: { group: FAULTS, summary: 'cut the network between nodes', ...DESTRUCTIVE },
   heal: { group: FAULTS, summary: 'undo partitions' },
 

@@ -26,7 +26,7 @@ export function describeFailure(thrown: unknown, command: Command, isRemote = fa
   }
   if (thrown instanceof KvctlError) {
     if (thrown.code === 'unauthorized' && isRemote) return { exitCode: thrown.exitCode, error: withTokenAdvice(thrown) };
-    if (thrown.code !== 'usage') return { exitCode: thrown.exitCode, error: thrown };
+    if (thrown.code !== 'usage' || thrown.detail.feature !== undefined) return { exitCode: thrown.exitCode, error: thrown };
     return {
       exitCode: EXIT.usage,
       error: new KvctlError('usage', `${withoutPasswords(thrown.message)}\n${usageOf(command)}`, thrown.detail, thrown),

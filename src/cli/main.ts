@@ -1,8 +1,10 @@
 /** The command line. command.ts explains how a command is written. */
+
 import type { EventEmitter } from 'node:events';
-import { resolve } from 'node:path';
+import { isAbsolute, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { keepModules } from '#entry';
+import { requireFeature } from '../io/host/features.ts';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { programName, setInvocation } from '../lib/suggested-command.ts';
 import { visible } from '../lib/text.ts';
@@ -37,6 +39,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     if (args.find((arg) => arg === '-h' || arg === '--help') === '-h') shortenHelp(chosen);
     chosen.action(async () => {
       context = await createContext(program, entry, interrupts);
+      if (entry.feature !== undefined) requireFeature(entry.feature, chosen.name());
       interrupts.isGraceful = entry.cleansUp ?? false;
       if (entry.cleansUp) keepModules();
       const options = commandOptions(program, chosen) as never;
@@ -119,7 +122,8 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
   const options = { format: globals.output, color: globals.color, isQuiet: globals.quiet ?? false, isWide: globals.wide ?? false };
   const out = new Output(options, process);
   const home = process.env['KVCTL_HOME'];
-  if (home && !/^[/~]/.test(home)) out.note(`KVCTL_HOME is a relative path, which is ${resolve(home)} in this directory`);
+  if (home && !isAbsolute(home) && !home.startsWith('~'))
+    out.note(`KVCTL_HOME is a relative path, which is ${resolve(home)} in this directory`);
   return {
     clusterName: globals.name,
     remote,

@@ -1,7 +1,10 @@
 /** The global options and the list of commands, as commander needs them. main.ts adds the options of the command that is used. */
+
 import { Command, Help, Option } from 'commander';
 import { parseName } from '../cluster/spec/names.ts';
+import { host } from '../io/host/host.ts';
 import { readVersion } from '../io/installation.ts';
+import { KvctlError } from '../lib/errors.ts';
 import { commandLine, programName, suggest } from '../lib/suggested-command.ts';
 import type { CommandTable } from './command.ts';
 import { choice, FORMATS, type Format } from './options/parsers.ts';
@@ -73,7 +76,11 @@ export function commandOptions(program: Command, subcommand: Command): object {
 
 /** An empty KVCTL_NAME counts as not set. */
 function nameOption(): Option {
-  const parse = (name: string): string => parseName(name, name === process.env['KVCTL_NAME'] ? 'KVCTL_NAME' : '--name');
+  const parse = (name: string): string => {
+    const source = name === process.env['KVCTL_NAME'] ? 'KVCTL_NAME' : '--name';
+    if (host.isReservedName(name)) throw new KvctlError('usage', `${source}: this system reserves "${name}" for a device; try "${name}-1"`);
+    return parseName(name, source);
+  };
   const option = new Option('-n, --name <cluster>', 'the cluster').default('default').argParser(parse);
   return process.env['KVCTL_NAME'] === '' ? option : option.env('KVCTL_NAME');
 }

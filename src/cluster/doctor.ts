@@ -8,6 +8,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { versionOf } from '../databases/programs.ts';
 import { adviceOn } from '../io/file-error.ts';
+import { FEATURE_USES, hasFeature } from '../io/host/features.ts';
 import { host } from '../io/host/host.ts';
 import { oldestNode } from '../io/installation.ts';
 import { ANOTHER_HOME } from '../io/private-files.ts';
@@ -73,7 +74,8 @@ export async function examine(home = stateHome()): Promise<DoctorCheck[]> {
     judgePorts(DEFAULT_BASE_PORT, await busyPorts(DEFAULT_BASE_PORT, NODES)),
     await checkDocker(),
     ...(await checkSubmissions(home)),
-    checkEngines(),
+    ...(hasFeature('databases') ? [checkEngines()] : []),
+    ...checkFeatures(),
     ...clusterChecks,
   ];
 }
@@ -174,7 +176,8 @@ async function checkTimers(): Promise<DoctorCheck> {
   for (let round = 0; round < TIMER_ROUNDS; round += 1) {
     const start = performance.now();
     await sleep(TIMER_MS);
-    latenessMs.push(performance.now() - start - TIMER_MS);
+    // Simulated delays make up for the tick of the system (io/clock.ts).
+    latenessMs.push(performance.now() - start - TIMER_MS - host.timerTickMs);
   }
   return judgeTimers(percentile(Float64Array.from(latenessMs).sort(), 90));
 }
@@ -219,6 +222,11 @@ async function checkSubmissions(home: string): Promise<DoctorCheck[]> {
   if (projects.length === 0) return [];
   const found = `\`kvctl check\` was killed and left submissions in Docker: ${projects.join(', ')}`;
   return [check('submissions', 'warn', found, 'the next `kvctl check` of a submission removes them', projects.length)];
+}
+
+function checkFeatures(): DoctorCheck[] {
+  const missing = host.missingFeatures.flatMap((feature) => FEATURE_USES[feature]);
+  return missing.length === 0 ? [] : [check('system', 'ok', `these need WSL 2: ${missing.join(', ')}`, null)];
 }
 
 /** The databases that `--engine` can use. It is not a fault to have none. */

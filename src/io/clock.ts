@@ -3,10 +3,14 @@
  *
  * For a precise time, the clock sleeps until shortly before it, and then lets the event loop turn without sleeping. Other work goes on, and
  * the call comes at most one turn late and never early. Less urgent times, such as heartbeats, use an ordinary timer.
+ *
+ * Where timers end only at the ticks of the system, as every 15.6 ms on Windows, the event loop turns for the whole last tick. Delays are
+ * then just as precise, but a leader under load occupies one processor.
  */
-import { performance } from 'node:perf_hooks';
+
 import type { Ms } from '../lib/units.ts';
 import { clearAlarm, noteSpinning, setAlarm } from './alarm.ts';
+import { host } from './host/host.ts';
 
 /** A timer of n ms ends between n - 1 and n + LATE_MS later, because libuv counts whole ms from a time that it has cached. */
 const LATE_MS = 0.2;
@@ -24,6 +28,8 @@ export class Clock {
   #timer: NodeJS.Timeout | null = null;
   #spinning: NodeJS.Immediate | null = null;
   #at: Ms = Number.POSITIVE_INFINITY;
+  #isPrecise = false;
+  readonly #tickMs: Ms;
   #wake: () => void;
   #spunAt: Ms = 0;
   #spunMs: Ms = 0;
@@ -34,7 +40,8 @@ export class Clock {
     this.#approach(this.#at);
   };
 
-  constructor(wake: () => void) {
+  constructor(wake: () => void, tickMs: Ms = host.timerTickMs) {
+    this.#tickMs = tickMs;
     this.#wake = wake;
   }
 
@@ -48,11 +55,14 @@ export class Clock {
    */
   arm(preciseAt: Ms, laxAt: Ms): void {
     const at = Math.min(preciseAt, laxAt);
-    if (at === this.#at) return;
+    // An ordinary timer for `laxAt` must not sleep past `preciseAt`.
+    const isPrecise = preciseAt <= laxAt + (this.#tickMs > 0 ? this.#tickMs + AWAKE_MS : 0);
+    if (at === this.#at && isPrecise === this.#isPrecise) return;
     this.disarm();
     if (at === Number.POSITIVE_INFINITY) return;
     this.#at = at;
-    if (preciseAt <= laxAt) this.#approach(at);
+    this.#isPrecise = isPrecise;
+    if (isPrecise) this.#approach(at);
     else this.#sleep(at);
   }
 
@@ -80,10 +90,12 @@ export class Clock {
   }
 
   #approach(at: Ms): void {
-    const left = at - this.now();
+    const left = at - this.now() - this.#tickMs;
     const again = () => this.#approach(at);
     clearAlarm(this.#ring);
     if (left >= 1 + AWAKE_MS) this.#timer = setTimeout(again, Math.floor(left - AWAKE_MS));
+    // The thread of the alarm would also wake only at a tick.
+    else if (this.#tickMs > 0) this.#spin(at);
     // The timer is for an alarm that is late, or whose thread has ended.
     else if (left > EARLY_MS && setAlarm(this.#ring, at - EARLY_MS)) this.#timer = setTimeout(again, Math.ceil(left));
     // Without an alarm, the event loop turns for the rest, 0.7 ms on average.
@@ -98,7 +110,7 @@ export class Clock {
       const turnMs = now - this.#spunAt;
       if (turnMs < EMPTY_TURN_MS) {
         this.#spunMs += turnMs;
-        noteSpinning(turnMs);
+        if (this.#tickMs === 0) noteSpinning(turnMs);
       }
       if (now < at) this.#spin(at);
       else this.#fire();

@@ -15,8 +15,8 @@ export interface DelayPlan {
   readonly perNode: ReadonlyMap<string, Distribution>;
 }
 
-/** Distributions contain commas too, so a comma separates entries only if a node's name and a `=` follow. */
-const BETWEEN_ENTRIES = /,(?=\s*[A-Za-z0-9][A-Za-z0-9_.-]*\s*=)/;
+/** Distributions contain commas too, so a comma separates entries only if a node's name and a `=` follow. For the space, see `listItems`. */
+const BETWEEN_ENTRIES = /,(?=\s*[A-Za-z0-9][A-Za-z0-9_.-]*\s*=)|(?<=[\w)]) (?=n\d+=)/;
 const ENTRY = /^(?:([A-Za-z0-9][A-Za-z0-9_.-]*)\s*=)?(.*)/s;
 const EXAMPLE = '0-1000,n2=5,n3=50';
 

@@ -134,6 +134,8 @@ type ReportedMember =
 
 /** The members that decisions read, with the codes that have them. */
 type DecisiveDetail = {
+  /** The part of kvctl that this operating system lacks. */
+  readonly feature?: string;
   /** `io`: the code of the system's error, and the state file that cannot be parsed. */
   readonly code?: string | null | undefined;
   readonly damaged?: string | undefined;

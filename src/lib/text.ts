@@ -52,6 +52,14 @@ export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
+/**
+ * Returns the items of a typed list like `n5,n6`. A space between two words also separates them, because PowerShell passes that list
+ * through npm's scripts as `n5 n6`.
+ */
+export function listItems(text: string): string[] {
+  return text.split(text.includes(',') ? ',' : /(?<=[\w/]) (?=\w)/).map((item) => item.trim());
+}
+
 /** Undoes what word processors, PDF files and chats do to typed values: long dashes for a hyphen, and spaces that do not break. */
 export function plainTyped(text: string): string {
   return text.replace(/[\u2010-\u2015\u2212]/g, '-').replace(/[\u00a0\u2009\u202f]/g, ' ');

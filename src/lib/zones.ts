@@ -5,7 +5,8 @@ import { fail, ok, type Result } from './result.ts';
 export type Zones = Readonly<Record<string, string>>;
 
 export function parseZones(text: string): Result<Zones> {
-  const pairs = text.split(',').map((pair) => pair.split('=').map((word) => word.trim()));
+  // For the space, see `listItems`.
+  const pairs = text.split(/,|(?<=\w) (?=n\d+=)/).map((pair) => pair.split('=').map((word) => word.trim()));
   const zones = Object.fromEntries(pairs.map(([node = '', zone = '']) => [node, zone]));
   const isComplete =
     pairs.every((pair) => pair.length === 2 && pair.every((word) => word !== '')) && Object.keys(zones).length === pairs.length;

@@ -16,6 +16,7 @@ test('only a complete download with the right checksum stays, also after Ctrl-C 
   const cache = join(home.path, 'cache');
   for (const directory of [cache, join(home.path, 'package', 'bin')]) mkdirSync(directory, { recursive: true });
   writeFileSync(join(home.path, 'package', 'bin', 'node'), '#!/bin/sh\n', { mode: 0o755 });
+  writeFileSync(join(home.path, 'package', 'package.json'), JSON.stringify({ name: 'small', version: '1.0.0' }));
   const archive = execFileSync('tar', ['-cz', 'package'], { cwd: home.path });
   const right = `sha512-${createHash('sha512').update(archive).digest('base64')}`;
   await using server = createServer(({ url, headers }, response) => {

@@ -3,11 +3,13 @@
  * ends in whatever way: by itself, by Ctrl-C or by a kill. Nodes that a test started do not end with it, because those of users must not
  * end with their command either.
  */
+
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isWindows } from './windows.ts';
 
 const MARK = 'KVCTL_TEST_DIRECTORY';
 
@@ -26,7 +28,11 @@ export function setup(): void {
   sweeper.unref();
   (sweeper.stdin as unknown as { unref(): void }).unref();
   process.env[MARK] = directory;
-  process.env['TMPDIR'] = directory;
+  process.env[isWindows ? 'TEMP' : 'TMPDIR'] = directory;
+  // Windows spells it `Path`, and a copy of the environment would then have both.
+  const path = process.env['PATH'];
+  delete process.env['PATH'];
+  process.env['PATH'] = path;
   // Tests run kvctl from many places, and V8's code for each would stay in the user's cache. `npm ci` empties this one.
-  process.env['XDG_CACHE_HOME'] = fileURLToPath(new URL('../../node_modules/.cache', import.meta.url));
+  process.env[isWindows ? 'LOCALAPPDATA' : 'XDG_CACHE_HOME'] = fileURLToPath(new URL('../../node_modules/.cache', import.meta.url));
 }

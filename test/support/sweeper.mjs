@@ -1,7 +1,11 @@
 // Waits for the end of the process that started it, which closes its stdin, and then ends every process that has the given directory in its
 // environment, and removes the directory. A node has it there as part of the path of its data. run-directory.ts starts this.
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
+// Other systems do without the sources, which may be broken during a run.
+const identities = process.platform === 'win32' ? await import('../../src/io/process.ts') : null;
 
 const [, , directory = ''] = process.argv;
 if (directory === '') throw new Error('expected the directory of a run');
@@ -25,6 +29,7 @@ function endAll() {
 
 /** @returns {number[]} */
 function processes() {
+  if (identities !== null) return recordedNodes();
   if (process.platform !== 'linux') {
     const lines = execFileSync('ps', ['-Eww', '-A', '-o', 'pid=,command='], { encoding: 'utf8', maxBuffer: 1e8 }).split('\n');
     return lines
@@ -42,4 +47,21 @@ function processes() {
       }
     })
     .map(Number);
+}
+
+/**
+ * Windows does not show the environment of a process, but ends all children with their parent, except the detached nodes.
+ * @returns {number[]}
+ */
+function recordedNodes() {
+  return globSync('**/clusters/*/state.json', { cwd: directory }).flatMap((file) => {
+    try {
+      /** @type {{ nodes: { pid: number, start_time: string }[] }} */
+      const { nodes } = JSON.parse(readFileSync(join(directory, file), 'utf8'));
+      return nodes.flatMap((node) => identities?.sameProcess(node)?.pid ?? []);
+    } catch {
+      // A test has damaged the file.
+      return [];
+    }
+  });
 }

@@ -17,7 +17,7 @@ import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type DelayPlan, delaysOf, formatDelays } from '../../lib/delay-plan.ts';
 import { Prng } from '../../lib/prng.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { count, plainTyped } from '../../lib/text.ts';
+import { count, listItems, plainTyped } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
 import { expectedLoss, PROMOTION_MODES } from '../measure/durability.ts';
@@ -146,7 +146,7 @@ const ACCEPT_NOTHING = { failures: false, inconclusive: false } as const;
 export function parseQuorums(text: string): Result<number[]> {
   const expected = `expected quorums like 1-5 or 1,3,5, got ${JSON.stringify(text)}`;
   const quorums: number[] = [];
-  for (const part of plainTyped(text).split(',')) {
+  for (const part of listItems(plainTyped(text))) {
     const range = /^\s*(\d{1,2})\s*(?:-\s*(\d{1,2})\s*)?$/.exec(part);
     if (range === null) return fail(expected);
     const first = Number(range[1]);

@@ -6,7 +6,7 @@
  */
 
 import { constants } from 'node:fs';
-import { lstat, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, open, readdir, readlink, rm, rmdir, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { draftOf, replaceWhole } from '../../io/draft.ts';
 import { fileError } from '../../io/file-error.ts';
@@ -113,14 +113,18 @@ export class RunDirectory {
     }
   }
 
-  /** Makes `runs/latest` point at this run, atomically. */
+  /** Makes `runs/latest` point at this run. Where that fails, as on a file system without links, `findRun` looks for the newest run. */
   async finish(): Promise<void> {
     if (this.#root === null) return;
     const latest = join(this.#root, LATEST);
     try {
       host.linkDirectory(latest, this.dir);
-    } catch (error) {
-      throw unusable(latest, error);
+      await readlink(latest);
+    } catch {
+      // A link to an earlier run would mislead, and a junction that failed may leave an empty directory.
+      await unlink(latest)
+        .catch(() => rmdir(latest))
+        .catch(() => undefined);
     }
   }
 }

@@ -1,13 +1,6 @@
-/**
- * Reads the directory of a run again, for `kvctl report` and `kvctl compare`.
- *
- * All files are checked, because they may come from another version, be copied incompletely, or be edited by hand. What is wrong causes
- * an `io` error that names the file and the place, and says what to do. A run that was killed can still be read; then `remarks` says what
- * is missing.
- */
 import { constants } from 'node:fs';
 import { open, readdir, realpath, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { fileError } from '../../io/file-error.ts';
 import { readFileWithin } from '../../io/incoming.ts';
@@ -20,6 +13,7 @@ import { sampleSchema } from '../../store/client/sample.ts';
 import { addTradeoffs } from '../measure/add-tradeoffs.ts';
 import { type DurabilityTrial, trialSchema } from '../measure/durability.ts';
 import { runSchema } from '../measure/result-schema.ts';
+import { hasFindings } from '../measure/run-verdict.ts';
 import type { ReportInput } from '../report/input.ts';
 import { withHeadline } from '../report/report.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
@@ -56,6 +50,8 @@ export async function findRun(text: string | undefined): Promise<string> {
     if (found !== null)
       throw unreadableRunError(candidate, `expected the directory of a run, got the file ${candidate}: name its directory`);
   }
+  const newest = candidates.some((candidate) => resolve(candidate) === resolve(LATEST)) ? await newestRun() : null;
+  if (newest !== null) return realpath(newest);
   if (text === undefined) {
     throw unreadableRunError(
       LATEST,
@@ -66,6 +62,22 @@ export async function findRun(text: string | undefined): Promise<string> {
     text,
     `expected the directory of a run, or a name below ${RUNS}/, got ${JSON.stringify(text)}: ${suggest('report --list')} lists them`,
   );
+}
+
+/** Returns the run that ended last with a result, for a file system without links; null if there is none, or if there is a broken link. */
+async function newestRun(): Promise<string | null> {
+  const names = await readdir(RUNS).catch((): string[] => []);
+  if (names.includes('latest')) return null;
+  const ended: { readonly dir: string; readonly at: string }[] = [];
+  for (const dir of names.map((name) => join(RUNS, name))) {
+    const outcome = await readJson(dir, RUN_FILES.outcome).catch(() => null);
+    if (outcome !== null && 'ended_at' in outcome) ended.push({ dir, at: `${outcome.ended_at}` });
+  }
+  for (const { dir } of ended.sort((a, b) => b.at.localeCompare(a.at))) {
+    const result = await readDocument(dir, RUN_FILES.summary, runSchema).catch(() => null);
+    if (result !== null && hasFindings(withCodes(result))) return dir;
+  }
+  return null;
 }
 
 /** Reads the whole run into memory. A million requests take some hundred MB. */

@@ -39,6 +39,7 @@ interface DatabaseRequest extends Pick<ExperimentOptions, 'out' | 'openReport'> 
 }
 
 export const DATABASE_MODE: BenchMode<DatabaseRequest> = {
+  feature: 'databases',
   selectedBy: '--database',
   options: [...LATENCY_OPTIONS, 'database', 'separateLoads', 'zones', 'initialWarmup'],
   prepare,

@@ -7,6 +7,7 @@ import { TARGETS } from '../../cluster/spec/names.ts';
 import { DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { listItems } from '../../lib/text.ts';
 import { parseZones, type Zones } from '../../lib/zones.ts';
 import { BUILTIN_STORES } from '../../store/api/store.ts';
 import { ENGINE_CHOICES, parseEngines } from '../options/engine.ts';
@@ -223,7 +224,7 @@ function parseRate(text: string): Result<number> {
 
 /** Parses `5` or `2,4,6`. */
 function parseFollowerCounts(text: string): Result<readonly number[]> {
-  const sizes = text.split(',').map(Number);
+  const sizes = listItems(text).map(Number);
   const isValid = /^ *\d+ *(, *\d+ *)*$/.test(text) && new Set(sizes).size === sizes.length;
   return isValid ? ok(sizes) : fail(`expected a number of followers, or several with commas between them, got ${JSON.stringify(text)}`);
 }

@@ -22,6 +22,7 @@ interface ProgramRequest extends ProgramLoad, Pick<ExperimentOptions, 'out' | 'o
 }
 
 export const PROGRAM_MODE: BenchMode<ProgramRequest> = {
+  feature: 'programs',
   selectedBy: 'your own program',
   options: [...LATENCY_OPTIONS, 'delay', 'follower', 'quorumCmd', 'mapping', 'trust'],
   prepare,

@@ -5,6 +5,7 @@
  */
 
 import type { Command } from 'commander';
+import { requireFeature } from '../../io/host/features.ts';
 import { chooseMode } from '../bench/modes.ts';
 import { addBenchOptions, type RawBenchOptions, withoutAliases } from '../bench/options.ts';
 import type { Context } from '../context.ts';
@@ -39,6 +40,7 @@ export function describe(command: Command): void {
 export async function run(context: Context, typed: RawBenchOptions, directory?: string): Promise<number> {
   const options = withoutAliases(typed);
   const mode = chooseMode(context, options, directory);
+  if (mode.feature !== undefined) requireFeature(mode.feature, `bench with ${mode.selectedBy}`);
   for (const warning of reversedLimitWarnings(options.failOn)) context.out.warn(warning);
   return mode.run(context, await mode.prepare(context, options, directory));
 }

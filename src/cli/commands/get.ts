@@ -2,10 +2,11 @@
  * `kvctl get KEY`: prints only the value, a string without quotes. With -o json it prints the whole answer. On a terminal, a
  * remark shows the version for `kvctl put --if-version`.
  */
+
 import { type Command, Option } from 'commander';
+import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
-import { shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { duration, examples, writtenVersion } from '../options/parsers.ts';
 import { countdown, targetNodeOf } from '../target.ts';
@@ -41,7 +42,7 @@ export async function run(context: Context, options: GetOptions, key: string): P
   const { client, node } = await targetNodeOf(context, {
     selector: options.node,
     left,
-    readFrom: (id) => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`),
+    readFrom: (id) => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`),
   });
   const warnOfPending = (version: string | null | undefined): void => {
     if (version !== undefined)

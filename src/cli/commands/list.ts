@@ -1,5 +1,7 @@
 /** `kvctl list [PREFIX]`: lists keys in the order of their UTF-8 bytes. */
+
 import { type Command, Option } from 'commander';
+import { host } from '../../io/host/host.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import type { ListResponse, RolledBackItem } from '../../store/api/api.ts';
@@ -56,7 +58,7 @@ export async function run(context: Context, options: ListFlags, prefix: string |
   });
   if (count === 0 && prefix?.endsWith('*'))
     context.out.note(
-      `no key begins with ${JSON.stringify(prefix)}: a prefix needs no *, ${suggest(`list ${shellWord(prefix.slice(0, -1))}`)}`,
+      `no key begins with ${JSON.stringify(prefix)}: a prefix needs no *, ${suggest(`list ${host.quoteForShell(prefix.slice(0, -1))}`)}`,
     );
   if (next !== null) context.out.note(`there are more keys: ${suggest(`list ${nextPage(options, prefix, next)}`)}`);
 }

@@ -1,10 +1,12 @@
 /** `kvctl put KEY VALUE`: writes a key. With --from it writes those of a file. */
+
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
+import { host } from '../../io/host/host.ts';
 import { digitsOf } from '../../lib/exact.ts';
-import { suggest } from '../../lib/suggested-command.ts';
-import { count, shellWord } from '../../lib/text.ts';
+import { commandLine } from '../../lib/suggested-command.ts';
+import { count } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { Context } from '../context.ts';
@@ -80,7 +82,9 @@ function mustBeText(name: string, text: string): void {
 export function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: boolean): string {
   if (isString) return JSON.stringify(text);
   if (text.startsWith('@') && existsSync(text.slice(1)))
-    out.note(`the text ${text} is stored, not the file; ${suggest(`put KEY - < ${shellWord(text.slice(1))}`)} stores what is in it`);
+    out.note(
+      `the text ${text} is stored, not the file; \`${host.withInputFile(commandLine('put KEY -'), text.slice(1))}\` stores what is in it`,
+    );
   let value: unknown;
   try {
     value = JSON.parse(text);

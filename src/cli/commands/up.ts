@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { accessOf } from '../../cluster/admin/application.ts';
-import { driverOf } from '../../cluster/drivers/select-driver.ts';
+import { driverOf, requireDriver } from '../../cluster/drivers/select-driver.ts';
 import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
@@ -56,6 +56,7 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
     const plan = await planUp(spec);
     return context.out.result({ table: () => renderPlan(plan), json: maskToken(plan), rows: maskToken(plan).nodes });
   }
+  requireDriver(spec);
   const failoverProblem = specFailoverMs(spec) === 0 ? null : failoverWarning(spec.quorum, spec.followers);
   if (failoverProblem !== null) context.out.warn(failoverProblem);
   await prepare(context, spec);

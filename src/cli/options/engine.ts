@@ -2,6 +2,7 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { listItems } from '../../lib/text.ts';
 import { ENGINES, isEngine, type StoreName } from '../../store/api/store.ts';
 import { usage } from './parsers.ts';
 
@@ -27,7 +28,7 @@ export function engineNamed(text: string): string {
 
 /** Parses `postgres` or `kvctl,postgres,redis`: distinct engines in the order in which they are written. */
 export function parseEngines(text: string): Result<readonly string[]> {
-  const engines = text.split(',').map(engineNamed);
+  const engines = listItems(text).map(engineNamed);
   const isKnown = engines.every((name) => ENGINE_CHOICES.some((choice) => choice === name));
   if (isKnown && new Set(engines).size === engines.length) return ok(engines);
   return fail(`expected engines among ${ENGINE_CHOICES.join(', ')}, each once and with commas between them, got ${JSON.stringify(text)}`);

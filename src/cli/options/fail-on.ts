@@ -2,13 +2,15 @@
  * The options `--expect` and `--fail-on` of `kvctl bench`: limits for the measured rows. `--expect` states what must be true, as scenarios
  * and k6 do, and `--fail-on` states the opposite. A row that breaks a limit, or lacks the metric, ends the run with exit code 99.
  */
+
 import type { Option } from 'commander';
 import { describeVocabulary, judge, type Lookup, parseThreshold, type Threshold } from '../../bench/measure/threshold.ts';
 import { ROW_METRICS } from '../../bench/measure/threshold-metrics.ts';
 import { withoutUnits } from '../../bench/measure/threshold-units.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
+import { host } from '../../io/host/host.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { jsonStart, shellWord } from '../../lib/text.ts';
+import { jsonStart } from '../../lib/text.ts';
 import { parsedBy, repeatable, usage } from './parsers.ts';
 
 type LimitOption = '--expect' | '--fail-on';
@@ -71,7 +73,7 @@ export function reversedLimitWarnings(limits: readonly RowLimit[]): string[] {
     .filter(({ threshold }) => judge(threshold, extremeRow(false)).isMet && !judge(threshold, extremeRow(true)).isMet)
     .map(({ option, text }) => {
       const [meaning, other] = option === '--fail-on' ? ['fails', '--expect'] : ['passes', '--fail-on'];
-      return `${option} ${shellWord(text)} ${meaning} if the condition is true, so slow or failed writes pass. For the opposite, use ${other} ${shellWord(text)}`;
+      return `${option} ${host.quoteForShell(text)} ${meaning} if the condition is true, so slow or failed writes pass. For the opposite, use ${other} ${host.quoteForShell(text)}`;
     });
 }
 

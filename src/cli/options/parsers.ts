@@ -1,9 +1,11 @@
 /** What the commands share to declare options and arguments, so that the same mistake gets the same message everywhere. */
+
 import { homedir } from 'node:os';
 import { InvalidArgumentError, Option } from 'commander';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { programName } from '../../lib/suggested-command.ts';
+import { listItems } from '../../lib/text.ts';
 import { parseDuration } from '../../lib/units.ts';
 
 /** A parser as commander takes it: `command.option(flags, description, parser)`. Wrong text ends kvctl with exit code 2. */
@@ -54,7 +56,7 @@ export function formerName(flags: string, option: Option): Option {
 }
 
 /** Parses the path of a file or directory. A shell leaves the `~` in `--out=~/x` as it is, which would name a directory `~`. */
-export const path: Parser<string> = (text) => (/^~(?:\/|$)/.test(text) ? `${homedir()}${text.slice(1)}` : text);
+export const path: Parser<string> = (text) => (/^~(?:[/\\]|$)/.test(text) ? `${homedir()}${text.slice(1)}` : text);
 
 /** Returns a parser for the version of a write, like 1.42, and for what else may stand in its place. */
 export function writtenVersion(...others: readonly string[]): Parser<string> {
@@ -90,7 +92,7 @@ export const pagePort = parsedBy((text) => {
 /** Reads a comma list of these names. Repeated ones count once. */
 export function someOf<T extends string>(names: readonly T[]): Parser<T[]> {
   return parsedBy((text) => {
-    const given = text.split(',').map((name) => name.trim());
+    const given = listItems(text);
     const unknown = given.find((name) => !names.some((known) => known === name));
     if (unknown !== undefined) return fail(`expected some of ${names.join(', ')}, got ${JSON.stringify(unknown)}`);
     return ok([...new Set(given)] as T[]);

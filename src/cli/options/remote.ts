@@ -4,12 +4,14 @@
  * The token itself is never an option, because every user of the machine can see command lines, and shells store them. Anyone who has the
  * token may administer the cluster.
  */
+
 import { type Command, Option } from 'commander';
 import type { RemoteAddress } from '../../cluster/inspect/cluster-ref.ts';
+import { host } from '../../io/host/host.ts';
 import { readFileWithin, textOf } from '../../io/incoming.ts';
 import { parseOrigin } from '../../lib/origin.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { shellWord } from '../../lib/text.ts';
+import { listItems } from '../../lib/text.ts';
 import type { CommandEntry } from '../command.ts';
 import { orUsage, parsedBy, path, usage } from './parsers.ts';
 
@@ -64,9 +66,9 @@ export async function selectRemote(program: Command, entry: CommandEntry): Promi
   }
   const url = orUsage(parseOrigin(leader), `${isTyped('leader') ? '--leader' : LEADER_VARIABLE}: `);
   const option = [
-    ` --leader ${shellWord(url)}`,
-    tokenFile === undefined ? '' : ` --token-file ${shellWord(tokenFile)}`,
-    isTyped('nodeUrl') ? ` --node-url ${shellWord([...nodeUrl].map((pair) => pair.join('=')).join())}` : '',
+    ` --leader ${host.quoteForShell(url)}`,
+    tokenFile === undefined ? '' : ` --token-file ${host.quoteForShell(tokenFile)}`,
+    isTyped('nodeUrl') ? ` --node-url ${host.quoteForShell([...nodeUrl].map((pair) => pair.join('=')).join())}` : '',
   ].join('');
   return { url, token: await tokenOf(tokenFile), nodeUrls: nodeUrl, option };
 }
@@ -99,7 +101,7 @@ function collectNodeUrls(text: string, before: NodeUrls = new Map()): NodeUrls {
 /** Parses a list like `n2=http://127.0.0.1:8001,n3=…`, the format of a node's variable NODES. */
 function parseNodeUrls(text: string): Result<NodeUrls> {
   const urls = new Map<string, string>();
-  for (const part of text.split(',')) {
+  for (const part of listItems(text)) {
     const equals = part.indexOf('=');
     if (equals < 1) return fail(`expected NODE=URL, like n2=http://127.0.0.1:8001, got ${JSON.stringify(part)}`);
     const origin = parseOrigin(part.slice(equals + 1).trim());

@@ -9,8 +9,8 @@ import { screenMarkdown } from '../../bench/report/formats/markdown.ts';
 import { documentOf } from '../../bench/report/report.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
+import { host } from '../../io/host/host.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { shellWord } from '../../lib/text.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 import { documentText } from './document.ts';
 
@@ -65,7 +65,7 @@ function fileLines({ result, folder: absolute, hasReport }: RunView): string[] {
   const folder = shortPath(absolute);
   const history = result.chaos === null ? [] : [`history  ${join(folder, RUN_FILES.history)}`];
   if (hasReport) return [...history, `report   ${reportPath(folder)}`];
-  const advice = hasFindings(result) ? `: ${suggest(`report ${shellWord(folder)}`)} draws its report` : '';
+  const advice = hasFindings(result) ? `: ${suggest(`report ${host.quoteForShell(folder)}`)} draws its report` : '';
   return [...history, `run      ${folder}${advice}`];
 }
 

@@ -1,11 +1,12 @@
 /** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
+
 import type { Command } from 'commander';
 import { type Cluster, commandsFor, failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/leader.ts';
+import { host } from '../../io/host/host.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
-import { shellWord } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { WriteResponse } from '../../store/api/api.ts';
 import { NO_VERSION } from '../../store/api/key.ts';
@@ -57,7 +58,7 @@ export async function timedWrite(
   const { cluster } = chosen;
   const caveat = 'the write may or may not happen, so read the key before you write again\n';
   const option = optionOf(cluster);
-  const read = commandLine(`get ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`, option);
+  const read = commandLine(`get ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`, option);
   const look = `${suggest('status', option)} shows who is away, \`${read}\` what the key holds`;
   context.setInterruptMessage(`interrupted: ${caveat}${look}`);
   let startMs = performance.now();

@@ -2,10 +2,19 @@
  * Chooses the driver for a cluster, and inspects its nodes. Drivers are loaded on demand, because each command inspects nodes and
  * should start quickly: for processes, the state file and the system are enough.
  */
+
 import { traitsOf } from '../../databases/traits.ts';
+import { requireFeature } from '../../io/host/features.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import { type ClusterState, type ObservedNode, observe } from '../state/state-file.ts';
 import type { Driver } from './driver.ts';
+
+/** Throws `usage` if this system cannot run such a cluster. */
+export function requireDriver({ target, store }: Pick<ClusterSpec, 'target' | 'store'>): void {
+  const { engine, title } = traitsOf(store);
+  if (engine !== null) requireFeature('databases', `a cluster of ${title}`);
+  if (target === 'compose') requireFeature('compose', '--target compose', 'start the containers with `docker compose up`');
+}
 
 export async function driverOf(cluster: ClusterSpec | ClusterState): Promise<Driver> {
   const { target, store } = 'spec' in cluster ? cluster.spec : cluster;

@@ -1,5 +1,6 @@
 /** Kills and pauses nodes on purpose. partitions.ts cuts the network between them. Repeating a fault is not an error. */
 
+import { requireFeature } from '../../io/host/features.ts';
 import { sendMissedNetwork } from '../admin/change-settings.ts';
 import type { Driver } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/select-driver.ts';
@@ -54,6 +55,7 @@ export function resume(name: string, ids: readonly string[], options: PauseOptio
 
 function setPaused(name: string, ids: readonly string[], isPaused: boolean, options: PauseOptions): Promise<FaultOutcome[]> {
   const command = isPaused ? 'pause' : 'resume';
+  if (isPaused) requireFeature('pause', command);
   return onNodes(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, state: cluster, observed }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
     if (!options.leavesStopped || living.length === 0) requireRunning(name, stoppedOf(observed));

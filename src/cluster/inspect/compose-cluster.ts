@@ -6,7 +6,8 @@
  */
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { findInPath } from '../../io/find-in-path.ts';
 import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -46,8 +47,7 @@ export function composeFileOfKvctl(directory: string): string | null {
  */
 export async function findComposeProjects(directory: string, onRefusal?: (error: KvctlError) => void): Promise<UserProject[]> {
   const file = composeFileOfKvctl(directory);
-  const hasDocker = (place: string): boolean => ['docker', 'docker.exe'].some((name) => existsSync(join(place, name)));
-  if (file === null || !(process.env['PATH'] ?? '').split(delimiter).some(hasDocker)) return [];
+  if (file === null || findInPath('docker') === null) return [];
   const { projectsOf } = await import('../drivers/compose/user-project.ts');
   const { isEngineDown } = await import('../drivers/compose/docker.ts');
   const projects = await projectsOf(file).catch((error: unknown) => {

@@ -5,6 +5,7 @@
  * (docs/protocol.md, "Opening an epoch"), so existing data fixes the number of nodes and the store. Quorum, delay, seed and settings
  * may change with each start, and so may the ports, except those of etcd, whose members store each other's addresses.
  */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { traitsOf } from '../../databases/traits.ts';
@@ -21,7 +22,7 @@ import { nameOption } from '../spec/names.ts';
 import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
 import { type ClusterSpec, type ClusterSpecInput, DEFAULT_BASE_PORT, differences, parseSpec, portCount } from '../spec/spec.ts';
 import { withLock } from '../state/lock.ts';
-import { type ClusterPaths, clusterPaths, stateHome } from '../state/paths.ts';
+import { type ClusterPaths, clusterPaths, stateHome, suggestMoveAside } from '../state/paths.ts';
 import { type ClusterState, inodeOf, readableStates, readState, removeState, withLeader, writeState } from '../state/state-file.ts';
 
 /**
@@ -72,7 +73,7 @@ export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Pro
   const advice = `remove that data with ${suggest('down --purge', nameOption(spec.name))}`;
   if (existing === null) {
     if (!hasFiles(paths)) return null;
-    const keep = `keep it with \`mv ${paths.directory} ${paths.directory}-old\`, ${advice}`;
+    const keep = `keep it with ${suggestMoveAside(paths.directory)}, ${advice}`;
     throw differs(spec.name, `there is data of a cluster "${spec.name}" in ${paths.dataRoot}, but no state file`, [], keep);
   }
   if (!(await (await driverOf(existing)).hasData(existing, paths))) return null;

@@ -5,9 +5,11 @@
  * The token is lost, too, so running nodes are stopped, and the start gives them a new one. The damaged file is kept under
  * another name.
  */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { whenReleased } from '../../io/busy-files.ts';
 import { attempt } from '../../io/file-error.ts';
 import { findProcess, thisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -19,7 +21,7 @@ import { endProcesses } from '../drivers/process/spawn.ts';
 import { planCluster } from '../spec/node-plan.ts';
 import { parseSpec } from '../spec/spec.ts';
 import { holderOf, withLock } from '../state/lock.ts';
-import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
+import { type ClusterPaths, clusterPaths, suggestMoveAside } from '../state/paths.ts';
 import { inodeOf, isStateLost, type NodeAddress, readState, writeState } from '../state/state-file.ts';
 import { stoppedNodes } from './prepare.ts';
 
@@ -48,7 +50,7 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
     options.onStep?.('stopping the nodes that run');
     for (const member of members) await stopHolder(join(paths.dataRoot, member.id), member);
     if (existsSync(paths.stateFile))
-      attempt(`expected to rename ${paths.stateFile}`, () => renameSync(paths.stateFile, `${paths.stateFile}.damaged`));
+      attempt(`expected to rename ${paths.stateFile}`, () => whenReleased(() => renameSync(paths.stateFile, `${paths.stateFile}.damaged`)));
     const now = new Date().toISOString();
     writeState(paths, {
       schema_version: 1,
@@ -101,6 +103,6 @@ function unknownNodes({ directory, stateFile }: ClusterPaths): KvctlError {
   return new KvctlError(
     'io',
     `expected the addresses of the nodes in their data, because ${stateFile} cannot be read: ` +
-      `\`mv ${directory} ${directory}-old\` keeps the data, and ${suggest('up')} then starts a new cluster`,
+      `${suggestMoveAside(directory)} keeps the data, and ${suggest('up')} then starts a new cluster`,
   );
 }

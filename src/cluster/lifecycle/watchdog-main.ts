@@ -1,8 +1,9 @@
 /** The process of watchdog.ts. It runs Node with its own arguments when its stdin closes, which is when the owner has ended. */
 import { once } from 'node:events';
-import { execa } from 'execa';
 import { retryUntilSuccess } from '../../io/wait.ts';
 
 await once(process.stdin.resume(), 'end');
+// Most watchdogs are dismissed, and should not take processor time from the start of the nodes.
+const { execa } = await import('execa');
 // A program like initdb may still be writing to the directory.
 await retryUntilSuccess(() => execa(process.execPath, process.argv.slice(2), { stdio: 'ignore' }), { withinMs: 15_000, everyMs: 1_000 });

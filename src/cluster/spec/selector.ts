@@ -1,19 +1,21 @@
 /**
  * Resolves selectors of nodes: a node id, `leader`, `followers`, `all`, or several of these with commas. Pure: the caller says who leads.
  */
+
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { listItems } from '../../lib/text.ts';
 
 const ROLES = ['leader', 'followers', 'all'];
 
 /** Returns true if the selector can only be resolved by knowing who leads. */
 export function namesRole(selector: string): boolean {
-  return wordsOf(selector).some((word) => word === 'leader' || word === 'followers');
+  return listItems(selector).some((word) => word === 'leader' || word === 'followers');
 }
 
 /** Returns true if the selector means all matching nodes, and not certain ones. */
 export function namesGroup(selector: string): boolean {
-  return wordsOf(selector).some((word) => word === 'followers' || word === 'all');
+  return listItems(selector).some((word) => word === 'followers' || word === 'all');
 }
 
 /**
@@ -21,7 +23,7 @@ export function namesGroup(selector: string): boolean {
  * every node counts as a follower.
  */
 export function selectNodes(selector: string, ids: readonly string[], leader: string | null): Result<string[]> {
-  const words = wordsOf(selector).map((word) => named(word, ids));
+  const words = listItems(selector).map((word) => named(word, ids));
   const wrong = words.find((word) => !ids.includes(word) && !ROLES.includes(word));
   if (wrong !== undefined) {
     const guess = ids.includes(`n${wrong}`) ? ` (Did you mean n${wrong}?)` : '';
@@ -52,8 +54,4 @@ export function idsOf({ nodes, leader }: SelectableNodes, selector: string): str
 function named(word: string, ids: readonly string[]): string {
   const alike = ids.filter((id) => id.toLowerCase() === word.toLowerCase());
   return alike.length === 1 && !ids.includes(word) ? (alike[0] as string) : word;
-}
-
-function wordsOf(selector: string): string[] {
-  return selector.split(',').map((word) => word.trim());
 }

@@ -91,3 +91,8 @@ export function requirePrivateHome(home: string): void {
     `expected ${home} to be a directory of yours that other users cannot write to, got ${got}: set KVCTL_HOME to another`,
   );
 }
+
+/** Returns the command that renames the directory of a cluster, in backticks. */
+export function suggestMoveAside(directory: string): string {
+  return `\`mv ${host.quoteForShell(directory)} ${host.quoteForShell(`${directory}-old`)}\``;
+}

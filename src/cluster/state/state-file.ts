@@ -11,6 +11,7 @@
  * It records what was started, not what runs, so every command first compares it with the processes (observe). Writing it
  * requires the cluster's lock. Reading needs none, because the file is replaced by a rename.
  */
+
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod/mini';
@@ -23,7 +24,7 @@ import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { STORES } from '../../store/api/store.ts';
 import { nameOption, TARGETS } from '../spec/names.ts';
-import { type ClusterPaths, clusterPaths, requirePrivateHome, stateHome } from './paths.ts';
+import { type ClusterPaths, clusterPaths, requirePrivateHome, stateHome, suggestMoveAside } from './paths.ts';
 
 const SCHEMA_VERSION = 1;
 
@@ -226,7 +227,7 @@ export function inodeOf(directory: string): number {
 
 /** Symbolic links and mounts give a directory several paths. */
 function isSameFile(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((path) => statSync(path, { throwIfNoEntry: false }));
+  const [a, b] = [one, other].map((path) => statSync(path, { bigint: true, throwIfNoEntry: false }));
   return a !== undefined && a.ino === b?.ino && a.dev === b.dev;
 }
 
@@ -279,7 +280,7 @@ function throwUnreadable(paths: ClusterPaths, text: string, cause: unknown): nev
   const command = commandLine('up', nameOption(basename(directory)));
   const advice = hasNodeData(paths)
     ? `\`${command}\` writes it again from the data of the nodes, and restarts them`
-    : `\`mv ${directory} ${directory}-old\` keeps what is there, and \`${command}\` then starts a new cluster`;
+    : `${suggestMoveAside(directory)} keeps what is there, and \`${command}\` then starts a new cluster`;
   throw new KvctlError('io', `the state file ${stateFile} is damaged: ${advice}`, { damaged: stateFile }, cause);
 }
 

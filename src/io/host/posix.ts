@@ -14,6 +14,7 @@ export const posix = {
   // The kernel records the start time of every process.
   register: () => {},
   signal: ({ pid }, signal) => void process.kill(pid, signal),
+  sharesCtrlC: true,
   hasParentEnded: (pid) => process.ppid !== pid,
 
   homeDirectory,
@@ -25,7 +26,7 @@ export const posix = {
   syncDirectoryNow,
   linkDirectory,
   busyFileCodes: [],
-  programSuffix: '',
+  programSuffixes: [''],
 
   hiddenPortOwner: 'another process has it, one of another user probably',
 } satisfies Partial<Host>;

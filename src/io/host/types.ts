@@ -42,6 +42,8 @@ interface Processes {
   processGroupOf(pid: number): string;
   /** Returns true if the process that started this one, and had this pid, has ended. */
   hasParentEnded(pid: number): boolean;
+  /** True if a child must be detached so that Ctrl-C does not reach it. */
+  readonly sharesCtrlC: boolean;
   /** Returns true if `nohup` has started this process; false if that is unknown. */
   isUnderNohup(): boolean;
   /**
@@ -71,8 +73,8 @@ interface Files {
   processesUsing(directory: string): number[] | null;
   /** The errors with which a rename or a removal fails while another program has the file open. */
   readonly busyFileCodes: readonly string[];
-  /** Appended to the name of a program to get that of its file. */
-  readonly programSuffix: string;
+  /** One of these is appended to the name of a program to get that of its file. */
+  readonly programSuffixes: readonly string[];
   /** The options with which `tar` stores only files and their modes. */
   readonly plainTarOptions: readonly string[];
 }

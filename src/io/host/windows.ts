@@ -23,6 +23,8 @@ export const windows: Host = {
   childrenOf: unavailable,
   processGroupOf: unavailable,
   hasParentEnded,
+  // execa gives a child with pipes a hidden console of its own. A detached child has none, so its children would open windows.
+  sharesCtrlC: false,
   isUnderNohup: () => false,
   inheritedFiles: () => [],
 
@@ -39,7 +41,7 @@ export const windows: Host = {
   processesUsing: () => null,
   // A directory is not empty while a deleted file in it is still open.
   busyFileCodes: ['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY'],
-  programSuffix: '.exe',
+  programSuffixes: ['.exe', '.cmd', '.bat'],
   plainTarOptions: [],
 
   // The path is absolute, because Windows would search the current directory first.

@@ -1,6 +1,6 @@
 /** Golden tests in the style of etcd's `datadriven`. test/golden-tests.md describes them. */
 import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { expect, type TestContext, test } from 'vitest';
 import { goldenDirectoryOf } from './owner.ts';
 import { type Fixture, runGolden } from './run.ts';
@@ -17,7 +17,9 @@ export const isUpdating = (): boolean => expect.getState().snapshotState.snapsho
  */
 export function goldenTests(meta: ImportMeta, setUp: (context: TestContext, file: string) => Fixture | Promise<Fixture>): void {
   const directory = goldenDirectoryOf(meta.filename);
-  const files = globSync('**/*.txt', { cwd: directory, exclude: ['**/*.snap.txt'] }).sort();
+  const files = globSync('**/*.txt', { cwd: directory, exclude: ['**/*.snap.txt'] })
+    .map((file) => file.replaceAll(sep, '/'))
+    .sort();
   if (files.length === 0) throw new Error(`expected golden files in ${directory}, found none`);
   for (const file of files) {
     const path = join(directory, file);

@@ -81,7 +81,9 @@ export function expand(input: string, names: Names = {}): string {
 
 /** Returns an output as a golden file shows it. */
 export function mask(output: string, names: Names = {}, masks: readonly Mask[] = []): string {
-  const nameOf = new Map(Object.entries(names).map(([name, value]) => [value, name]));
+  // JSON doubles the backslashes of a path of Windows.
+  const spellingsOf = (value: string) => [value, value.replaceAll('\\', '\\\\')];
+  const nameOf = new Map(Object.entries(names).flatMap(([name, value]) => spellingsOf(value).map((text) => [text, name] as const)));
   const named = withColours(output).replace(patternOf([...nameOf.keys()]), (value) => `${nameOf.get(value)}`);
   return masks
     .reduce((text, [label, pattern]) => text.replace(pattern, `<${label}>`), named)

@@ -1,9 +1,11 @@
 /** Runs the cases of one golden file. Every failure names the file and the line. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { packageRoot } from '#entry';
 import { pollFor } from '../../../src/io/wait.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
+import { comparable, isWindows } from '../windows.ts';
 import { assignmentsOf, type Commands, type Output, type Result } from './command.ts';
 import { type Case, formatGolden, GoldenMistake, parseGolden, type Step } from './file.ts';
 import { filterOf, headLinesOf } from './filters.ts';
@@ -27,6 +29,8 @@ export interface RunOptions {
   readonly timeoutMs?: number;
 }
 
+/** Begins the comment of a case that is skipped on Windows. The reason follows. */
+const POSIX_ONLY = '# POSIX only: ';
 const TIMEOUT_MS = 40_000;
 
 /** Vitest shows `actual` and `expected` as a diff. */
@@ -87,7 +91,8 @@ function prepare({ text, body }: Step, fixture: Fixture): { isRepeated: boolean;
 /** Returns the expected result as soon as it comes, and otherwise the last one. */
 async function repeat(run: () => Promise<string>, expected: string, withinMs: number): Promise<string> {
   const attempt = () => run().catch((error: Error) => error);
-  const isFinal = (result: string | Error) => result === expected || result instanceof GoldenMistake;
+  const isFinal = (result: string | Error) =>
+    typeof result === 'string' ? comparable(result) === comparable(expected) : result instanceof GoldenMistake;
   const last = await pollFor(attempt, isFinal, { withinMs, everyMs: 10, slowingToMs: 200 });
   if (last instanceof Error) throw last;
   return last;
@@ -131,7 +136,9 @@ export async function runGolden(path: string, fixture: Fixture, { isUpdate, time
   }
   const results: string[] = [];
   for (const each of golden.cases) {
-    const result = await runCase(each, fixture, file, timeoutMs);
+    const isSkipped = isWindows && each.source.some((line) => line.startsWith(POSIX_ONLY));
+    const actual = isSkipped ? each.expected : await runCase(each, fixture, file, timeoutMs);
+    const result = comparable(actual) === comparable(each.expected) ? each.expected : actual;
     const { line, text } = each.steps.at(-1) as Step;
     if (!isUpdate && result !== each.expected) {
       const message = `${file}:${line}: the result of \`${text}\` differs. If the new one is right: npm run test:update ${file}`;

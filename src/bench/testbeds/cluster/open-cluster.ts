@@ -15,6 +15,7 @@ import { accessTo, type Cluster, failoverMsOf, optionOf, storeOf } from '../../.
 import { findLeader, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
 import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
 import { type LaunchOptions, removeTemporary, up } from '../../../cluster/lifecycle/up-down-restart.ts';
+import { watchCluster } from '../../../cluster/lifecycle/watchdog.ts';
 import { decodeLinks, encodeLinks, linksFrom } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../../../cluster/state/state-file.ts';
@@ -66,12 +67,14 @@ export interface OpenOptions extends Pick<LaunchOptions, 'entry' | 'waitTimeoutM
 
 /** Starts a cluster for the experiment. Throws what `up` throws; then nothing is left except the logs that the error names. */
 export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOptions): Promise<ExperimentCluster> {
+  const dismissWatchdog = watchCluster(spec.name);
   let state: ClusterState;
   try {
     ({ state } = await up(spec, { ...options, isTemporary: true, firstPort: seldomUsedPort() }));
   } catch (error) {
     // The logs of a start that the user interrupted are not needed.
     if (options.signal.aborted) await removeTemporary(spec.name);
+    await dismissWatchdog();
     throw error;
   }
   const { entry, waitTimeoutMs } = options;
@@ -90,7 +93,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     leader: nodes[0] as NodeAddress,
     keyPrefix: '',
     requireRestorable: async () => undefined,
-    close: () => removeTemporary(spec.name),
+    close: () => removeTemporary(spec.name).finally(dismissWatchdog),
   });
 }
 

@@ -6,9 +6,10 @@
  * Otherwise half of a `compose up` would go on inside Docker.
  */
 
-import { existsSync } from 'node:fs';
-import { basename, delimiter, join } from 'node:path';
+import { basename, isAbsolute } from 'node:path';
 import { execa } from 'execa';
+import { findInPath } from '../../../io/find-in-path.ts';
+import { host } from '../../../io/host/host.ts';
 import { type ErrorText, KvctlError } from '../../../lib/errors.ts';
 
 export interface CommandOptions {
@@ -81,8 +82,7 @@ async function standaloneCommand([program = '', ...plugin]: readonly string[]): 
     const { stdout } = await execute([program, 'info', '--format', format], { timeoutMs: QUERY_TIMEOUT_MS });
     if (stdout !== '') return [stdout];
   }
-  const places = (process.env['PATH'] ?? '').split(delimiter).map((directory) => join(directory, program));
-  return [places.find((place) => existsSync(place)) ?? program, ...plugin];
+  return [findInPath(program) ?? program, ...plugin];
 }
 
 /**
@@ -188,7 +188,7 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     reject: false,
     timeout: timeoutMs,
     // Otherwise the command gets the Ctrl-C of the terminal, too.
-    detached: signal === undefined || hasGrace,
+    detached: host.sharesCtrlC && (signal === undefined || hasGrace),
     buffer: timeoutMs > 0,
     env: { ...inheritedVariables(process.env, inherits), ...environment },
     extendEnv: false,
@@ -209,7 +209,8 @@ async function execute([file = '', ...args]: readonly string[], options: Command
   const { exitCode, code, isCanceled, timedOut, stdout, all } = await child;
   return {
     exitCode: exitCode ?? null,
-    isMissing: code === 'ENOENT',
+    // On Windows, execa passes an unknown program to cmd, which ends with an exit code.
+    isMissing: code === 'ENOENT' || (exitCode !== 0 && !isAbsolute(file) && findInPath(file) === null),
     isCanceled: isCanceled || (hasGrace && signal.aborted),
     timedOut,
     stdout: `${stdout ?? ''}`,

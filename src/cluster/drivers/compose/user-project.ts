@@ -1,7 +1,8 @@
 /** Finds the containers that a user has started from a Compose file, by the labels that both versions of Compose set. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { shellWord } from '../../../lib/text.ts';
+import { host } from '../../../io/host/host.ts';
 import type { ProcessState } from '../../state/state-file.ts';
 import { ASK_MS, OF_SERVICE, PROJECT_LABEL, SERVICE_LABEL, STATES } from './containers.ts';
 import { docker } from './docker.ts';
@@ -41,7 +42,8 @@ const FILES_LABEL = `${PROJECT_LABEL}.config_files`;
 export async function projectsOf(file: string): Promise<UserProject[]> {
   const format = `{{.ID}}\t{{.Label "${DIRECTORY_LABEL}"}}\t{{.Label "${FILES_LABEL}"}}`;
   const listed = await docker(['ps', '--all', '--filter', `label=${OF_SERVICE}`, '--format', format], { timeoutMs: ASK_MS });
-  const isFile = (path: string): boolean => existsSync(path) && realpathSync(path) === realpathSync(file);
+  // Only the native function corrects capitals, as in a drive letter.
+  const isFile = (path: string): boolean => existsSync(path) && realpathSync.native(path) === realpathSync.native(file);
   const ids = listed.split('\n').flatMap((line) => {
     const [id = '', directory = '', files = ''] = line.split('\t');
     // docker-compose 1 records the files as they were typed. A comma separates them, but may also be part of a path.
@@ -74,5 +76,5 @@ function containerOf({ State, Config, NetworkSettings }: Inspected): NodeContain
 function commandOf(project: string, labels: Inspected['Config']['Labels']): string {
   const program = labels['com.docker.compose.version']?.startsWith('1.') ? 'docker-compose' : 'docker compose';
   const directory = basename(labels[DIRECTORY_LABEL] ?? '').toLowerCase();
-  return project === directory.replace(/[^\w-]/g, '') ? program : `${program} -p ${shellWord(project)}`;
+  return project === directory.replace(/[^\w-]/g, '') ? program : `${program} -p ${host.quoteForShell(project)}`;
 }

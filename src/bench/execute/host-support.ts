@@ -1,0 +1,17 @@
+/** Refuses a plan that this system cannot execute to its end, before anything starts. */
+import { requireDriver } from '../../cluster/drivers/select-driver.ts';
+import { requireFeature } from '../../io/host/features.ts';
+import type { ExperimentPlan } from '../plan/plan.ts';
+
+/** Throws `usage`. */
+export function requireHostSupport({ testbed, steps }: ExperimentPlan): void {
+  if (testbed.kind !== 'temporary') return;
+  requireDriver(testbed.spec);
+  for (const step of steps) {
+    if (step.kind === 'cluster') requireDriver({ ...testbed.spec, store: step.store });
+    const actions = step.kind === 'measure' ? step.during.map(({ action }) => action) : [step];
+    if (actions.some(({ kind }) => kind === 'pause')) requireFeature('pause', 'a scenario with pause');
+    if (step.kind === 'chaos' && step.schedule.episodes.some(({ fault }) => fault.begin.kind === 'pause'))
+      requireFeature('pause', 'the fault pause', 'choose others with --faults');
+  }
+}
