@@ -71,7 +71,7 @@ export interface NodeControl {
   stop(nodes: readonly LabNode[]): Promise<void>;
   start(nodes: readonly LabNode[]): Promise<void>;
   /**
-   * Restarts the leader with this write quorum in its environment, or with the nearest one that it takes, and returns that when it answers.
+   * Restarts all nodes without their data, with this write quorum or the nearest one that the leader takes, and returns that quorum.
    * Absent if that is not possible.
    */
   readonly setQuorum?: (quorum: number) => Promise<number>;

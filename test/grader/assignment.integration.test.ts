@@ -1,8 +1,9 @@
 /** The parts of the assignment besides the running servers. */
+
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { unknown } from '../../src/grader/harness/check.ts';
+import { pass } from '../../src/grader/harness/check.ts';
 import { blockedReads } from '../../src/grader/harness/idle-client.ts';
 import { SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
 import type { CheckResult } from '../../src/grader/run-checks.ts';
@@ -20,7 +21,7 @@ const SETTINGS = { quorum: { name: 'WRITE_QUORUM', value: 3 }, delay: null, gues
 
 test('what is not graded is listed with the files that have it, and with latencies to compare a plot with', () => {
   const figures = [1, 3, 5].map((quorum) => ({ quorum, mean_latency_ms: 25.2 * quorum }));
-  const atQuorum = { ...unknown('', figures), id: 'at-quorum' } as unknown as CheckResult;
+  const atQuorum = { ...pass('', figures), id: 'at-quorum' } as unknown as CheckResult;
   const files = ['README.md', 'latest.py', 'src/leader.py', 'tests/test_cluster.py', 'analysis.py', 'plots/quorum.png'];
   expect(
     forTeacher({ authored: files, runs: [] }, ['results.csv'], { settings: SETTINGS, variables: new Set(['WRITE_QUORUM']) }, [atQuorum]),
@@ -28,7 +29,9 @@ test('what is not graded is listed with the files that have it, and with latenci
     expect.stringMatching(/: see results\.csv, analysis\.py, plots\/quorum\.png\. .* 1: 25 ms, 3: 76 ms, 5: 126 ms\./),
     'Explanation of the results: see README.md.',
   ]);
-  expect(forTeacher({ authored: [], runs: [] }, [], { settings: SETTINGS, variables: new Set() }, [])).toEqual([
+  expect(
+    forTeacher({ authored: [], runs: [] }, [], { settings: SETTINGS, variables: new Set() }, [{ ...atQuorum, verdict: 'unknown' }]),
+  ).toEqual([
     'Analysis with a plot of the latency for quorums 1 to 5: no plot, no table and no program for them was found.',
     'Explanation of the results: no text was found.',
     'Settings in the Compose file: it does not set WRITE_QUORUM, which the program seems to read.',

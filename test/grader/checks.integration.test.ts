@@ -196,6 +196,16 @@ function countsAgainAndReadyLate(): Mistake {
     return writes.after <= 2 ? [503, 'not ready'] : changeAt(call, all, 0);
   };
 }
+/** The first write of a key that is written twice at the beginning of the load waits for the second one, and fails. */
+function failsOvertaken(): Mistake {
+  let writes = 0;
+  return async ({ key }) => {
+    if (!key.endsWith('mixed1') || ++writes > 1) return false;
+    await when(() => writes > 1);
+    return [500, 'no quorum'];
+  };
+}
+const KEY_IN_PATH: Options = { target: { mapping: { ...MAPPING, read: { ...MAPPING.read, path: '/read/{key}' } } } };
 const endsF2: Mistake = ({ key }, { down, starts }) => /never/.test(key) && starts === 0 && down.add('f2') && false;
 const failing = (message: string) => () => Promise.reject(new KvctlError('node_failed', message));
 /** `kind` is that of the requests with the mistake; '' for all. */
@@ -212,6 +222,13 @@ const SERVERS: readonly Case[] = [
   ['keeps no data', 'restart', '', right, { target: { isDurable: false } }],
   ['has followers that take writes', 'leader-only', 'misdirected', (call, all) => changeAt(call, all, call.node)],
   ['has followers that store what they refuse', 'leader-only', 'misdirected', (call, all) => changeAt(call, all, call.node) && [403]],
+  ['is right, with followers that refuse with status 200', 'leader-only', 'misdirected', () => [200, 'false']],
+  [
+    'is right, and refuses malformed requests with status 200',
+    'odd-bodies',
+    'write',
+    ({ value }) => value === undefined && [200, { ok: false }],
+  ],
   ['has followers that forward writes', 'leader-only', 'misdirected', (call, all) => changeAt(call, all, 0, 1, 2, 3)],
   ['has followers that do not answer writes', 'leader-only', 'misdirected', () => null],
   ['answers 500 for a missing key', 'round-trip', 'vain read', () => [500]],
@@ -232,6 +249,8 @@ const SERVERS: readonly Case[] = [
   ['deletes all for a missing key', 'delete-missing', 'vain delete', (_, { stores }) => stores[1]!.clear() ?? [404]],
   ['answers 500 for some odd keys', 'odd-keys', '', ({ key }) => /[%\\]$/.test(key) && [500]],
   ['takes odd keys for others', 'odd-keys', 'read', ({ key }) => (/[+]x$/.test(key) ? [200, { value: 'x' }] : /#x$/.test(key) && [404])],
+  ['has a route that matches no slash', 'odd-keys', 'read', ({ key }) => key.includes('/') && [404], KEY_IN_PATH],
+  ['does not decode its path', 'odd-keys', 'read', ({ key }) => /[ /]/.test(key) && [404], KEY_IN_PATH],
   ['stores keys in an object', 'odd-keys', 'vain read', ({ key }) => key in {} && [200, { value: {} }]],
   [
     'refuses odd values',
@@ -258,6 +277,7 @@ const SERVERS: readonly Case[] = [
   ],
   ['changes values', 'round-trip', 'read', ({ key }) => /round/.test(key) && [200, { value: 'other' }]],
   ['fails during concurrent requests', 'concurrent-requests', '', ({ key }) => /mixed/.test(key) && [500]],
+  ['fails a write that another one of its key has overtaken', 'concurrent-requests', 'write', failsOvertaken()],
   ['does not answer concurrent requests', 'concurrent-requests', '', ({ key }) => /mixed/.test(key) && null],
   ['answers with 500 what all have', 'round-trip', '', right, refused('leader f1 f2 f3')],
   ['gives up too early', 'round-trip', '', right, { ...refused('leader f1 f2 f3'), target: { delay: { kind: 'constant', value: 100 } } }],
@@ -280,6 +300,7 @@ const TIMED: readonly Case[] = [
   ['takes no writes at all', 'round-trip leader-only', 'write', () => [405], { isProbed: true }],
   ['has followers that forward after they answer', 'leader-only', '', forwardsLate()],
   ['is right, and not ready at once after a restart', 'restart', 'write', readyLate()],
+  ['hangs during concurrent requests', 'concurrent-requests', 'write', () => passTime(20_000) ?? null],
   ['has a log', 'round-trip', 'vain read', ({ key }) => /never/.test(key) && [500]],
   ['has a follower that ends', 'round-trip leader-only', '', endsF2, { hasSteps: true }],
   ['has one that does not start again', 'round-trip leader-only', '', endsF2, { control: { start: failing('f2 does not start') } }],
@@ -322,6 +343,37 @@ async function verdictsOn(servers: Case): Promise<string> {
   if (options.hasSteps) lines.push(['  steps:', ...steps].join('\n    '));
   return [`A leader that ${what}`, ...lines].join('\n');
 }
+
+test('a write that arrives late does not count as lost because the next quorum starts its follower without data', async () => {
+  const late = new Map<string, Call>();
+  let stores: Servers['stores'] = [];
+  const holdsBack: Mistake = (call, all) => {
+    stores = all.stores;
+    return call.kind === 'write' && late.set(call.key, call) && changeAt(call, all, 0, 1, 2);
+  };
+  const setQuorum = async (quorum: number): Promise<number> => {
+    for (const data of [late, ...stores]) data.clear();
+    return quorum;
+  };
+  const subject = await start(holdsBack, { control: { setQuorum } });
+  subject.onDetail = (step) => {
+    if (step.startsWith('waiting')) for (const { key, value } of late.values()) stores[3]!.set(key, value);
+  };
+  expect((await measureTiming(subject, PROBE)).lost).toEqual([]);
+});
+
+test('the delays are not blamed for the time that concurrent writes wait for each other', async () => {
+  stopClock();
+  const subject = await start(right, { target: { delay: { kind: 'uniform', min: 0, max: 0.5 } } });
+  const context = {
+    subject,
+    probe: { ...PROBE, safeQuorum: 1 },
+    isTimed: true,
+    timing: async () => timingOf(377),
+    outage: failing('no outage'),
+  };
+  expect(await CHECKS.find(({ id }) => id === 'delay-range')!.run(context)).toMatchObject({ verdict: 'pass' });
+});
 
 const NEEDS = ['writes', 'followers', 'two followers', 'all followers', 'reads', 'copies', 'safe copies', 'remove', 'control'] as const;
 

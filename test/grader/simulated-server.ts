@@ -10,6 +10,7 @@ export type Mistake =
   | 'none'
   | 'waits for all'
   | 'waits for one more'
+  | 'waits in list order'
   | 'counts itself'
   | 'one by one'
   | 'one by one, early return'
@@ -81,7 +82,7 @@ export function timedWrite(server: SimulatedServer, quorum: number, prng: Prng):
     free = leader.wait(acked + message());
     acks.push(free);
   }
-  const inOrder = [...acks].sort((a, b) => a - b);
+  const inOrder = acks.slice(0, mistake === 'waits in list order' ? quorum : followers).sort((a, b) => a - b);
   const need = mistake === 'ignores the switch' ? Math.min(STUCK_QUORUM, followers) : quorum;
   const counted = {
     'waits for all': followers,

@@ -62,6 +62,7 @@ describe('a mistake is caught by its judge', () => {
   test.each([
     ['waits for all', 'timing', 'late'],
     ['waits for one more', 'timing', 'late'],
+    ['waits in list order', 'timing', 'same-followers'],
     ['counts itself', 'timing', 'early'],
     ['acks before the delay', 'timing', 'early'],
     ['delays the ack', 'timing', 'slow-acks'],
@@ -72,6 +73,12 @@ describe('a mistake is caught by its judge', () => {
     ['fixed delays', 'delays', 'fixed'],
   ] as const)('%s: %s is %s', (mistake, judge, kind) => {
     expect(verdicts(mistake, QUIET, 15)[judge]()).toEqual(Array(15).fill(kind));
+  });
+
+  test('on a busy machine, only a leader that waits in the order of its list is said to wait for the same followers', () => {
+    expect(verdicts('waits in list order', BUSY, 10, 150).timing()).toEqual(Array(10).fill('same-followers'));
+    for (const mistake of ['fixed delays', 'one by one, early return', 'waits for all', 'answers late'] as const)
+      expect(verdicts(mistake, BUSY, 10).timing(), mistake).not.toContain('same-followers');
   });
 
   test('one delay for all, or for each, is not taken for delays drawn again, however busy or slow the servers are', () => {

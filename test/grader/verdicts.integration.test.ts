@@ -165,6 +165,8 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   // When followers get a write, and when the leader acknowledges it.
   'waits for all': { mistake: 'waits for all' },
   'waits for one more': { mistake: 'waits for one more' },
+  'waits in the order of its list': { mistake: 'waits in list order' },
+  'waits in the order of its list, at a quorum of 2 that cannot be set': { mistake: 'waits in list order', fixedAt: 2 },
   'counts itself': { mistake: 'counts itself' },
   'sends to one follower after the other': { mistake: 'one by one' },
   'sends to one after the other, and answers at the quorum': { mistake: 'one by one, early return' },
@@ -260,6 +262,14 @@ test('the verdicts on servers with a known mistake, and on correct ones just bes
   }
   expectSoundText({ text: texts.join('\n') });
   await expect(`${texts.join('\n\n')}\n`).toMatchFileSnapshot('golden/verdicts/verdicts.snap.txt');
+});
+
+test('longer delays are asked for only while they are short', () => {
+  const { subject } = contextOf({ fixedAt: 3, target: { delay: null } });
+  const adviceAt = (longestMs: number): string =>
+    Object.assign(subject, { pace: { ...subject.pace, visibleMs: 200, longestMs } }).delayAdvice;
+  expect(adviceAt(10)).toContain('delays of 0 to 200 ms');
+  expect(adviceAt(1_300)).toContain('long enough');
 });
 
 /** Returns which verdict there is from which number on, like `0 unclear, 21 late`. */

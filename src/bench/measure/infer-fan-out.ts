@@ -14,11 +14,12 @@ import type { LabResult } from './result-schema.ts';
  * - `one fewer`: the same with one follower fewer, because the leader counts itself
  * - `all`: all followers, whatever the quorum is
  * - `none`: no follower
+ * - `same followers`: as many as the quorum says, but always the same ones instead of the fastest
  * - `one first`: a certain follower, and then the rest of the quorum, for which the others receive it at once
  * - `in turn`: the quorum, and a follower receives the write only when the one before has acknowledged it
  * - `all in turn`: the same for all followers, whatever the quorum is
  */
-export type FanOutStrategy = 'quorum' | 'one fewer' | 'all' | 'none' | 'one first' | 'in turn' | 'all in turn';
+export type FanOutStrategy = 'quorum' | 'one fewer' | 'all' | 'none' | 'same followers' | 'one first' | 'in turn' | 'all in turn';
 
 export interface FanOut {
   /** The strategy. */
@@ -46,7 +47,16 @@ export interface FanOutEvidence {
   readonly single: SingleWrites | null;
 }
 
-const STRATEGIES: readonly FanOutStrategy[] = ['quorum', 'one fewer', 'all', 'none', 'one first', 'in turn', 'all in turn'];
+const STRATEGIES: readonly FanOutStrategy[] = [
+  'quorum',
+  'one fewer',
+  'all',
+  'none',
+  'same followers',
+  'one first',
+  'in turn',
+  'all in turn',
+];
 
 /** With fewer rows, several strategies fit if the program itself takes some time. */
 export const MIN_ROWS = 3;
@@ -143,7 +153,9 @@ function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null 
   // A leader that waits for no follower needs almost no time, even for one write after the other.
   const queued = STRATEGIES.filter((strategy) => inFlight > 1 && strategy !== 'none');
   const fits = [...STRATEGIES.map((strategy) => fitOf(strategy, false)), ...queued.map((strategy) => fitOf(strategy, true))];
-  const [best, next] = fits.sort((a, b) => a.misfit - b.misfit);
+  // This curve lies between others, so it would keep them from fitting clearly best even if the single writes rule it out.
+  const rivals = fits.filter(({ fanOut }) => fanOut.way !== 'same followers' || isConsistent(fanOut, evidence));
+  const [best, next] = rivals.sort((a, b) => a.misfit - b.misfit);
   if (best === undefined || next === undefined) return null;
   return best.misfit <= tolerance.misfit && next.misfit > best.misfit + MIN_MISFIT_MARGIN ? best.fanOut : null;
 }
@@ -169,8 +181,8 @@ function isConsistent({ way: strategy, isQueued }: FanOut, evidence: FanOutEvide
   // On a busy machine, a load is slower than single writes whatever the leader does.
   if (!isQueued && queueing?.isBusy === false) return false;
   const holders = holdersOf(single);
-  // The curve of `one first` is close to that of a slow leader that waits for its quorum.
-  if (single === null || holders.length === 0) return strategy !== 'one first';
+  // These curves are close to that of a slow leader that waits for its quorum.
+  if (single === null || holders.length === 0) return strategy !== 'one first' && strategy !== 'same followers';
   const minHolders = Math.min(...holders.map(({ length }) => length));
   const constantHolders = constantHoldersOf(single).length;
   switch (strategy) {
@@ -183,6 +195,8 @@ function isConsistent({ way: strategy, isQueued }: FanOut, evidence: FanOutEvide
     case 'all':
     case 'all in turn':
       return minHolders === delays.length;
+    case 'same followers':
+      return constantHolders >= single.quorum && constantHolders < delays.length;
     case 'one first':
       // Only at quorum 1 does a write wait for the fixed follower alone, so that the holders set it apart from the others.
       return single.quorum === 1 && constantHolders >= 1 && minHolders < delays.length;
@@ -203,6 +217,8 @@ function predictedWaitMs(strategy: FanOutStrategy, delays: readonly Distribution
       return expectedKth(delays, delays.length);
     case 'none':
       return 0;
+    case 'same followers':
+      return expectedKth(delays.slice(0, quorum), quorum);
     case 'one first':
       return meanMs + expectedKth(delays.slice(1), Math.max(0, quorum - 1));
     case 'in turn':

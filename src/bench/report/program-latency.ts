@@ -15,6 +15,7 @@ const WAYS: Readonly<Record<FanOutStrategy, (followers: number) => string>> = {
   'one fewer': () => 'counts itself, and waits for one follower fewer than its quorum says',
   all: (followers) => `waits for all ${followers} followers, whatever its quorum is`,
   none: () => 'responds before a follower has stored the write',
+  'same followers': () => 'always waits for the same followers, and not for the fastest ones',
   'one first': () => 'waits for one follower before it sends the write to the others',
   'in turn': () => 'sends a write to one follower after the other',
   'all in turn': (followers) => `sends a write to one follower after the other, and waits for all ${followers}`,
@@ -76,6 +77,8 @@ function adviceOn(curve: LabCurve, { way }: FanOut): string[] {
       return ['If the leader fails then, an acknowledged write can be lost.'];
     case 'all':
       return [`If it responded after ${count(lowest, 'acknowledgement')}, ${wouldTake}.`];
+    case 'same followers':
+      return [...constantHolders(curve), `If the leader counted the acknowledgements of all followers as they arrive, ${wouldTake}.`];
     case 'one first':
       return [...constantHolders(curve), `If the leader sent a write to all followers at once, ${wouldTake}.`];
     case 'in turn':
@@ -95,7 +98,9 @@ function constantHolders({ single, delays }: LabCurve): string[] {
 
 function possibleCauses(curve: LabCurve): string[] {
   const [above, below] = [farFromModel(curve, 'above'), farFromModel(curve, 'below')];
+  const hasFavourites = constantHolders(curve).length > 0 && constantHoldersOf(curve.single).length < curve.delays.length;
   const slower = [
+    ...(hasFavourites ? ['the leader always waits for the same followers'] : []),
     'the leader waits for more followers than its quorum',
     'it does not send to all followers at once',
     QUEUE,

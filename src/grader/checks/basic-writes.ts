@@ -1,6 +1,6 @@
 /** The checks of plain reads and writes: a value can be read back, and only the leader accepts writes. */
 
-import { isRouteMissing, shows } from '../../labs/api/client.ts';
+import { isRouteMissing, type Reply, shows } from '../../labs/api/client.ts';
 import { wordsOf } from '../../labs/api/exchange.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { quantileOf } from '../../lib/distribution.ts';
@@ -104,9 +104,8 @@ export const LEADER_ONLY: Check = {
   title: 'Only the leader accepts writes',
   about: 'If two nodes accept writes, their data differ, and nothing makes them equal again.',
   needs: ['writes', 'followers'],
-  run: async ({ subject }) => {
-    const { api, leader, followers, pace } = subject;
-    const namesOf = (some: readonly { readonly peer: LabNode }[]) => some.map(({ peer }) => peer.name).join(', ');
+  run: async ({ subject, probe }) => {
+    const { api, leader, followers } = subject;
     const attempts = await Promise.all(
       followers.map(async (peer) => {
         const [key, value] = [subject.newKey('follower'), subject.newValue()];
@@ -114,18 +113,7 @@ export const LEADER_ONLY: Check = {
       }),
     );
     const took = attempts.filter(({ reply }) => reply.outcome === 'success');
-    if (took.length > 0) {
-      // A follower may answer before the leader has the write that it forwards.
-      const missing = await subject.pollForMismatches(new Map(took.map(({ key, value }) => [key, value])), [leader], pace.settleMs);
-      if (missing.length === 0) return pass(`${namesOf(took)} forwarded the write to the leader, which has it.`);
-      const kept = took.filter(({ key }) => missing.some((item) => item.key === key));
-      return failed(
-        'no role',
-        `${namesOf(kept)} answered a client's write with success, ` +
-          `and the leader does not have the value ${(pace.settleMs / 1000).toFixed(0)} s later.`,
-        kept.flatMap(({ key, reply }) => [reply, ...missing.filter((item) => item.key === key)]),
-      );
-    }
+    if (took.length > 0) return judgeAccepted(subject, probe, took);
     const silent = attempts.filter(({ reply }) => reply.outcome === 'unanswered');
     if (silent.length > 0)
       return failed('no response', `${namesOf(silent)} did not answer a client's write at all, where a refusal was expected.`, silent);
@@ -150,3 +138,47 @@ export const LEADER_ONLY: Check = {
     return pass(`Every follower refused a client's write, with ${statuses.join(', ')}.`);
   },
 };
+
+interface FollowerWrite {
+  readonly peer: LabNode;
+  readonly key: string;
+  readonly value: string;
+  readonly reply: Reply;
+}
+
+function namesOf(writes: readonly FollowerWrite[]): string {
+  return writes.map(({ peer }) => peer.name).join(', ');
+}
+
+/** Judges writes whose responses look like a success. Some programs also refuse with status 200, so only reads show what happened. */
+async function judgeAccepted(
+  subject: SystemUnderTest,
+  { unreadable }: ProbeResult,
+  writes: readonly FollowerWrite[],
+): Promise<CheckFinding> {
+  const { api, leader, followers, pace } = subject;
+  // A follower may respond before it has stored the write, or before the leader has the write that it forwards.
+  const readBack = (node: LabNode, { key, value }: FollowerWrite) =>
+    api.readUntil(node, key, (each) => shows(each, value), subject.pollOptions(pace.settleMs));
+  const seen = await Promise.all(
+    writes.map(async (write) => {
+      const [atFollower, atLeader] = await Promise.all([readBack(write.peer, write), readBack(leader, write)]);
+      return { ...write, atFollower, atLeader };
+    }),
+  );
+  const notForwarded = seen.filter(({ atLeader, value }) => !shows(atLeader, value));
+  const [first] = notForwarded;
+  if (first === undefined) return pass(`${namesOf(writes)} forwarded the write to the leader, which has it.`);
+  const stored = notForwarded.filter(({ atFollower, value }) => shows(atFollower, value));
+  if (stored.length > 0) {
+    return failed(
+      'no role',
+      `${namesOf(stored)} stored a client's write, and the leader does not have the value ${(pace.settleMs / 1000).toFixed(0)} s later.`,
+      stored.flatMap(({ reply, atFollower, atLeader }) => [reply, atFollower, atLeader]),
+    );
+  }
+  const response = `${namesOf(notForwarded)} responded to a client's write with ${first.reply.status} (${wordsOf(first.reply)})`;
+  const noReads = readsMissing(unreadable, followers);
+  if (noReads !== null) return unknown(`${response}. ${noReads}`);
+  return pass(`${response}, and did not store it. Clients may take that for a success, so prefer a status such as 403.`);
+}

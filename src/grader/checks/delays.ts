@@ -2,9 +2,9 @@
 
 import type { LabExchange } from '../../labs/api/exchange.ts';
 import type { LabNode } from '../../labs/servers.ts';
-import { formatDistribution, quantileOf } from '../../lib/distribution.ts';
-import { type Check, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
-import { safeWrites } from '../harness/measure-timing.ts';
+import { type Distribution, formatDistribution, quantileOf } from '../../lib/distribution.ts';
+import { type Check, type CheckContext, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
+import { safeWrites, watchSingleWrites } from '../harness/measure-timing.ts';
 import type { WatchedWrite } from '../harness/watch-write.ts';
 import { judgeDelays, judgeSending } from '../inference/arrival-order.ts';
 import { judgeRange, mayBeRange } from '../inference/delay-range.ts';
@@ -75,8 +75,13 @@ export const OWN_DELAY: Check = {
           .map(({ name }, index) => `${name} about ${delays.delaysMs[index]?.toFixed(0)} ms`)
           .join(', ');
         if (context.subject.isDelayGuessed) return unknown(`Each follower always takes the same (${each}). ${GUESSED}`, figures);
+        if (delay === null)
+          return unknown(
+            `Not tested: each follower always takes the same (${each}), and the delays are unknown: see delay-range.`,
+            figures,
+          );
         // Short random delays would be hidden by constant differences between the machines of the followers.
-        if (delay === null || quantileOf(delay, 0.75) - quantileOf(delay, 0.25) < MIN_DRAWN * delays.acrossWritesMs)
+        if (quantileOf(delay, 0.75) - quantileOf(delay, 0.25) < MIN_DRAWN * delays.acrossWritesMs)
           return unclear(`Not tested: each follower always takes the same (${each}).`, context.subject, figures);
         return failed(
           'fixed delay',
@@ -119,9 +124,8 @@ export const DELAY_RANGE: Check = {
           : 'name the delays that your servers simulate, for example --delay 0-100';
       return unknown(`Not tested: ${advice}.`);
     }
-    const timing = await context.timing();
-    const { diagnosis } = timing;
-    const writes = safeWrites(timing, context.probe);
+    const { diagnosis } = await context.timing();
+    const writes = await writesForRange(context, delay);
     const figures = arrivalFigures(writes, subject.followers);
     if (diagnosis.kind === 'slow-acks') return unknown(ACKS_ARE_DELAYED, figures);
     const range = judgeRange(writes, delay, subject.pace.overheadMs);
@@ -170,6 +174,14 @@ export const DELAY_RANGE: Check = {
     }
   },
 };
+
+/** Returns the shared measurement, or single writes if its concurrent ones may have left the range by delaying each other. */
+async function writesForRange(context: CheckContext, stated: Distribution): Promise<readonly WatchedWrite[]> {
+  const { subject, probe } = context;
+  const writes = safeWrites(await context.timing(), probe);
+  if (subject.pace.concurrency === 1 || judgeRange(writes, stated, subject.pace.overheadMs).kind === 'in-range') return writes;
+  return judgeSending(writes).kind === 'one-by-one' ? writes : watchSingleWrites(subject, probe);
+}
 
 const SHOWN_WRITES = 8;
 

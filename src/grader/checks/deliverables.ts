@@ -19,7 +19,8 @@ export const ANALYSIS: Check = {
     'The assignment asks for the mean latency at each write quorum. ' +
     'kvctl sets delays of its own, so it compares how the latency changes with the quorum, and not the values.',
   needs: ['writes', 'followers'],
-  run: async ({ subject }) => {
+  run: async (context) => {
+    const { subject } = context;
     const { handedIn, ownDelay = null } = subject.target;
     if (handedIn === undefined) return doesNotApply(NO_FILES);
     const { tables, plots, runs } = handedIn;
@@ -42,6 +43,8 @@ export const ANALYSIS: Check = {
     const figures = figuresWith(table);
     const values = `${tableText(table)} ${curveText(measured)}`.trim();
     if (verdict.kind === 'fits') return pass(values, figures);
+    if (verdict.kind === 'differs' && context.isTimed && (await context.timing()).diagnosis.kind === 'unclear')
+      return unknown(`Not compared: the latencies that kvctl measured may be noise (see at-quorum). ${values}`, figures);
     return verdict.kind === 'differs'
       ? failed('other experiment', `${verdict.why} ${values}`, [], figures)
       : unknown(`Not compared: ${verdict.why} ${values}`, figures);

@@ -3,12 +3,13 @@
 import type { LabExchange } from '../../labs/api/exchange.ts';
 import { list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
+import type { Cause } from '../harness/failure-hints.ts';
 import type { Timing } from '../harness/measure-timing.ts';
 import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import type { WatchedWrite } from '../harness/watch-write.ts';
 import { judgeDelays, judgeSending } from '../inference/arrival-order.ts';
 import { quorumRows, type Rule } from '../inference/quorum-timing.ts';
-import { type AnsweredWrite, isAnswered, ranksAtResponse } from '../inference/timed-write.ts';
+import { type AnsweredWrite, isAnswered, isComplete, ranksAtResponse } from '../inference/timed-write.ts';
 
 export const AT_QUORUM: Check = {
   id: 'at-quorum',
@@ -36,6 +37,7 @@ const NEGLIGIBLE_MS = 30;
 const OBSERVATIONS: Readonly<Record<string, string>> = {
   early: 'Some writes succeeded before as many of these followers had them as the quorum asks for.',
   late: 'Success came later than the quorum asks for.',
+  'same-followers': 'Success always waited for the same followers.',
   'ignores-switch': 'Success came at the same number of followers at every quorum.',
 };
 
@@ -50,7 +52,8 @@ export function whyQuorumUntestable(
 ): string | null {
   if (target.whyQuorumUnclear != null) return `Not tested: ${target.whyQuorumUnclear}.`;
   const [variable = ''] = target.variables ?? [];
-  if (canSetQuorum && target.guessed?.includes(variable) && diagnosis.rule?.kind !== 'quorum') {
+  const obeysQuorum = diagnosis.rule?.kind === 'quorum' || diagnosis.kind === 'same-followers';
+  if (canSetQuorum && target.guessed?.includes(variable) && !obeysQuorum) {
     return (
       `Not tested: ${variable} appears only in the source code, and may not set the write quorum. Add the variable that does to the ` +
       "leader's `environment` in the Compose file."
@@ -77,6 +80,8 @@ function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes }: Timing):
       return tooEarly(diagnosis, writes);
     case 'late':
       return tooLate(diagnosis, writes, all);
+    case 'same-followers':
+      return sameFollowers(diagnosis, subject, figures);
     case 'slow-answer':
       return failed(
         'late look',
@@ -124,6 +129,8 @@ function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes }: Timing):
             'Success then comes at that moment at every quorum.',
           figures,
         );
+      if (subject.hasLongDelays && writes.some((write) => isAnswered(write) && isComplete(write)))
+        return unclear('Not tested: the times of the responses do not show which followers the leader waits for.', subject, figures);
       return unclear(
         `Not tested: ${diagnosis.why}, because a follower can be read here only every ${subject.pace.pollMs.toFixed(0)} ms.`,
         subject,
@@ -140,7 +147,7 @@ function tooEarly({ proofs, rule }: DiagnosisOf<'early'>, writes: readonly Watch
   const all = writes.filter((write) => write.quorum === quorum).length;
   const shown = quorum === 1 ? 'no follower' : `fewer than ${quorum} followers`;
   return failed(
-    'too early',
+    earlyCauseOf(rule),
     `Success comes too early: at quorum ${quorum}, ${shown} had the value yet when ${early} of ${all} writes were acknowledged.${tooFewHint(rule)}`,
     proofs.slice(0, 2).flatMap(earlyRequests),
     tableOf(writes),
@@ -148,18 +155,29 @@ function tooEarly({ proofs, rule }: DiagnosisOf<'early'>, writes: readonly Watch
 }
 
 function tooLate(diagnosis: DiagnosisOf<'late'>, writes: readonly WatchedWrite[], followers: number): CheckFinding {
-  const { example, lateMs, quorum, waitsForAll } = diagnosis;
+  const { example, lateMs, quorum, waitsForAll, rule } = diagnosis;
+  const otherCause = rule?.kind === 'quorum' && rule.offset === 1 ? 'waits for more' : null;
   const figures = tableOf(writes);
   const whom = waitsForAll ? `all ${followers} followers` : 'more followers than the quorum asks for';
   const when = `at quorum ${quorum} it responds about ${lateMs.toFixed(0)} ms after the quorum is reached`;
   const finding = failed(
-    waitsForAll ? 'waits for all' : 'waits for more',
+    waitsForAll ? 'waits for all' : otherCause,
     `The leader waits for ${whom}: ${when}. ${latencyByQuorumText(figures)}`.trim(),
     lateRequests(example),
     figures,
   );
   // A leader that sends to one follower after the other answers after the last one.
   return waitsForAll && judgeSending(writes).kind === 'one-by-one' ? { ...finding, followsFrom: ['concurrent-replication'] } : finding;
+}
+
+function sameFollowers(
+  { awaited, quorum, example }: DiagnosisOf<'same-followers'>,
+  { followers }: SystemUnderTest,
+  figures: readonly Figures[],
+): CheckFinding {
+  const names = list(followers.filter((_, index) => awaited.includes(index)).map(({ name }) => name));
+  const finding = `At quorum ${quorum}, the leader always waits for ${names}, and not for the fastest ${quorum === 1 ? 'follower' : quorum}.`;
+  return failed('list order', `${finding} ${latencyByQuorumText(figures)}`.trim(), lateRequests(example), figures);
 }
 
 /** On a slow machine a short pause of the leader cannot be distinguished from its work, so it is not reported as a fault. */
@@ -179,6 +197,12 @@ function tableOf(writes: readonly WatchedWrite[]): Figures[] {
     followers_at_answer: round(meanRank),
     too_early: early,
   }));
+}
+
+function earlyCauseOf(rule: Rule | null): Cause | null {
+  if (rule === null) return null;
+  if (rule.kind === 'fixed') return rule.rank === 0 ? 'no wait' : null;
+  return rule.offset < 0 ? 'too early' : null;
 }
 
 function tooFewHint(rule: Rule | null): string {
@@ -227,13 +251,14 @@ export const AFTER_QUORUM: Check = {
       const losslessQuorums = [...quorumsOf(false).difference(quorumsOf(true))];
       const keys = new Set(lost.map(({ key }) => key));
       const examples = acknowledged.filter(({ key }) => keys.has(key)).slice(0, 4);
-      const advice =
-        lost.length === keys.size * followers.length
-          ? 'They came to no follower at all: does the leader send them?'
-          : 'Look at what becomes of the requests that are still under way when the leader answers.';
+      const reachedNone = lost.length === keys.size * followers.length;
+      const otherCause = reachedNone ? null : 'cancelled requests';
+      const advice = reachedNone
+        ? 'They came to no follower at all: does the leader send them?'
+        : 'Look at what becomes of the requests that are still under way when the leader answers.';
       const neverReached = figures.filter((row) => row.lost_writes === acknowledged.length).map(({ follower }) => follower);
       return failed(
-        neverReached.length > 0 ? 'no address' : 'cancelled requests',
+        neverReached.length > 0 ? 'no address' : otherCause,
         `${keys.size} of ${acknowledged.length} acknowledged writes ${keys.size === 1 ? 'was' : 'were'} still missing on a follower ` +
           `after ${(pace.settleMs / 1000).toFixed(0)} s. ` +
           `${losslessQuorums.length === 0 ? '' : `None was lost at quorum ${list(losslessQuorums.map(String))}. `}` +

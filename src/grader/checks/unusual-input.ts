@@ -1,9 +1,10 @@
 /** The checks of unusual input: odd keys and values, and broken requests. */
 
-import { shows } from '../../labs/api/client.ts';
+import { replyOf, shows } from '../../labs/api/client.ts';
 import { isCrash, type LabExchange } from '../../labs/api/exchange.ts';
 import { renderRequest } from '../../store/api/labs/call.ts';
 import { type Check, failed, pass, unknown } from '../harness/check.ts';
+import type { Cause } from '../harness/failure-hints.ts';
 import { mapConcurrently, type SystemUnderTest } from '../harness/system-under-test.ts';
 
 /** Most keys contain fresh text, so that earlier runs do not matter. The few that cannot are read before they are written. */
@@ -80,7 +81,10 @@ export const ODD_KEYS_CHECK: Check = {
     );
     if (wrong.size > 0) {
       return failed(
-        'raw key',
+        causeOf(
+          [...wrong.values()].flat().map(({ key }) => key),
+          subject,
+        ),
         [...wrong].map(([what, items]) => `What ${what}: ${items.map(({ name }) => name).join(', ')}.`).join(' '),
         [...wrong.values()].flat().flatMap(({ requests }) => requests),
       );
@@ -97,6 +101,15 @@ export const ODD_KEYS_CHECK: Check = {
     return pass(`${taken.length} odd keys and values came back from every node as they went in${note}.`);
   },
 };
+
+/** Returns the cause to which the keys that failed point. */
+function causeOf(keys: readonly string[], { api }: SystemUnderTest): Cause | null {
+  if (keys.some((key) => key in {})) return 'object as store';
+  if (![api.mapping.read, api.mapping.write].some(({ path }) => path.includes('{key}'))) return null;
+  // Every route matches a space, which only has to be decoded.
+  if (keys.some((key) => key.includes(' '))) return 'raw key';
+  return keys.some((key) => key.includes('/')) ? 'slash in route' : null;
+}
 
 interface OddBody {
   readonly name: string;
@@ -149,7 +162,7 @@ export const ODD_BODIES_CHECK: Check = {
         `These bodies cause a server error (status 500 or above, or no response): ${namesOf(crashed)}.`,
         crashed,
       );
-    const took = answers.filter(({ mustFail, status }) => mustFail && status !== null && status >= 200 && status <= 299);
+    const took = answers.filter((answer) => answer.mustFail && replyOf(answer).outcome === 'success');
     if (took.length > 0)
       return failed('default value', `A write without a value is answered with success: a body of ${namesOf(took)}.`, took);
     const remark =

@@ -105,8 +105,15 @@ export function pass(why: string, figures: readonly Figures[] = []): CheckFindin
 /** A request, or what was learnt by one. */
 type Evidence = LabExchange | { readonly reading: LabExchange } | { readonly reply: LabExchange };
 
-export function failed(cause: Cause, why: string, evidence: readonly Evidence[], figures: readonly Figures[] = []): CheckFinding {
-  return { verdict: 'fail', why, cause: CAUSES[cause], requests: evidence.slice(0, MAX_REQUESTS).map(requestOf), figures };
+/** `cause` is null if the evidence points to none. */
+export function failed(cause: Cause | null, why: string, evidence: readonly Evidence[], figures: readonly Figures[] = []): CheckFinding {
+  return {
+    verdict: 'fail',
+    why,
+    ...(cause !== null && { cause: CAUSES[cause] }),
+    requests: evidence.slice(0, MAX_REQUESTS).map(requestOf),
+    figures,
+  };
 }
 
 function requestOf(evidence: Evidence): LabExchange {

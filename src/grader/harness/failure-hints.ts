@@ -14,13 +14,17 @@ export const CAUSES = {
   'no role': 'The follower handles the requests of clients like the leader: check the role before anything is stored.',
   'role too late': 'The handler stores the value before it checks the role.',
   'no response': 'The follower forwards the write to an address that does not respond.',
-  'held lock': 'The program holds a lock while it waits for another node, or two threads change the same data without one.',
+  'held lock': 'The program holds a lock while it waits for another node, or all its threads are waiting.',
+  'overtaken write': 'A follower rejects a write that a newer one has overtaken: it must also confirm a write that it ignores.',
   'one connection': 'The server handles one connection at a time: in Python, `HTTPServer` does, and `ThreadingHTTPServer` does not.',
   'one write': 'The leader holds a lock while it waits for its followers: release it before the messages are sent.',
   // The quorum.
   'waits for all': 'In Python, the end of `with ThreadPoolExecutor()` waits for all tasks; in JavaScript, `Promise.all` does.',
   'waits for more': 'The leader compares the number of responses with `>` instead of `>=`.',
   'too early': 'The leader counts itself as a follower, or it does not wait for its requests, because an `await` or a `join` is missing.',
+  'no wait':
+    'The leader does not wait for its requests, because an `await` or a `join` is missing, or followers confirm before they store.',
+  'list order': 'The leader waits for the responses in the order of its list: count them as they arrive, in Python with `as_completed`.',
   'late look': 'The leader counts the responses only from time to time, in a loop with `sleep`.',
   'delayed response': 'The follower waits before it responds: the delay belongs in the leader, before each message.',
   'constant quorum': 'The quorum is a constant in the program, or the program reads it from another variable.',
@@ -45,7 +49,9 @@ export const CAUSES = {
   'delete of nothing': 'The program deletes a key without checking that it exists: in Python, use `store.pop(key, None)` instead of `del`.',
   'delete of the last': 'A search without a result returns the index -1, which stands for the last element.',
   // Unusual input.
-  'raw key': 'The program does not decode the key from the path, or stores keys in a JavaScript object instead of a `Map`.',
+  'raw key': 'The program does not decode the key from the path.',
+  'object as store': 'The program stores keys in a JavaScript object instead of a `Map`.',
+  'slash in route': 'The route does not match a key with a slash: use `{key:path}` in FastAPI, or `<path:key>` in Flask.',
   'raw address':
     'The leader puts the key into an address without encoding it: use `quote` in Python or `encodeURIComponent` in JavaScript.',
   'unchecked body': 'The program reads members of the body without checking that it is an object that has them.',
@@ -64,7 +70,7 @@ export const CAUSES = {
     'The leader numbers its writes from 1 again, and the followers have higher numbers from before: store the last number, too.',
   // What was handed in besides the servers.
   'other experiment':
-    'The experiment did not restart the leader with each quorum, or it measured the replication and not the time until the client gets its response.',
+    'The experiment did not restart the servers with each quorum, or it measured the replication and not the time until the client gets its response.',
   'test order': 'The test expects data of an earlier run, or reads a follower before the write has reached it.',
 } as const;
 

@@ -25,11 +25,10 @@ const WRITES_AT_FIXED = 60;
  */
 const MAX_ROUNDS = 4;
 const MAX_ROUNDS_FOR_ARRIVALS = 2;
-/** After this time, in ms, no further round is begun. */
+/** After writes were watched for this time, in ms, no further round is begun. */
 const MAX_MS = 20_000;
 
 export async function measureTiming(subject: SystemUnderTest, probe: ProbeResult): Promise<Timing> {
-  const startMs = performance.now();
   const { pace, followers, canSetQuorum } = subject;
   // If writes get lost, each missing one would be waited for, so the time for it is cut short.
   if (probe.lost.length > 0) subject.pace = { ...pace, watchMs: pace.pollMs + 2 * pace.marginMs };
@@ -37,6 +36,8 @@ export async function measureTiming(subject: SystemUnderTest, probe: ProbeResult
   // Without a way to set the quorum, `useQuorum` leaves it as it is.
   const quorums = canSetQuorum ? new Set([1, Math.ceil(all / 2), all]) : [all];
   const writes: WatchedWrite[] = [];
+  const lost = [...probe.lost];
+  let watchedMs = 0;
   for (let round = 1; ; round++) {
     const measured = new Set<number | null>();
     for (const quorum of quorums) {
@@ -46,17 +47,28 @@ export async function measureTiming(subject: SystemUnderTest, probe: ProbeResult
       measured.add(subject.quorum);
       subject.onDetail(`watching when writes arrive${round === 1 ? '' : ', again because it was unclear'}`);
       const wanted = Array.from({ length: canSetQuorum ? WRITES_AT_EACH : WRITES_AT_FIXED });
-      writes.push(...(await mapConcurrently(wanted, pace.concurrency, () => watchWrite(subject))));
+      const startMs = performance.now();
+      const watched = await mapConcurrently(wanted, pace.concurrency, () => watchWrite(subject));
+      watchedMs += performance.now() - startMs;
+      writes.push(...watched);
+      // This cannot wait until the end, because the next quorum starts the followers without their data.
+      subject.onDetail('waiting for what is still under way');
+      lost.push(...(await findLost(subject, watched, lost.length > 0 ? pace.watchMs : pace.settleMs)));
     }
     const diagnosis = diagnoseTiming(writes, usualReadMs(writes));
     const rounds = diagnosis.kind === 'unclear' ? MAX_ROUNDS : MAX_ROUNDS_FOR_ARRIVALS;
-    if (round >= rounds || performance.now() - startMs > MAX_MS || !isWorthMore(subject, writes, diagnosis)) {
+    if (round >= rounds || watchedMs > MAX_MS || !isWorthMore(subject, writes, diagnosis)) {
       subject.pace = pace;
-      subject.onDetail('waiting for what is still under way');
-      const lost = await findLost(subject, writes, probe.lost.length > 0 ? pace.watchMs : pace.settleMs);
-      return { writes, diagnosis, lost: [...probe.lost, ...lost] };
+      return { writes, diagnosis, lost };
     }
   }
+}
+
+/** Watches writes one at a time, so that none waits for an earlier one, as it does at followers that apply a log in order. */
+export async function watchSingleWrites(subject: SystemUnderTest, { safeQuorum }: ProbeResult): Promise<WatchedWrite[]> {
+  await subject.useQuorum(safeQuorum ?? 1);
+  subject.onDetail('watching one write at a time');
+  return mapConcurrently(Array.from({ length: WRITES_AT_FIXED }), 1, () => watchWrite(subject));
 }
 
 /** Returns the writes of which every follower should have got each, so that what arrived first is not all that arrived. */

@@ -4,6 +4,7 @@
  * Invariant: every wait ends, by success, by its time limit or by the abort signal. The nodes that were stopped are remembered, so
  * that they can be started again.
  */
+
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type PollOptions, pollFor, until } from '../../io/wait.ts';
@@ -11,6 +12,7 @@ import { Api, type Reading, type Reply, shows } from '../../labs/api/client.ts';
 import type { ExchangeSettings } from '../../labs/api/exchange.ts';
 import { FIRST_PACE, type GradingPace } from '../../labs/polling-intervals.ts';
 import type { LabNode, NodeControl } from '../../labs/servers.ts';
+import { quantileOf } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { GradedServers } from './graded-servers.ts';
@@ -33,6 +35,8 @@ const WRITES_AT_ONCE = 4;
 /** How long a node may take to go down after it was stopped, and to answer after it was started, in ms. */
 const STOP_TIMEOUT_MS = 20_000;
 const START_TIMEOUT_MS = 60_000;
+/** The first writes nearly always show such a delay if the servers have those of the assignment, 0 to 1000 ms. */
+const LONG_DELAY_MS = 800;
 
 export class SystemUnderTest {
   readonly target: GradedServers;
@@ -82,8 +86,17 @@ export class SystemUnderTest {
     return this.control?.setQuorum !== undefined;
   }
 
+  /** True if the measured delays are so long that longer ones would show no more. */
+  get hasLongDelays(): boolean {
+    const { delay } = this.target;
+    // A busy machine makes short delays look long.
+    const longestMs = Math.min(this.pace.longestMs, delay === null ? Infinity : quantileOf(delay, 0.999));
+    return longestMs >= Math.max(LONG_DELAY_MS, 2 * this.pace.visibleMs);
+  }
+
   /** A sentence for the user about the delays that would be long enough to distinguish the followers. */
   get delayAdvice(): string {
+    if (this.hasLongDelays) return 'The delays are long enough. If this machine is busy, check again when it is idle.';
     if (this.canSetQuorum && this.target.delay !== null)
       return 'Either the servers do not use the delays that were set, or this machine is too busy.';
     // `visibleMs` is the delay that is needed to tell the followers apart; `longestMs` is the longest that was measured.
@@ -139,12 +152,12 @@ export class SystemUnderTest {
   }
 
   /**
-   * Restarts the leader with this write quorum, unless it has it already or its quorum cannot be set. A leader that refuses it
-   * gets the nearest one that it takes.
+   * Restarts all nodes with this write quorum, unless it is in force or cannot be set. Earlier writes are gone then. A leader that
+   * refuses it gets the nearest one that it takes.
    */
   async useQuorum(quorum: number): Promise<void> {
     if (this.control?.setQuorum === undefined || this.quorum === quorum) return;
-    this.onDetail(`starting the leader with a write quorum of ${quorum}`);
+    this.onDetail(`starting the servers with a write quorum of ${quorum}`);
     this.quorum = await this.control.setQuorum(quorum);
     this.quorumsSet.add(this.quorum);
     this.#recordSettings();

@@ -13,7 +13,7 @@
  */
 
 import { mean } from '../../bench/stats/statistics.ts';
-import { cdfOf, type Distribution, quantileOf } from '../../lib/distribution.ts';
+import { cdfOf, type Distribution, formatDistribution, quantileOf } from '../../lib/distribution.ts';
 import { isComplete, MIN_COMPLETE, middleOf, type TimedWrite, tooFew } from './timed-write.ts';
 
 export type RangeVerdict =
@@ -43,7 +43,7 @@ export function judgeRange(writes: readonly TimedWrite[], stated: Distribution, 
   const size = Math.max(rangeMs, quantileOf(stated, 0.5));
   const tooSmall: RangeVerdict = {
     kind: 'unclear',
-    why: `delays of ${size.toFixed(1)} ms are too small to be seen by reading every ${widthMs.toFixed(1)} ms`,
+    why: `delays of ${formatDistribution(stated)} ms are too short to be seen by reading every ${widthMs.toFixed(1)} ms`,
   };
   if (size < MIN_READS_TO_FAIL * widthMs) return tooSmall;
   const { certain, limit } = certainDistance(complete, stated, overheadMs);

@@ -14,9 +14,9 @@
  * the correct rule must fit best, but that is not enough: slow reads are compatible with every rule, and a busy machine delays responses
  * and reads alike. So the data must also show that responses at random times would often have been too early, and that these were not.
  *
- * Reliability (test/grader/timing-odds.slow.test.ts): `late` and `ignores-switch` need the correct rule to lose with p < 1e-6, and no
- * noise of a correct leader makes a wrong rule fit better in more than half of the writes. `early` rests on the direct proofs, and
- * `slow-answer` and `slow-acks` on the thresholds below, so that p does not apply to them.
+ * Reliability (test/grader/timing-odds.slow.test.ts): `late`, `same-followers` and `ignores-switch` need the correct rule to lose with
+ * p < 1e-6, and no noise of a correct leader makes a wrong rule fit better in more than half of the writes. `early` rests on the direct
+ * proofs, and `slow-answer` and `slow-acks` on the thresholds below, so that p does not apply to them.
  *
  * Source of the sign test: J. Arbuthnot (1710); p is the upper tail of a binomial distribution with probability 1/2.
  */
@@ -40,6 +40,8 @@ export type TimingDiagnosis<W extends TimedWrite = TimedWrite> =
     | { readonly kind: 'early'; readonly proofs: readonly W[] }
     /** The leader waits for more followers than the quorum. */
     | { readonly kind: 'late'; readonly waitsForAll: boolean; readonly example: W; readonly quorum: number; readonly lateMs: number }
+    /** At `quorum`, the leader waits for the followers with the indexes `awaited`, even if others are faster. */
+    | { readonly kind: 'same-followers'; readonly awaited: readonly number[]; readonly example: W; readonly quorum: number }
     /** The leader waits for the right follower, and then takes `lateMs` more to answer than the server needs for anything else. */
     | { readonly kind: 'slow-answer'; readonly lateMs: number; readonly example: W }
     /**
@@ -79,6 +81,8 @@ interface Fit {
   /** For each write, by how much the answer lies outside of what the rule allows, in ms. */
   readonly missesMs: readonly number[];
 }
+
+const CORRECT_RULE: Rule = { kind: 'quorum', offset: 0, minFollowers: 0 };
 
 /** The p-value below which the correct rule counts as refuted. */
 const P_TO_FAIL = 1e-6;
@@ -140,10 +144,11 @@ export function diagnoseTiming<W extends TimedWrite>(writes: readonly W[], readM
 
 /**
  * Tests the diagnoses in this order:
- * 1. `ignores-switch`, because such a leader is also early at high quorums and late at low ones, and this names the cause.
- * 2. `early`, because reads prove it, whichever rule fits.
- * 3. If the correct rule fits best: `slow-answer`, and only then `at-quorum`, whose test a slow leader also passes.
- * 4. `late`, if another rule refutes the correct one.
+ * 1. `same-followers`, unless responses are early, because a rule about the number of followers may fit such a leader by chance.
+ * 2. `ignores-switch`, because such a leader is also early at high quorums and late at low ones, and this names the cause.
+ * 3. `early`, because reads prove it, whichever rule fits.
+ * 4. If the correct rule fits best: `slow-answer`, and only then `at-quorum`, whose test a slow leader also passes.
+ * 5. `late`, if another rule refutes the correct one.
  */
 function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], followers: number, slowMs: number): TimingDiagnosis<W> {
   const proofs = known.filter((write) => isEarly(write, write.quorum));
@@ -154,6 +159,8 @@ function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], fo
       ? { kind: 'early', proofs, rule: null }
       : { kind: 'unclear', why: 'no write was seen at any follower', rule: null };
   const fits = fitRules(known, followers);
+  const sameFollowers = isProvenEarly ? null : detectSameFollowers(known, fits, followers);
+  if (sameFollowers !== null) return sameFollowers;
   const best = significantlyBest(fits, P_TO_IDENTIFY);
   if (best === null) return isProvenEarly ? { kind: 'early', proofs, rule: null, countsNoOthers: false } : tooClose(null);
 
@@ -170,8 +177,7 @@ function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], fo
   // Here even a single early response may be due to a follower that is not watched.
   const countsNoOthers = explainsNearlyAllWrites && followers <= MAX_FOLLOWERS && proofs.length === 0;
   const medianAfterQuorumMs = medianOf(known.map(timeAfterQuorumMs));
-  // A clearly late write that is no outlier: the upper quartile.
-  const example = known.toSorted((a, b) => timeAfterQuorumMs(b) - timeAfterQuorumMs(a))[Math.floor(known.length / 4)] as WithQuorum<W>;
+  const example = lateExampleOf(known);
   if (isCorrectRule(rule)) {
     if (overheadMs > slowMs && medianAfterQuorumMs > slowMs / 2)
       return { kind: 'slow-answer', lateMs: overheadMs, example, rule, countsNoOthers };
@@ -187,6 +193,42 @@ function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], fo
     return { kind: 'late', waitsForAll, example, quorum, lateMs, rule, countsNoOthers };
   }
   return tooClose(rule);
+}
+
+/** Recognises a leader that follows the correct rule as if, at each quorum, it had only that many followers. */
+function detectSameFollowers<W extends TimedWrite>(
+  known: readonly WithQuorum<W>[],
+  fits: readonly Fit[],
+  followers: number,
+): TimingDiagnosis<W> | null {
+  const awaitedAt = new Map(
+    [...Map.groupBy(known, ({ quorum }) => quorum)].map(([quorum, writes]) => [
+      quorum,
+      leastLateFollowers(writes, followers).slice(0, quorum),
+    ]),
+  );
+  const onlyAwaited = known.map((write) => ({
+    ...write,
+    arrivals: write.arrivals.filter((_, index) => awaitedAt.get(write.quorum)?.includes(index)),
+  }));
+  if (onlyAwaited.filter((write) => isEarly(write, write.quorum)).length >= MIN_PROOFS) return null;
+  const fit = fitRule(CORRECT_RULE, onlyAwaited, followers);
+  if (!fits.every((other) => signTestP(fit, other) < (isCorrectRule(other.rule) ? P_TO_FAIL : P_TO_IDENTIFY))) return null;
+  const quorum = Math.min(...awaitedAt.keys());
+  const awaited = (awaitedAt.get(quorum) ?? []).toSorted((a, b) => a - b);
+  return { kind: 'same-followers', awaited, quorum, example: lateExampleOf(known.filter((write) => write.quorum === quorum)), rule: null };
+}
+
+/** Returns the indexes of all followers, ordered by how often they still lacked a write after its response. */
+function leastLateFollowers(writes: readonly AnsweredWrite[], followers: number): number[] {
+  const timesLate = (index: number): number =>
+    writes.filter(({ arrivals, answerMs }) => (arrivals[index]?.afterMs ?? 0) >= answerMs).length;
+  return Array.from({ length: followers }, (_, index) => index).sort((a, b) => timesLate(a) - timesLate(b));
+}
+
+/** Returns a clearly late write that is no outlier: the upper quartile. */
+function lateExampleOf<W extends TimedWrite>(writes: readonly WithQuorum<W>[]): W {
+  return writes.toSorted((a, b) => timeAfterQuorumMs(b) - timeAfterQuorumMs(a))[Math.floor(writes.length / 4)] as W;
 }
 
 function tooClose(rule: Rule | null): TimingDiagnosis<never> {
@@ -257,12 +299,7 @@ function fitRules(writes: readonly WithQuorum<TimedWrite>[], followers: number):
   // Many programs count their acknowledgements only when a follower has answered, so they wait for at least one.
   const atLeastOne = { kind: 'quorum', offset: -1, minFollowers: 1 } as const;
   const rules = new Map<string, Rule>();
-  for (const rule of [
-    { kind: 'quorum', offset: 0, minFollowers: 0 } as const,
-    ...(quorums.length > 1 ? fixed : []),
-    ...offsetRules,
-    atLeastOne,
-  ]) {
+  for (const rule of [CORRECT_RULE, ...(quorums.length > 1 ? fixed : []), ...offsetRules, atLeastOne]) {
     const ranks = quorums.map((quorum) => awaitedFollowers(rule, quorum, followers)).join();
     if (!rules.has(ranks)) rules.set(ranks, rule);
   }

@@ -158,7 +158,13 @@ function upCommands(compose: ComposeStart, environment: Readonly<Record<string, 
     { services: Object.fromEntries(services), ...(Object.keys(networks).length === 0 ? {} : { networks }) },
     { lineWidth: 0, defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN' },
   );
-  return [`cat > ${OVERRIDE_FILE} <<'END'`, `${text}END`, composeCommand(compose, 'up', ['-d', '--build'])].join('\n');
+  // Without `down`, Compose would restart only the leader.
+  return [
+    `cat > ${OVERRIDE_FILE} <<'END'`,
+    `${text}END`,
+    composeCommand(compose, 'down', []),
+    composeCommand(compose, 'up', ['-d', '--build']),
+  ].join('\n');
 }
 
 function composeCommand(

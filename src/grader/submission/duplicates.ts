@@ -1,6 +1,6 @@
 /**
- * Finds submissions of a course with the same program. Comments, white space and the division into files do not count, so a
- * renamed copy is found. Names of variables do count. Pure.
+ * Finds submissions of a course with the same program. Comments, white space and the names of files do not count, so a
+ * renamed copy is found. Names of variables and the division into files do count. Pure.
  */
 import { createHash } from 'node:crypto';
 import type { SourceFile } from '../../labs/submission/source-settings.ts';

@@ -44,8 +44,9 @@ function found(files: readonly string[], none: string): string {
   return `see ${files.slice(0, SHOWN).join(', ')}${files.length > SHOWN ? ` and ${files.length - SHOWN} more` : ''}`;
 }
 
-/** Returns the latencies by quorum that kvctl measured, if it did at several. */
+/** Returns the latencies by quorum that kvctl measured, if it did at several. Without a verdict on their timing, they may be noise. */
 function measured(results: readonly CheckResult[]): string {
+  if (!results.some(({ id, verdict }) => id === 'at-quorum' && verdict !== 'unknown')) return '';
   const figuresOf = (check: string) => results.find(({ id }) => id === check)?.figures ?? [];
   const rows = [...figuresOf('at-quorum'), ...figuresOf('analysis')].flatMap(({ quorum, kvctl_ms: ms, mean_latency_ms: other = ms }) =>
     typeof quorum === 'number' && typeof other === 'number' ? [[quorum, other] as const] : [],

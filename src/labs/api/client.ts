@@ -78,7 +78,7 @@ export class Api {
   }
 }
 
-function replyOf(exchange: LabExchange): Reply {
+export function replyOf(exchange: LabExchange): Reply {
   const { status, answer } = exchange;
   if (status === null) return { ...exchange, outcome: 'unanswered' };
   const isSuccess = status >= 200 && status <= 299 && !saysNo(parsedOrText(answer));

@@ -117,7 +117,7 @@ export function preparationOf(row: RequestRow, before: RequestRow | undefined): 
   const { environment, stop, start } = changesBefore(row, before);
   const settings = assignments(environment ?? {});
   return [
-    ...(settings.length > 0 ? [`Start the leader with ${list(settings)}.`] : []),
+    ...(settings.length > 0 ? [`Start all servers again, the leader with ${list(settings)}.`] : []),
     ...(stop.length > 0 ? [`Stop ${list(stop)}.`] : []),
     ...(start.length > 0 ? [`Start ${list(start)} again.`] : []),
   ].join(' ');

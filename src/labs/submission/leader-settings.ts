@@ -1,5 +1,5 @@
 /**
- * Changes the write quorum and the delays of a submission as the lab's experiment does: by restarting the leader with other environment
+ * Changes the write quorum and the delays of a submission as the lab's experiment does: by restarting its nodes with other environment
  * variables. Many submissions are handed in with a quorum of all followers, at which the worst mistakes cannot be seen.
  *
  * The values are kvctl's, and a leader may refuse them: then it gets others, and at
@@ -21,7 +21,7 @@ export interface SubmittedSettings
     Pick<LabServers, 'delayValues'> {
   /** The submission's own control, with a `setQuorum` that also sets the delays. There is no `setQuorum` if the quorum cannot be set. */
   readonly control: NodeControl;
-  /** Sets longer delays, for servers at which these were not to be told apart; null if delays cannot be set. */
+  /** Sets longer delays, for servers at which these were not to be told apart; null if there are no longer ones to set. */
   readonly withLongerDelays: (() => Promise<SubmittedSettings>) | null;
 }
 
@@ -66,7 +66,7 @@ export async function leaderSettings(
       delayInOtherUnit: delay?.unit === null ? uniform(0, choice.unit === 's' ? maxMs / 1000 : 1000 * maxMs) : null,
       variables: [quorum.name, min, max],
       delayValues: variablesFor(choice),
-      withLongerDelays: () => settingsWith(Math.min(MAX_DELAY_MS, LONGER * maxMs)),
+      withLongerDelays: maxMs < MAX_DELAY_MS ? () => settingsWith(Math.min(MAX_DELAY_MS, LONGER * maxMs)) : null,
     };
   };
   return settingsWith(await longestDelay([submission.leader, ...followers], mapping, signal));

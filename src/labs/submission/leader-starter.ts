@@ -1,7 +1,8 @@
-/** Starts the leader of a submission again with another write quorum and other delays, and finds out which ones it takes. */
-import { fail, ok, type Result } from '../../lib/result.ts';
+/** Starts a submission again with another write quorum and other delays, and finds out which ones its leader takes. */
+import { type PollOptions, pollFor } from '../../io/wait.ts';
+import { ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
-import { Api, NOT_READY, type Reply, shows } from '../api/client.ts';
+import { Api, type Reply, shows } from '../api/client.ts';
 import { assignments } from '../api/exchange.ts';
 import type { DelaySettings, Unit, Variables } from '../compose/settings.ts';
 import { failedStart } from '../grading-error.ts';
@@ -9,8 +10,7 @@ import type { LabNode, LabServers } from '../servers.ts';
 import type { Submission } from './submission.ts';
 
 /** What has to be known of a submission. */
-export type Restartable = Pick<Submission, 'leader' | 'control' | 'settings' | 'restartLeader'> &
-  Partial<Pick<Submission, 'failureOutput'>>;
+export type Restartable = Pick<Submission, 'leader' | 'control' | 'settings' | 'restart'> & Partial<Pick<Submission, 'failureOutput'>>;
 
 /** A write that waits for one second takes at least this long, in ms. Timers may be early by a few. */
 const SECOND_MS = 990;
@@ -21,8 +21,8 @@ const SECOND_MS = 990;
 const UNIT_WRITES = [1, 5, 5];
 const SHOWN_MS = 2_000;
 export const WRITE_MS = 10_000;
-/** How long a leader may say that it is not ready, in ms: if it was restarted alone, and if its followers were restarted, too. */
-const ALONE_MS = 3_000;
+/** How long after a start a leader may fail writes, and how long if it says that it is not ready, in ms. */
+const CONNECT_MS = 5_000;
 const READY_MS = 20_000;
 const PAUSE_MS = 100;
 /** A key with a value at every leader that was started here. */
@@ -42,7 +42,6 @@ export class LeaderStarter {
   #delays: Variables = {};
   /** The quorum with which the leader runs, with these delays; null if it does not, or not by them. */
   #inForce: number | null = null;
-  #withFollowers = false;
 
   constructor(
     submission: Restartable,
@@ -94,8 +93,7 @@ export class LeaderStarter {
 
   /** Starts the leader with exactly this quorum. */
   async startWith(quorum: number): Promise<Result<null>> {
-    const started = quorum === this.#inForce ? ok(null) : await this.#start(quorum);
-    return started.ok ? ok(null) : started;
+    return quorum === this.#inForce ? ok(null) : this.#start(quorum);
   }
 
   /** Starts the leader with this quorum, or with the next one that it takes, and returns that. */
@@ -114,7 +112,7 @@ export class LeaderStarter {
 
   /** Starts the leader with the values of its own file. */
   async asHandedIn(): Promise<void> {
-    const started = await this.#submission.restartLeader({}, {}, this.#withFollowers);
+    const started = await this.#submission.restart({}, {});
     if (!started.ok) throw failedStart('program', started.message, this.#submission.failureOutput);
   }
 
@@ -153,21 +151,23 @@ export class LeaderStarter {
     return Number.isFinite(first) ? Math.max(first, endMs - sentMs) : endMs - sentMs;
   }
 
-  /** If the leader does not become ready alone, its followers are restarted as well. */
-  async #start(quorum: number): Promise<Result<Reply>> {
+  async #start(quorum: number): Promise<Result<null>> {
     this.#inForce = null;
-    const attempt = async (): Promise<Result<Reply>> => {
-      const started = await this.#submission.restartLeader(this.#variablesFor(quorum), this.#delays, this.#withFollowers);
-      if (!started.ok) return fail(started.message);
-      const pollOptions = { withinMs: this.#withFollowers ? READY_MS : ALONE_MS, everyMs: PAUSE_MS, signal: this.#signal };
-      return ok(await this.#api.writeOnceReady(this.#submission.leader, START_KEY, START_KEY, pollOptions));
-    };
-    let started = await attempt();
-    if (started.ok && started.value.status === NOT_READY && !this.#withFollowers) {
-      this.#withFollowers = true;
-      started = await attempt();
-    }
-    if (started.ok) this.#inForce = quorum;
+    const started = await this.#submission.restart(this.#variablesFor(quorum), this.#delays);
+    if (!started.ok) return started;
+    await this.#awaitReplication();
+    this.#inForce = quorum;
     return started;
+  }
+
+  /** Gives nodes that respond the time to find each other. If they do not, the measurements show that. */
+  async #awaitReplication(): Promise<void> {
+    const within = (withinMs: Ms): PollOptions => ({ withinMs, everyMs: PAUSE_MS, signal: this.#signal });
+    const write = (): Promise<Reply> => this.#api.writeOnceReady(this.#submission.leader, START_KEY, START_KEY, within(READY_MS));
+    const reply = await pollFor(write, ({ outcome }) => outcome === 'success', within(CONNECT_MS));
+    if (reply.outcome !== 'success') return;
+    await Promise.all(
+      this.#followers.map((peer) => this.#api.readUntil(peer, START_KEY, (each) => shows(each, START_KEY), within(SHOWN_MS))),
+    );
   }
 }

@@ -1,11 +1,10 @@
 /**
- * The life of a submission, a directory with a Compose file: it is started for the check, its leader is restarted with other
+ * The life of a submission, a directory with a Compose file: it is started for the check, started again with other
  * settings, and finally everything is removed. Its nodes run in containers (compose/containers.ts) that can be reached only from this
  * machine. Its files are not changed.
  */
 import { randomInt } from 'node:crypto';
 import { resolve } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { abandonedProjects, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
 import { isPortFree } from '../../cluster/drivers/ports.ts';
 import { sleep, until } from '../../io/wait.ts';
@@ -34,6 +33,7 @@ const POLL_MS = 200;
 const RESPONSE_TIMEOUT_MS = 3_000;
 /** A container that was seen restarting this many times is in a crash loop. */
 const MAX_RESTARTS = 3;
+const ENDED_STATES = ['exited', 'dead', 'restarting'];
 /** The ports that the nodes get: none that systems give to outgoing connections, which could have taken it when a node is started again. */
 const FIRST_PORT = 20_000;
 const LAST_PORT = 32_000;
@@ -55,6 +55,8 @@ export class Submission {
   #peers: readonly LabNode[] = [];
   /** True if there may be something to remove. */
   #isInDocker = false;
+  /** How long the nodes took to respond after their first start. */
+  #firstStartMs: Ms = 0;
   readonly #signal: AbortSignal;
 
   private constructor(plan: SubmissionPlan, options: SubmissionOptions) {
@@ -136,6 +138,7 @@ export class Submission {
     await this.#containers.prepare(this.leaderImageAndNetworks.image, onLine);
     const services = [...new Set(this.#nodes.map(({ service }) => service))];
     await this.#containers.start(services, () => this.#assignPorts(), onLine);
+    const startMs = performance.now();
     this.#peers = await Promise.all(
       this.#nodes.map(async ({ name, service }): Promise<LabNode> => {
         const urls = this.#addresses.filter((each) => each.name === name).map(({ outside }) => `http://127.0.0.1:${outside}`);
@@ -144,6 +147,7 @@ export class Submission {
         return { ...found.value, otherUrls: urls.filter((url) => url !== found.value.url) };
       }),
     );
+    this.#firstStartMs = performance.now() - startMs;
   }
 
   /** Chooses free ports of this machine for all ports of the nodes. */
@@ -156,37 +160,41 @@ export class Submission {
   }
 
   /**
-   * Restarts the leader, as the lab's experiment does, with these environment variables in addition to those of its file, and
-   * waits until it answers. Followers that have a variable of `shared` are restarted with its new value. With `withFollowers` all
-   * are, for leaders that cannot lead followers which still know another one. If the program ends instead, because it does not
-   * take these values, this fails with its last output.
+   * Starts all nodes again without their data and volumes, and waits until they respond. A correct leader may number its writes from 1
+   * after a start, and followers with earlier data would ignore them. Fails with its last output if a program does not take the values.
+   *
+   * @param leaderOnly environment variables in addition to those of the file
+   * @param shared the same, which also go to the followers that have them in the file
    */
-  async restartLeader(leaderOnly: Variables, shared: Variables, withFollowers: boolean): Promise<Result<null>> {
+  async restart(leaderOnly: Variables, shared: Variables): Promise<Result<null>> {
     const [leader, ...others] = this.#peers as [LabNode, ...LabNode[]];
     this.#setVariables(leader, { ...leaderOnly, ...shared });
-    const changed = others.filter((peer) => {
+    for (const peer of others) {
       const given = this.#variablesOf(peer);
-      return this.#setVariables(peer, Object.fromEntries(Object.entries(shared).filter(([name]) => given.has(name))));
-    });
-    const peers = [leader, ...(withFollowers ? others : changed)];
-    const services = [...new Set(peers.map((peer) => this.#nodeOf(peer).service))];
-    // docker-compose 1.29 cannot replace a container on an engine since version 26: it stops it, and fails. Making a new one
-    // works everywhere.
-    await this.#containers.remove(services);
-    const scope = withFollowers ? [] : ['--no-deps'];
-    await this.#containers.start([...scope, ...services], () => sleep(5 * POLL_MS));
-    const results = await Promise.all(peers.map((peer) => this.#waitForHttp([peer], MAX_RESTARTS)));
-    return results.find((result) => !result.ok) ?? ok(null);
-  }
-
-  /**
-   * Starts all nodes as they were handed in: with the settings of their file, and without data and volumes of earlier checks.
-   * Throws `node_failed` if a program ends.
-   */
-  async startAfresh(): Promise<void> {
+      this.#setVariables(peer, Object.fromEntries(Object.entries(shared).filter(([name]) => given.has(name))));
+    }
     await this.#containers.reset();
     await this.#containers.copyFiles(this.leaderImageAndNetworks.image);
-    const started = await this.restartLeader({}, {}, true);
+    try {
+      await this.#containers.start(this.#servicesOf(this.#peers), () => sleep(5 * POLL_MS));
+    } catch (error) {
+      // Compose fails if a node ends on whose health another one depends.
+      for (const node of this.#nodes)
+        if (ENDED_STATES.includes((await this.#containers.find(node.service)).state))
+          return fail(await this.#failureText(node, 'its container ended'));
+      throw error;
+    }
+    // The leader comes first, because followers may wait for one that has ended.
+    for (const peer of this.#peers) {
+      const found = await this.#waitForHttp([peer], MAX_RESTARTS);
+      if (!found.ok) return found;
+    }
+    return ok(null);
+  }
+
+  /** Restarts all nodes with the settings of their file. Throws `node_failed` if a program ends. */
+  async startAfresh(): Promise<void> {
+    const started = await this.restart({}, {});
     if (!started.ok) throw failedStart('program', started.message, this.#failureOutput);
   }
 
@@ -202,7 +210,7 @@ export class Submission {
       const reached = await this.limitsReached();
       const services = this.#nodes.map(({ service }) => service);
       const containers = (await this.#containers.list()).filter(({ service }) => services.includes(service));
-      const ended = containers.filter(({ state }) => ['exited', 'dead', 'restarting'].includes(state));
+      const ended = containers.filter(({ state }) => ENDED_STATES.includes(state));
       return reached.length > 0 || ended.length > 0 ? ended : null;
     };
     // If Docker is too busy to answer, the error itself still counts.
@@ -249,12 +257,10 @@ export class Submission {
     return variablesOf(this.plan.sandboxed.document.services[this.#nodeOf(peer).service] ?? {});
   }
 
-  /** Sets these variables beside those of the file. Returns true if that is a change. */
-  #setVariables(peer: LabNode, variables: Variables): boolean {
+  /** Sets these variables beside those of the file. */
+  #setVariables(peer: LabNode, variables: Variables): void {
     const service = this.#containers.service(this.#nodeOf(peer).service);
-    const before = Object.fromEntries(variablesOf(service));
     service['environment'] = { ...Object.fromEntries(this.#variablesOf(peer)), ...variables };
-    return !isDeepStrictEqual(before, service['environment']);
   }
 
   #nodeOf({ name }: Pick<LabNode, 'name'>): ComposeNode {
@@ -282,7 +288,8 @@ export class Submission {
       for (const peer of candidates)
         if ((await send(peer, PROBE_REQUEST, RESPONSE_TIMEOUT_MS, this.#signal)).status !== null) return ok(peer);
       const { state } = await this.#containers.find(node.service);
-      if (state === 'restarting') restarts += 1;
+      // Some programs end and restart until the other nodes are up.
+      if (state === 'restarting' && performance.now() - startMs >= 2 * this.#firstStartMs) restarts += 1;
       const hasEnded = ['exited', 'dead'].includes(state) || restarts >= maxRestarts;
       return hasEnded ? fail(await this.#failureText(node, 'its container ended')) : null;
     };

@@ -116,3 +116,14 @@ describe.concurrent('the replicas of a program', () => {
     expect(stdout).not.toMatch(/\blab\b/);
   });
 });
+
+test('followers that apply a numbered log in order are in sync at each quorum', { timeout: 300_000 }, async ({ expect }) => {
+  using home = new Home();
+  const words = 'bench labs/mine --quorums 1,2 --writes 20 --delay 0-20 -o json'.split(' ');
+  const { stdout } = await runOn(home, { follower: 'in-order', followers: 2, quorum: 2 }, words);
+  const rows: readonly QuorumResult[] = JSON.parse(stdout).results;
+  expect(rows.map(({ successes, settle_ms: ms }) => [successes, ms !== null])).toEqual([
+    [20, true],
+    [20, true],
+  ]);
+});

@@ -17,6 +17,8 @@ const ALL_QUORUMS = [1, 2, 3, 4, 5];
 interface Leader {
   readonly arrivals: (delays: readonly number[]) => readonly number[];
   readonly waitsFor: (quorum: number) => number;
+  /** True if it waits for the first ones of its list, and not for the fastest. */
+  readonly isInListOrder?: boolean;
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
@@ -27,6 +29,7 @@ const LEADERS: Readonly<Record<FanOutStrategy, Leader>> = {
   'one fewer': { arrivals: atOnce, waitsFor: (quorum) => quorum - 1 },
   all: { arrivals: atOnce, waitsFor: () => FOLLOWERS.length },
   none: { arrivals: atOnce, waitsFor: () => 0 },
+  'same followers': { arrivals: atOnce, waitsFor: (quorum) => quorum, isInListOrder: true },
   'one first': { arrivals: ([first = 0, ...others]) => [first, ...others.map((ms) => first + ms)], waitsFor: (quorum) => quorum },
   'in turn': { arrivals: inTurn, waitsFor: (quorum) => quorum },
   'all in turn': { arrivals: inTurn, waitsFor: () => FOLLOWERS.length },
@@ -45,7 +48,8 @@ function simulate(leader: Leader, prng: Prng, circumstances: Circumstances = {})
   const { quorums = ALL_QUORUMS, costMs = () => 5, underLoad = (ms) => ms, isBusy = false } = circumstances;
   const write = (quorum: number) => {
     const arrivals = leader.arrivals(FOLLOWERS.map(() => LONGEST_MS * prng.next()));
-    const latencyMs = (arrivals.toSorted((a, b) => a - b)[leader.waitsFor(quorum) - 1] ?? 0) + costMs(quorum);
+    const counted = leader.isInListOrder ? arrivals.slice(0, quorum) : arrivals;
+    const latencyMs = (counted.toSorted((a, b) => a - b)[leader.waitsFor(quorum) - 1] ?? 0) + costMs(quorum);
     return { ok: true, latency_ms: latencyMs, stored_on: FOLLOWERS.filter((_, index) => (arrivals[index] as number) <= latencyMs) };
   };
   const means = quorums.map((quorum) => {

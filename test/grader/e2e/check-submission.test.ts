@@ -174,9 +174,11 @@ test('what Compose starts is what is graded: the override, other files, texts as
     expect(submission.followers.map(({ name }) => name)).toEqual(['follower1', 'follower2']);
     const texts = { DEBUG: 'yes', STARTS_AT: '12:30', LIMIT: '1_000' };
     expect(await environmentOf(submission.leader)).toMatchObject({ ...texts, WRITE_QUORUM: '2', MAX_DELAY_MS: '500' });
-    await submission.restartLeader({ WRITE_QUORUM: '1' }, { MIN_DELAY_MS: '0', MAX_DELAY_MS: '150' }, false);
+    const before = await environmentOf(submission.followers[0] as LabNode);
+    await submission.restart({ WRITE_QUORUM: '1' }, { MIN_DELAY_MS: '0', MAX_DELAY_MS: '150' });
     expect(await environmentOf(submission.leader)).toMatchObject({ ...texts, WRITE_QUORUM: '1', MAX_DELAY_MS: '150' });
     const [first, second] = await Promise.all(submission.followers.map(environmentOf));
+    expect(first?.['HOSTNAME'], 'a follower whose variables stay gets a new container, too').not.toBe(before['HOSTNAME']);
     expect(first).not.toHaveProperty('MAX_DELAY_MS');
     expect(second).toMatchObject({ MAX_DELAY_MS: '150' });
   } finally {

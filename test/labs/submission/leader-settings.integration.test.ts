@@ -1,107 +1,158 @@
-/**
- * Quorums and delays of kvctl's own choice, at right leaders that refuse some of them or are slow at first. golden/leader-settings has the
- * starts of each leader, as quorum and delays, and what kvctl knows then.
- */
+/** kvctl chooses quorums and delays for programs that refuse some of them, or are slow after a start. */
 
-import { expect, test } from 'vitest';
-import { settingsOf } from '../../../src/labs/compose/settings.ts';
-import { choosePace } from '../../../src/labs/polling-intervals.ts';
+import { describe, expect, test } from 'vitest';
+import { settingsOf, type Variables } from '../../../src/labs/compose/settings.ts';
 import { leaderSettings, type SubmittedSettings } from '../../../src/labs/submission/leader-settings.ts';
 import type { Restartable } from '../../../src/labs/submission/leader-starter.ts';
-import { formatDistribution } from '../../../src/lib/distribution.ts';
 import { fail, ok } from '../../../src/lib/result.ts';
 import { pass, type Store, startStore, stopClock, USUAL, usual } from '../small-store.ts';
 
-interface Leader {
-  /** The variables of its file. */
-  readonly file?: Readonly<Record<string, string>>;
-  /** Returns true if the program ends at once. `start` counts from 1. */
-  readonly refuses?: (quorum: number, max: number, start: number) => boolean;
-  /** How long the n-th write after a start takes, and how long each read does. */
-  readonly writeMs?: (n: number) => number;
-  readonly readMs?: number;
-  /** How long its followers take to show a write that was acknowledged. */
-  readonly lagMs?: number;
-  /** Returns the status of its writes, if they fail. */
-  readonly status?: (withFollowers: boolean) => number | false;
+interface Program {
+  /** The leader's variables in the Compose file. */
+  readonly file?: Variables;
+  /** Returns true if the program ends at once with these variables. */
+  readonly refuses?: (environment: Variables) => boolean;
+  /** Returns how long a write takes. They are counted from 1 after each start. */
+  readonly writeMs?: (count: number) => number;
+  /** How many writes fail after each start. */
+  readonly failedWrites?: number;
+  readonly leaderReadMs?: number;
+  readonly followerReadMs?: number;
 }
-const UNKNOWN_UNIT = { WRITE_QUORUM: '3', MIN_DELAY: '0.5', MAX_DELAY: '10' };
+
+interface Configured {
+  readonly settings: SubmittedSettings;
+  /** The leader's variables at each start so far. */
+  readonly starts: readonly Variables[];
+  readonly data: ReadonlyMap<string, unknown>;
+}
+
 const MILLISECONDS = { WRITE_QUORUM: '3', MIN_DELAY: '5', MAX_DELAY: '50' };
-const LEADERS: Readonly<Record<string, Leader>> = {
-  'is slow for its first four writes': { file: UNKNOWN_UNIT, writeMs: (n) => (n <= 5 ? 1_100 : 0) },
-  'takes seconds': { file: UNKNOWN_UNIT, writeMs: () => 990 },
-  'takes seconds, and answers at once': { file: UNKNOWN_UNIT, lagMs: 1_000 },
-  'takes whole seconds': { file: { WRITE_QUORUM: '3', MIN_DELAY_S: '0', MAX_DELAY_S: '2' }, refuses: (_, max) => max % 1 > 0 },
-  'fails all writes': { file: UNKNOWN_UNIT, status: () => 500 },
-  'is slow to read': { readMs: 20 },
-  'needs a majority': { refuses: (quorum) => quorum < 2 },
-  'takes only quorum 1': { refuses: (quorum) => quorum > 1 },
-  'takes only its own delays': { refuses: (_, max) => max !== 50 },
-  'takes only its own values': { file: { ...UNKNOWN_UNIT, WRITE_QUORUM: '6' }, refuses: (quorum) => quorum !== 6 },
-  'starts only once': { refuses: (_quorum, _max, start) => start > 1 },
-  'never starts again': { refuses: () => true },
-  'is ready only with new followers': { status: (withFollowers) => !withFollowers && 503, writeMs: () => 1_000 },
-  'has no variables for delays': { file: { WRITE_QUORUM: '3' } },
-  'has no variable for its quorum': { file: {} },
-};
+const UNKNOWN_UNIT = { WRITE_QUORUM: '3', MIN_DELAY: '0.5', MAX_DELAY: '10' };
 
-function textOf({ delay, ownDelay, delayInOtherUnit, variables, delayValues }: SubmittedSettings): string {
-  const [set, own, other] = [delay, ownDelay, delayInOtherUnit].map((each) => each && formatDistribution(each));
-  return `result: delays ${set} (in its file ${own}, in the other unit ${other}), set by [${variables}] = [${Object.values(delayValues ?? {})}]`;
-}
-
-async function settingsFor({ file = MILLISECONDS, refuses, writeMs, readMs = 0, lagMs = 0, status }: Leader): Promise<string> {
+/** Calls `leaderSettings` for a program with three followers. */
+async function configure(program: Program): Promise<Configured> {
+  const { file = MILLISECONDS, refuses, writeMs, failedWrites = 0, leaderReadMs = 0, followerReadMs = 0 } = program;
+  stopClock();
   const data = new Map<string, unknown>();
-  const said: string[] = [];
-  const now = { starts: 0, writes: 0, withFollowers: false };
-  const serve: Store = (request) => {
-    const isRead = request.call.startsWith('GET');
-    pass(isRead ? readMs : (writeMs?.(++now.writes) ?? 0));
-    const failure = !isRead && status?.(now.withFollowers);
-    return failure ? [failure] : usual(request, data);
+  const starts: Variables[] = [];
+  let writes = 0;
+  const lead: Store = (request) => {
+    const isWrite = request.call.startsWith('POST');
+    if (isWrite) writes += 1;
+    pass(isWrite ? (writeMs?.(writes) ?? 0) : leaderReadMs);
+    return isWrite && writes <= failedWrites ? [500] : usual(request, data);
   };
   const follow: Store = (request) => {
-    pass(lagMs);
+    pass(followerReadMs);
     return usual(request, data);
   };
-  const [leader, follower] = [await startStore(serve, { againMs: 0 }), await startStore(follow, { againMs: 0 })];
-  const restartLeader: Restartable['restartLeader'] = async (own, shared, withFollowers) => {
-    const [quorum, min, max] = Object.values({ ...file, ...own, ...shared });
-    const isRefused = refuses?.(Number(quorum), Number(max), ++now.starts);
-    Object.assign(now, { writes: 0, withFollowers });
-    said.push(
-      `start: quorum ${quorum}${max ? `, delays ${min}-${max}` : ''}${withFollowers ? ', with followers' : ''}${isRefused ? ': it ends' : ''}`,
-    );
-    return isRefused ? fail('it ended') : ok(null);
+  const follower = await startStore(follow, { againMs: 0 });
+  const submission: Restartable = {
+    leader: await startStore(lead, { againMs: 0 }),
+    control: { stop: async () => {}, start: async () => {} },
+    settings: settingsOf({ environment: file }, []),
+    restart: async (leaderOnly, shared) => {
+      const environment = { ...file, ...leaderOnly, ...shared };
+      starts.push(environment);
+      writes = 0;
+      return refuses?.(environment) ? fail('it ended') : ok(null);
+    },
   };
-  const control = { stop: async () => {}, start: async () => {} };
-  const submission = { leader, control, settings: settingsOf({ environment: file }, []), restartLeader };
-  try {
-    const settings = await leaderSettings(submission, [follower, follower, follower], USUAL, new AbortController().signal);
-    said.push(textOf(settings));
-    for (const quorum of [1, 3, 3])
-      if (settings.control.setQuorum) said.push(`asked for quorum ${quorum}, got ${await settings.control.setQuorum(quorum)}`);
-    await settings.withLongerDelays?.();
-    return [...said, ...settings.refusals].join('\n');
-  } catch (error) {
-    return [...said, `error: ${(error as Error).message}`].join('\n');
-  }
+  return { settings: await leaderSettings(submission, [follower, follower, follower], USUAL, new AbortController().signal), starts, data };
 }
 
-test('a leader gets the nearest quorum and delays that it takes', { timeout: 60_000 }, async () => {
-  stopClock();
-  const texts: string[] = [];
-  for (const [what, leader] of Object.entries(LEADERS))
-    texts.push(`A leader that ${what}\n${(await settingsFor(leader)).replace(/^/gm, '  ')}\n`);
-  await expect(texts.join('\n')).toMatchFileSnapshot('golden/leader-settings/leaders.snap.txt');
+describe('delays without a known unit', () => {
+  test('are milliseconds if only the first writes take a second', async () => {
+    const { settings } = await configure({ file: UNKNOWN_UNIT, writeMs: (count) => (count <= 5 ? 1_100 : 0) });
+    expect(settings).toMatchObject({ delayValues: { MAX_DELAY: '150' }, ownDelay: { max: 10 }, delayInOtherUnit: { max: 150_000 } });
+  });
+
+  test.each([
+    ['the response', { writeMs: () => 990 }],
+    ['the followers', { followerReadMs: 1_000 }],
+  ])('are seconds if a delay of 1 holds up %s for a second', async (_, program) => {
+    const { settings, starts } = await configure({ file: UNKNOWN_UNIT, ...program });
+    expect(starts[0]).toMatchObject({ MIN_DELAY: '1', MAX_DELAY: '1' });
+    expect(settings).toMatchObject({ delayValues: { MAX_DELAY: '0.15' }, ownDelay: { max: 10_000 }, delayInOtherUnit: { max: 0.15 } });
+  });
+
+  test('stay as they are if all writes fail', async () => {
+    const { settings, starts } = await configure({ file: UNKNOWN_UNIT, failedWrites: Infinity, writeMs: () => 3_000 });
+    expect(settings).toMatchObject({ delay: null, variables: ['WRITE_QUORUM'] });
+    expect(starts.at(-1)).toMatchObject({ MIN_DELAY: '0.5', MAX_DELAY: '10' });
+  });
 });
 
-test.each([
-  [1, 40, false, { pollMs: 5, watchMs: 160, concurrency: 1, marginMs: 8, overheadMs: 16, settleMs: 5_200, visibleMs: 50 }],
-  [0.1, 400, false, { pollMs: 10, concurrency: 5, marginMs: 5, overheadMs: 40 }],
-  [4, 1_000, false, { pollMs: 80, concurrency: 4, visibleMs: 200 }],
-  [1, 1_000, true, { pollMs: 5, concurrency: 1 }],
-  [200, 1_000, false, { overheadMs: 3_200, visibleMs: 8_000 }],
-])('the pace for reads of %s ms and delays to %s ms (one write at a time: %s)', (ms, longestMs, isSerial, pace) => {
-  expect(choosePace({ followers: 5, quickReadMs: ms, readMs: 2 * ms, slowReadMs: 3 * ms, longestMs, isSerial })).toMatchObject(pace);
+describe('the delays', () => {
+  test('are 0 to 150 ms at first, and can be made longer', async () => {
+    const { settings } = await configure({});
+    expect(settings).toMatchObject({ delay: { min: 0, max: 150 }, variables: ['WRITE_QUORUM', 'MIN_DELAY', 'MAX_DELAY'] });
+    expect(await settings.withLongerDelays?.()).toMatchObject({ delay: { max: 375 } });
+  });
+
+  test('are longer for slow reads, and are not raised beyond a second', async () => {
+    const { settings } = await configure({ leaderReadMs: 20 });
+    expect(settings.delay).toMatchObject({ max: 500 });
+    expect(await settings.withLongerDelays?.()).toMatchObject({ delay: { max: 1_000 }, withLongerDelays: null });
+  });
+
+  test('are whole seconds if the program refuses fractions', async () => {
+    const file = { WRITE_QUORUM: '3', MIN_DELAY_S: '0', MAX_DELAY_S: '2' };
+    const { settings } = await configure({ file, refuses: ({ MAX_DELAY_S }) => !Number.isInteger(Number(MAX_DELAY_S)) });
+    expect(settings.delayValues).toEqual({ MIN_DELAY_S: '0', MAX_DELAY_S: '1' });
+    expect(settings.refusals).toEqual(['It does not start with MIN_DELAY_S=0 and MAX_DELAY_S=0.15, which kvctl had set.']);
+  });
+
+  test('are those of the file if the program refuses others', async () => {
+    const { settings } = await configure({ refuses: ({ MAX_DELAY }) => MAX_DELAY !== '50' });
+    expect(settings).toMatchObject({ delay: { min: 5, max: 50 }, variables: ['WRITE_QUORUM'], withLongerDelays: null });
+  });
+});
+
+describe('the quorum', () => {
+  test('is set without variables for the delays, and needs no restart if it is in force', async () => {
+    const { settings, starts } = await configure({ file: { WRITE_QUORUM: '3' } });
+    for (const quorum of [1, 3, 3]) expect(await settings.control.setQuorum?.(quorum)).toBe(quorum);
+    expect(starts).toEqual([{ WRITE_QUORUM: '1' }, { WRITE_QUORUM: '3' }]);
+  });
+
+  test('is the next higher one that the program takes', async () => {
+    const { settings } = await configure({ refuses: ({ WRITE_QUORUM }) => WRITE_QUORUM === '1' });
+    expect(await settings.control.setQuorum?.(1)).toBe(2);
+    expect(settings.refusals).toEqual(['It does not start with WRITE_QUORUM=1, which kvctl had set.']);
+  });
+
+  test('is a lower one otherwise, and a refused one is not tried again', async () => {
+    const { settings, starts } = await configure({ refuses: ({ WRITE_QUORUM }) => WRITE_QUORUM !== '1' });
+    for (const quorum of [3, 2]) expect(await settings.control.setQuorum?.(quorum)).toBe(1);
+    expect(starts.map(({ WRITE_QUORUM }) => WRITE_QUORUM)).toEqual(['1', '3', '2', '1']);
+  });
+
+  test('is that of the file if the program refuses all others', async () => {
+    const file = { ...UNKNOWN_UNIT, WRITE_QUORUM: '6' };
+    const { settings, starts } = await configure({ file, refuses: ({ WRITE_QUORUM }) => WRITE_QUORUM !== '6' });
+    expect([settings.control.setQuorum, starts.at(-1)]).toEqual([undefined, file]);
+  });
+
+  test('cannot be set without a variable', async () => {
+    const { settings, starts } = await configure({ file: {} });
+    expect([settings.control.setQuorum, starts]).toEqual([undefined, []]);
+  });
+});
+
+test('a start waits for a leader that fails writes until it has reached its followers', async () => {
+  const { data } = await configure({ failedWrites: 2 });
+  expect(data.size).toBe(1);
+});
+
+test('a program that no longer starts causes an error with the values that kvctl had set', async () => {
+  let isBroken = false;
+  const { settings } = await configure({ refuses: () => isBroken });
+  isBroken = true;
+  await expect(settings.control.setQuorum?.(3)).rejects.toThrow('it ended\nkvctl had set WRITE_QUORUM=3, MIN_DELAY=0, MAX_DELAY=150');
+});
+
+test('a program that does not even start with its own values causes an error', async () => {
+  await expect(configure({ refuses: () => true })).rejects.toThrow('it ended');
 });

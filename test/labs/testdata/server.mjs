@@ -1,6 +1,6 @@
 // The leader or a follower of a small store that does what the task asks. ODD names what is odd about it: `whole-seconds` and `majority` refuse other values, `cold` is
 // slow once after each start. `lies`, `stops-at-quorum`, `waits-for-all` and `one-first` are mistakes of a leader, and `keeps-first`,
-// `keeps-last` and `discards-late` those of a follower.
+// `keeps-last` and `discards-late` those of a follower. With `in-order`, a follower applies the writes as a log, which is correct.
 // @ts-nocheck: it has no types and uses no `fetch`, because both slow its start down.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
@@ -79,6 +79,13 @@ function sendTo(urls, copy, needed) {
   });
 }
 
+/** By version: resolves when that write is applied. */
+const applied = new Map([[0, { promise: null }]]);
+function turnOf(number) {
+  if (!applied.has(number)) applied.set(number, Promise.withResolvers());
+  return applied.get(number);
+}
+
 async function answer({ method }, url, body) {
   if (method === 'GET') {
     const row = rows.get(url.searchParams.get('key') ?? '');
@@ -87,6 +94,11 @@ async function answer({ method }, url, body) {
   const message = JSON.parse(body);
   if (url.pathname === '/replicate') {
     if (ODD === 'discards-late' && message.version < version) return [200, {}];
+    if (ODD === 'in-order') {
+      if (message.version <= version) return [200, {}];
+      await turnOf(message.version - 1).promise;
+      turnOf(message.version).resolve();
+    }
     version = message.version;
     appendFileSync(LOG, `${body}\n`);
     store(message);

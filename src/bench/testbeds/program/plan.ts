@@ -30,7 +30,7 @@ export interface LabPlanOptions {
 
 /** The duration of a write in addition to the delays that estimates assume, in ms. */
 const WRITE_MS = 20;
-/** How long a leader takes to start with another quorum, and how long its replicas are compared. */
+/** How long a program takes to start with another quorum, and how long its replicas are compared. */
 const ROW_MS = 5_000;
 /** How long the build and the start of a submission take, if its images are known. */
 const START_MS = 20_000;
