@@ -5,6 +5,7 @@
  *
  * A write that waits for its replicas keeps its connection busy, so each request has a separate one (connections.ts).
  */
+import type { Advice } from '../lib/next-step.ts';
 import { parseJson } from '../lib/text.ts';
 import type { Ms } from '../lib/units.ts';
 import { formatVersion, type Version } from '../store/core/version.ts';
@@ -191,6 +192,8 @@ export interface PrimaryControl {
    * aside, unless the source is known to contain them. If that fails, `whyReplicaIsStuck` says so.
    */
   keepData?(node: number, source: number): Promise<void>;
+  /** Returns false if this running server could not fill an empty replica. Absent if it always can. */
+  canRefill?(source: number): Promise<boolean>;
   /** Sets the log of a node aside whose replay has failed, because its promotion discards what it has not applied. */
   keepUnapplied?(node: number): Promise<void>;
   /** Returns which sessions block the replay of a replica, with the statement that ends them; null if none does. Only reads. */
@@ -244,11 +247,11 @@ export interface Engine {
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */
   isServerError(error: unknown): boolean;
   /**
-   * Returns why a replica will never catch up by itself, and the command that repairs it; null if it will, or if that is unknown.
+   * Returns why a replica will never catch up by itself, and what repairs it; null if it will, or if that is unknown.
    *
    * @param behind how far its position is behind that of the primary; Infinity if that is not known
    */
-  whyReplicaIsStuck(node: number, behind: number, primary: number): Promise<string | null>;
+  whyReplicaIsStuck(node: number, behind: number, primary: number): Promise<Advice | null>;
   /** True if a read at the primary always shows only writes that have met their quorum. */
   readonly hidesPending: boolean;
   /** True if a write can ask for `ifSeq`. */

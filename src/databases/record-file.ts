@@ -7,6 +7,7 @@ import { readText } from '../io/read-text.ts';
 import { parseJson } from '../lib/text.ts';
 
 export interface Stored<T> {
+  /** What the file has. After a save has failed, that may be the old value or the new one. */
   readonly value: T;
   /** @param isDurable false if the value means nothing after a crash of the machine */
   save(value: T, isDurable?: boolean): void;
@@ -30,7 +31,13 @@ export class RecordFile<T> implements Stored<T> {
   }
 
   save(value: T, isDurable = true): void {
-    if (this.#path !== null) (isDurable ? replaceDurably : replaceFile)(this.#path, JSON.stringify(value));
+    const [path, text] = [this.#path, JSON.stringify(value)];
+    try {
+      if (path !== null) (isDurable ? replaceDurably : replaceFile)(path, text);
+    } catch (error) {
+      if (path !== null && readText(path) === text) this.#value = value;
+      throw error;
+    }
     this.#value = value;
   }
 }

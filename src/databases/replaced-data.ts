@@ -1,36 +1,56 @@
 /**
  * Keeps the data of a node before they are replaced by those of the primary, unless the primary is known to contain them.
  *
- * Invariant: a node has at most one such copy, beside its data directory. An older one is removed only when the next is complete.
+ * Invariant: the copies of a node are numbered directories beside its data directory, and kvctl neither overwrites nor removes one.
  */
-import { existsSync, renameSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { createReadStream, existsSync, readdirSync, renameSync } from 'node:fs';
 import { copyFile, open, readdir, stat, statfs } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { makePrivateDirectory, removePath } from '../io/private-files.ts';
-import { suggest } from '../lib/suggested-command.ts';
 import type { EngineOptions } from './engine.ts';
 
-export function replacedDirOf(dataDir: string): string {
-  return `${dataDir}.replaced`;
+/** Returns the directories of a node's copies, the oldest first. Earlier versions made a single one, without a number. */
+export function listCopies(dataDir: string): string[] {
+  const root = dirname(dataDir);
+  const isCopy = (name: string): boolean => name.replace(/\.\d{1,15}$/, '') === `${basename(dataDir)}.replaced`;
+  const names = existsSync(root) ? readdirSync(root).filter(isCopy) : [];
+  return names.sort((a, b) => copyNumber(a) - copyNumber(b)).map((name) => join(root, name));
 }
 
-/** Makes a directory the copy of a node. */
+function copyNumber(path = ''): number {
+  return Number(path.split('.').at(-1)) || 0;
+}
+
+/** Makes a directory the next copy of a node. */
 export function moveAside(dataDir: string, directory = dataDir): void {
-  removePath(replacedDirOf(dataDir));
-  renameSync(directory, replacedDirOf(dataDir));
+  renameSync(directory, `${dataDir}.replaced.${copyNumber(listCopies(dataDir).at(-1)) + 1}`);
 }
 
-export function removeReplaced(dataDir: string): void {
-  for (const directory of [replacedDirOf(dataDir), draftOf(dataDir)]) removePath(directory);
+/**
+ * Makes copies of a node from files that are elsewhere, and returns when these are on disk.
+ * @param fill writes the files into an empty directory, and returns the directories that become copies, the oldest first
+ */
+export async function collectCopies(dataDir: string, fill: (temporary: string) => Promise<readonly string[]>): Promise<void> {
+  const temporary = `${dataDir}.replaced.draft`;
+  removePath(temporary);
+  try {
+    makePrivateDirectory(temporary);
+    for (const directory of await fill(temporary)) {
+      for (const path of await listFiles(directory)) await open(path, 'r+').then((file) => file.sync().finally(() => file.close()));
+      moveAside(dataDir, directory);
+    }
+  } finally {
+    removePath(temporary);
+  }
 }
 
-function draftOf(dataDir: string): string {
-  return `${replacedDirOf(dataDir)}.draft`;
+export async function bytesIn(directory: string): Promise<number> {
+  return totalBytes(await listFiles(directory));
 }
 
 export function notKeptMessage(id: string, cause: string): string {
-  const purge = suggest(`restart ${id} --purge`);
-  return `${id} may have writes that the primary lacks, and they could not be set aside (${cause}): make room, or discard them with ${purge}`;
+  return `${id} may have writes that the primary lacks, and they could not be set aside (${cause}): make room for a copy`;
 }
 
 /** Copies the logs of servers that run. */
@@ -38,7 +58,6 @@ export class ReplacedData {
   readonly #dataRoot: string | undefined;
   readonly #logFiles: RegExp;
   readonly #copying = new Map<number, Promise<void>>();
-  readonly #refusals = new Map<number, string>();
 
   /** @param logFiles matches the paths, within a data directory, of the files that have all writes */
   constructor({ dataRoot, isTemporary }: EngineOptions, logFiles: RegExp) {
@@ -57,19 +76,8 @@ export class ReplacedData {
     const copying = this.#copying.get(node) ?? copyAside(this.#dataDirOf(node), this.#logFiles).finally(() => this.#copying.delete(node));
     this.#copying.set(node, copying);
     await copying.catch((cause: Error) => {
-      this.#refusals.set(node, notKeptMessage(`n${node + 1}`, cause.message));
-      throw new Error(this.#refusals.get(node), { cause });
+      throw new Error(notKeptMessage(`n${node + 1}`, cause.message), { cause });
     });
-    this.forgetRefusal(node);
-  }
-
-  /** Returns why the last `keep` has failed; null if it has not. */
-  refusalOf(node: number): string | null {
-    return this.#refusals.get(node) ?? null;
-  }
-
-  forgetRefusal(node: number): void {
-    this.#refusals.delete(node);
   }
 
   #dataDirOf(node: number): string {
@@ -79,24 +87,39 @@ export class ReplacedData {
 
 async function copyAside(dataDir: string, logFiles: RegExp): Promise<void> {
   const files = (await readdir(dataDir, { recursive: true })).filter((file) => logFiles.test(file));
-  const draft = draftOf(dataDir);
-  removePath(draft);
-  // A copy that fills the disk would make the other servers fail.
-  const sizes = await Promise.all(files.map(async (file) => (await stat(join(dataDir, file))).size));
-  const { bavail, bsize } = await statfs(dataDir);
-  if (sizes.reduce((sum, size) => sum + size, 0) > bavail * bsize) throw new Error('the disk is too full');
-  try {
-    makePrivateDirectory(draft);
-    for (const file of files) await copyDurably(join(dataDir, file), join(draft, file));
-    moveAside(dataDir, draft);
-  } finally {
-    removePath(draft);
-  }
+  // A replica may connect many times before its data are replaced.
+  if (await isInNewestCopy(dataDir, files)) return;
+  await collectCopies(dataDir, async (temporary) => {
+    // A copy that fills the disk would make the other servers fail.
+    const { bavail, bsize } = await statfs(dataDir);
+    if ((await totalBytes(files.map((file) => join(dataDir, file)))) > bavail * bsize) throw new Error('the disk is too full');
+    for (const file of files) {
+      makePrivateDirectory(dirname(join(temporary, file)));
+      await copyFile(join(dataDir, file), join(temporary, file));
+    }
+    return [temporary];
+  });
 }
 
-async function copyDurably(from: string, to: string): Promise<void> {
-  makePrivateDirectory(dirname(to));
-  await copyFile(from, to);
-  const copy = await open(to);
-  await copy.sync().finally(() => copy.close());
+async function isInNewestCopy(dataDir: string, files: readonly string[]): Promise<boolean> {
+  const copy = listCopies(dataDir).at(-1);
+  if (copy === undefined) return false;
+  for (const file of files)
+    if (!existsSync(join(copy, file)) || (await hashFile(join(copy, file))) !== (await hashFile(join(dataDir, file)))) return false;
+  return true;
+}
+
+async function hashFile(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of createReadStream(path)) hash.update(chunk);
+  return hash.digest('hex');
+}
+
+async function listFiles(directory: string): Promise<string[]> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
+  return entries.flatMap((entry) => (entry.isFile() ? join(entry.parentPath, entry.name) : []));
+}
+
+async function totalBytes(paths: readonly string[]): Promise<number> {
+  return (await Promise.all(paths.map((path) => stat(path)))).reduce((sum, { size }) => sum + size, 0);
 }

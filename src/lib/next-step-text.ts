@@ -24,7 +24,7 @@ function goalOf(step: NextStep): string {
   const nodes = idsOfStep(step).join(', ');
   switch (step.kind) {
     case 'restart':
-      return `start ${nodes} again`;
+      return `start ${nodes || 'it'} again`;
     case 'resume':
       return `resume ${nodes}`;
     case 'heal':
@@ -92,9 +92,8 @@ export function commandsOf(step: NextStep): string[] {
   switch (step.kind) {
     case 'restart':
     case 'resume':
-      return [`${step.kind} ${nodes}`];
     case 'heal':
-      return [`heal ${nodes}`.trimEnd()];
+      return [`${step.kind} ${nodes}`.trimEnd()];
     case 'reseed':
       return [`restart ${nodes}`];
     case 'quorum':

@@ -5,7 +5,7 @@
 
 type Ids = readonly string[];
 
-/** Makes nodes available again. A `heal` without nodes restores all links. */
+/** Makes nodes available again. Without nodes, `heal` restores all links, and `restart` starts whatever has ended. */
 export interface Recovery {
   readonly kind: 'restart' | 'resume' | 'heal';
   readonly nodes: Ids;

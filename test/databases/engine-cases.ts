@@ -20,8 +20,20 @@ const PATIENT_MS = 50_000;
 const FUTILE_MS = 200;
 const NEVER_ABORTED = new AbortController().signal;
 
-export async function runEngineCases({ flavor, gateway, engine, time, signal, start }: Rig): Promise<void> {
-  const control = engine.control ?? expect.fail('the gateway chooses the primary');
+type Cases = Record<string, () => Promise<void>>;
+type Tools = ReturnType<typeof createTools>;
+
+export async function runEngineCases(rig: Rig): Promise<void> {
+  const tools = createTools(rig);
+  for (const [title, run] of Object.entries((rig.flavor === 'etcd' ? electionCases : promotionCases)(rig, tools))) {
+    await tools.settle();
+    await run().catch((error: Error) => {
+      throw Object.assign(error, { message: `${title}: ${error.message}` });
+    });
+  }
+}
+
+function createTools({ gateway, engine, time }: Rig) {
   let writes = 0;
   const write = (node: number, timeoutMs = PATIENT_MS, quorum = gateway.quorum): Promise<string> =>
     engine.write(node, { key: `k${++writes}`, value: '1', quorum, timeoutMs }).then(
@@ -39,8 +51,39 @@ export async function runEngineCases({ flavor, gateway, engine, time, signal, st
     });
     await gateway.catchUp(PATIENT_MS, NEVER_ABORTED);
   };
+  return { write, eventually, cut, settle };
+}
 
-  const cases: Record<string, () => Promise<void>> = {
+function electionCases({ gateway, engine, signal, start }: Rig, { write, eventually }: Tools): Cases {
+  const termAt = async (node: number): Promise<number> => (await engine.status(node)).electedIn ?? 0;
+  return {
+    'only the leader reports a term, and a follower forwards writes': async () => {
+      expect([engine.control, (await termAt(0)) > 0, await termAt(1), await write(1)]).toEqual([null, true, 0, 'acknowledged']);
+    },
+    'a handover raises the term': async () => {
+      const term = await termAt(0);
+      await gateway.promote(1, {});
+      expect(await termAt(1)).toBeGreaterThan(term);
+    },
+    'a majority elects a member that has all writes, and a minority acknowledges none': async () => {
+      expect(await write(1)).toBe('acknowledged');
+      const [term, { head }] = [await termAt(1), await engine.status(1)];
+      await signal(1, 'SIGKILL');
+      await eventually('another member leads', async () => (await termAt(gateway.roles.primary)) > term);
+      const { primary } = gateway.roles;
+      expect(await write(primary)).toBe('acknowledged');
+      expect((await engine.status(primary)).head).toBeGreaterThan(head);
+      await signal(2 - primary, 'SIGKILL');
+      expect(await write(primary, FUTILE_MS)).toBe('unknown');
+      await start(1);
+      await eventually('n2 catches up', async () => (await engine.status(1)).head > head);
+    },
+  };
+}
+
+function promotionCases({ flavor, gateway, engine, time, signal, start }: Rig, { write, eventually, cut, settle }: Tools): Cases {
+  const control = engine.control ?? expect.fail('the gateway chooses the primary');
+  return {
     'only the primary takes writes': async () => {
       expect([await write(0), await write(1, PATIENT_MS, 0)]).toEqual(['acknowledged', 'rejected']);
     },
@@ -127,10 +170,4 @@ export async function runEngineCases({ flavor, gateway, engine, time, signal, st
       expect([held.head, held.received > held.position]).toEqual([head, control.pausesReplay]);
     },
   };
-  for (const [title, run] of Object.entries(cases)) {
-    await settle();
-    await run().catch((error: Error) => {
-      throw Object.assign(error, { message: `${title}: ${error.message}` });
-    });
-  }
 }

@@ -9,13 +9,20 @@ const newFile = (): string => join(mkdtempSync(join(tmpdir(), 'term-')), 'term.j
 
 test('n1 is the primary until a promotion is recorded', () => {
   const file = newFile();
-  markTerm(file);
+  markTerm(file, readTerm(file, NODES));
   expect(readTerm(file, NODES)).toEqual({ primary: 0, epoch: 1 });
   persistTerm(file, { primary: 2, epoch: 3 });
   expect(readTerm(file, NODES)).toEqual({ primary: 2, epoch: 3 });
 });
 
-test.for(['', '{"primary":2,"ep', 'null', '{"primary":"n2","epoch":2}'])('the damaged file %j does not make n1 the primary', (text) => {
+test.for([
+  '',
+  '{"primary":2,"ep',
+  'null',
+  '{"primary":1,"epoch":2,"quorum":3}',
+  '{"primary":1,"epoch":2,"quorum":null}',
+  '{"primary":"n2","epoch":2}',
+])('the damaged file %j does not make n1 the primary', (text) => {
   const file = newFile();
   writeFileSync(file, text);
   expect(() => readTerm(file, NODES)).toThrow('the file is damaged');
@@ -37,7 +44,7 @@ test('a file that is lost after a promotion does not make n1 the primary', () =>
 test('the loss of a file of an earlier version is detected once a gateway has marked it', () => {
   const file = newFile();
   writeFileSync(file, '{"primary":1,"epoch":2}');
-  markTerm(file);
+  markTerm(file, readTerm(file, NODES));
   rmSync(file);
   expect(() => readTerm(file, NODES)).toThrow('the file is missing');
 });

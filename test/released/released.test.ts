@@ -2,14 +2,19 @@
  * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. Its runs and its cluster in `testdata` were written by that release.
  * Its cluster is opened by test/e2e/released.test.ts.
  */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
+import { Leadership } from '../../src/databases/gateway/leadership.ts';
 import { openRecords } from '../../src/databases/gateway/records.ts';
+import { readTerm } from '../../src/databases/gateway/term.ts';
 import { Gaps } from '../../src/databases/mariadb/gaps.ts';
+import { readAppendOnlyFile } from '../../src/databases/redis/append-only-file.ts';
 import { Logs } from '../../src/databases/redis/logs.ts';
+import { listCopies } from '../../src/databases/replaced-data.ts';
 import { surface } from './surface.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
@@ -30,6 +35,17 @@ test('the records that a gateway of de57c11 wrote keep their meaning', () => {
   const logs = new Logs(dataRoot);
   const ids: { id: string }[] = JSON.parse(readFileSync(join(dataRoot, 'logs.json'), 'utf8'));
   expect(ids.map(({ id }) => logs.positionOf(id, 7))).toEqual([1, 1, 2, 2, 3].map((log) => log * 2 ** 40 + 7));
+});
+
+test('the term and the copy that a gateway of 7dde95c wrote keep their meaning', async () => {
+  const dataRoot = join(testdata, 'promoted');
+  const { term } = openRecords(join(dataRoot, 'term.json'), 2, 1);
+  const { roles, quorum } = new Leadership(term, 1, () => undefined);
+  expect([roles, quorum]).toEqual([{ primary: 1, source: 1, epoch: 2 }, 1]);
+  expect(readTerm(join(dataRoot, 'term-before-opening.json'), 2)).toEqual({ primary: 1, epoch: 2, promotedAtPosition: 42 });
+  const copy = join(dataRoot, 'n1.replaced');
+  expect(listCopies(join(dataRoot, 'n1'))).toEqual([copy]);
+  expect((await readAppendOnlyFile(copy, new Set(['incr'])))?.sections.at(-1)).toMatchObject({ epoch: 1, writes: 1 });
 });
 
 test.each(readdirSync(runs))('a run of the kind "%s" opens whole', async (name) => {

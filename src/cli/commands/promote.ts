@@ -7,7 +7,7 @@ import { type Command, Option } from 'commander';
 import { promote } from '../../cluster/admin/change-settings.ts';
 import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
 import { type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { replacedDataOf } from '../../cluster/inspect/replaced-data.ts';
+import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { quorumCaveat, traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -53,6 +53,8 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   const target = await targetNodeOf(context, { selector, left: () => waitTimeout + GRACE_MS });
   const { client, node, cluster } = target;
   const request = { dry_run: dryRun, force, gather, timeout_ms: waitTimeout, ...(quorum === undefined ? {} : { quorum }) };
+  const noCopy = dryRun ? null : noCopyWarning(cluster);
+  if (noCopy !== null) context.out.warn(noCopy);
   if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);
   const [{ phase }, { response: answer, warning }] = await context.out.step(
     `${dryRun ? 'checking the promotion of' : 'promoting'} ${node.id}`,
@@ -88,9 +90,6 @@ function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteRespo
   if (!copiesOldLeader || isDryRun || missing.length === 0) return [];
   return [
     `${title}'s old primary follows only with a new copy of the data: ${suggest(`restart ${missing.join(',')}`)} makes one`,
-    ...missing
-      .flatMap((id) => replacedDataOf(cluster, id) ?? [])
-      .map((copy) => `that restart may replace the earlier data in ${copy}: move them elsewhere to keep them`),
     ...(responders.length === 1 ? ['while no follower runs, REPLICA_DATABASE_URL leads to the leader'] : []),
   ];
 }

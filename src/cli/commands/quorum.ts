@@ -46,11 +46,8 @@ After \`kvctl up --set DIALECT=lab-2\`, this request needs no token, as in that 
 export async function run(context: Context, options: QuorumOptions, k: number | undefined): Promise<void> {
   const target = await targetNodeOf(context);
   const { cluster, client, node } = target;
-  const { write_quorum, previous, warning } =
-    k === undefined
-      ? { ...(await client.quorum(node.url)), warning: null }
-      : await changeQuorum({ ...target, signal: context.signal }, k, options.force);
-  if (warning !== null) context.out.warn(warning);
+  const { write_quorum, previous } =
+    k === undefined ? await client.quorum(node.url) : await changeQuorum({ ...target, signal: context.signal }, k, options.force);
   const followers = cluster.nodes.length - 1;
   const promotion = promotionOf(write_quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
   const useless = k === undefined || failoverMsOf(cluster) === 0 ? null : failoverWarning(write_quorum, followers);

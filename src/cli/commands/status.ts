@@ -3,13 +3,13 @@ import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus } from '../../cluster/inspect/advice.ts';
 import { adviceFor, commandsFor } from '../../cluster/inspect/cluster-ref.ts';
-import { formatReplacedData } from '../../cluster/inspect/replaced-data.ts';
+import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
 import { bringBack, type DiagnosisText } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
-import { encodePlans } from '../../lib/next-step.ts';
-import { commandsOf, formatPlans } from '../../lib/next-step-text.ts';
+import { decodePlans, encodePlans } from '../../lib/next-step.ts';
+import { commandsOf, formatAdvice, formatPlans } from '../../lib/next-step-text.ts';
 import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
@@ -59,6 +59,7 @@ failed: it runs but accepts nothing until it is restarted; taking over: a candid
 no data: it is new or was purged, and no leader fills it yet; \
 outdated: it lost stored writes, and no leader fills it yet; \
 blocked: a session on a database's replica stops its replay; \
+stuck: a database's replica cannot catch up without a repair; \
 replaced: an old leader that was cut off and does not know the new one
 version  of the newest write that the node knows of. 2.17 is write 17 of epoch 2; \
 each new leader, and each restart of a leader, starts an epoch
@@ -92,19 +93,24 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
     unseen ? context.out.paint('red', formatRollbacks(cluster, node, unseen)) : [],
   );
-  const copies = status.nodes.flatMap(({ node, replaced_data: copy }) => (copy === undefined ? [] : formatReplacedData(node, copy)));
+  const copies = await findCopies(cluster);
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
   return {
     table: () =>
       [
         renderStatus(context, status, diagnosis, { isWide, commands: commandsFor(cluster) }),
         ...rollbacks,
-        ...copies,
+        ...formatCopies(copies),
         ...leftoverLines,
       ].join('\n'),
-    json: { ...status, trouble: diagnosis && { ...diagnosis, next: encodePlans(diagnosis.next) }, left_by_run: leftovers },
+    json: {
+      ...status,
+      trouble: diagnosis && { ...diagnosis, next: encodePlans(diagnosis.next) },
+      left_by_run: leftovers,
+      ...(copies.length > 0 && { copies }),
+    },
     // Only some nodes have these members. They are left out, so that all rows have the same columns.
-    rows: status.nodes.map(({ is_behind, is_blocked, replaced_data, damage, reported_by, waiting_finding, ...row }) => row),
+    rows: status.nodes.map(({ is_behind, is_blocked, stuck, replaced_data, damage, reported_by, waiting_finding, ...row }) => row),
   };
 }
 
@@ -177,7 +183,7 @@ function stateText(row: NodeRow): string {
 }
 
 /** Returns one line for each reason why nodes wait. `hasAdvice` is true if a diagnosis of the cluster is printed, too. */
-function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): string[] {
+function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean, commands: CommandsFor): string[] {
   const reasonOf = ({ waiting_for: reason, waiting_finding: finding, damage, role }: NodeRow): string | null => {
     // Only the diagnosis of the whole cluster shows whether a promotion needs --force.
     if (hasAdvice) return damage?.finding ?? finding ?? reason;
@@ -185,7 +191,11 @@ function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): s
     return target !== 'remote' && role === 'follower' ? (finding ?? reason) : reason;
   };
   const waiting = nodes.filter(({ waiting_for }) => waiting_for !== null);
-  return waiting.map((row) => `${row.node} ${REASON_VERBS[row.state] ?? 'waits'}: ${reasonOf(row)}`);
+  const hasLeader = nodes.some(({ phase }) => phase === 'open');
+  return waiting.map(({ stuck, ...row }) => {
+    if (stuck === undefined) return `${row.node} ${REASON_VERBS[row.state] ?? 'waits'}: ${reasonOf(row)}`;
+    return formatAdvice({ finding: stuck.finding, next: hasLeader ? decodePlans(stuck.next) : [] }, commands);
+  });
 }
 
 /** Returns the lines below the table: why nodes wait, and the command that repairs each abnormal state. */
@@ -196,7 +206,7 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, command
     const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (condition === 'failed' && damage === undefined);
     return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
   };
-  const waiting = waitingReasons(status, diagnosis !== null);
+  const waiting = waitingReasons(status, diagnosis !== null, commands);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
   if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} restores these links`);
   if (target === 'remote') {

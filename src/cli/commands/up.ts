@@ -62,7 +62,8 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   await prepare(context, spec);
   const startMs = performance.now();
   const outcome = await context.out.step(`starting cluster "${spec.name}"`, async (progress) => {
-    const launch = { waitTimeoutMs: options.waitTimeout, signal: context.signal, onStep: progress.detail };
+    const onLoss = (warning: string): void => context.out.warn(warning);
+    const launch = { onLoss, waitTimeoutMs: options.waitTimeout, signal: context.signal, onStep: progress.detail };
     return makeWritable(await up(spec, { ...launch, isQuorumExplicit: options.quorum !== undefined }), launch);
   });
   const { state, restarted, trouble } = outcome;

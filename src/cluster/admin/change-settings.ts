@@ -1,7 +1,7 @@
 /**
  * Changes the write quorum, the simulated network and the leader of a running cluster.
  *
- * Invariant: quorum and network belong to the cluster, not to the node that leads it. The nodes store the quorum themselves. A
+ * Invariant: quorum and network belong to the cluster, not to the node that leads it. The nodes, or their gateway, store the quorum. A
  * change of the network is made at the leader, sent to the other nodes, one of which may lead next, and recorded in the state
  * file for nodes that are restarted.
  *
@@ -43,25 +43,22 @@ export interface Recorded {
   readonly warning: string | null;
 }
 
-/**
- * Throws the node's error. If too few nodes respond, a hint is added to it.
- * @returns a `warning` if a database will start with the old quorum, because the new one could not be recorded. Nodes of kvctl
- * store it themselves.
- */
+/** Throws the node's error. If too few nodes respond, a hint is added to it. */
 export async function changeQuorum(
   { cluster, client, node, signal }: ChangeTarget,
   quorum: number,
   isForced = false,
-): Promise<{ readonly write_quorum: number; readonly previous: number } & Recorded> {
+): Promise<{ readonly write_quorum: number; readonly previous: number }> {
   const answer = await client
     .setQuorum(node.url, quorum, isForced ? { force: true } : {})
     .catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
-  const failure = await changeState(cluster, { signal }, (state) => ({
+  // The stored quorum takes precedence over this note, except after the end of a gateway that an earlier version has started.
+  await changeState(cluster, { signal }, (state) => ({
     ...state,
     spec: { ...state.spec, quorum },
     ...(state.run === undefined ? {} : { run: { ...state.run, quorum } }),
   }));
-  return { ...answer, warning: isDatabase(storeOf(cluster)) ? warningOf('the next start will use the old quorum', failure) : null };
+  return answer;
 }
 
 /**
@@ -85,7 +82,7 @@ export async function promote(
   });
   if (request.dry_run || cluster.target === 'remote') return { response, warning: null };
   const failure = await changeState(cluster, { signal }, (state) =>
-    withLeader({ ...state, spec: { ...state.spec, quorum: response.write_quorum } }, response.node),
+    withLeader({ ...state, spec: { ...state.spec, quorum: request.quorum ?? state.spec.quorum } }, response.node),
   );
   // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
   if (!isDatabase(cluster.spec.store)) {
@@ -141,7 +138,7 @@ function requestForFollower(follower: string, request: NetworkRequest, ofLeader:
   return { ...request, nodes: forAll === undefined ? nodes : { '*': forAll, ...nodes } };
 }
 
-/** A database is reached through one gateway process, which has all links and stores neither the quorum nor the network. */
+/** A database is reached through one gateway process, which has all links. */
 function isDatabase(store: StoreName): boolean {
   return traitsOf(store).hasGateway;
 }
@@ -150,18 +147,18 @@ function isDatabase(store: StoreName): boolean {
  * Sends restarted nodes the settings that their environment lacks. The environment of a container dates from its creation, and
  * none contains the loss of messages or cut links. The nodes have stored the quorum.
  */
-export async function sendSettingsAfterStart(state: ClusterState, ids: readonly string[], leader: string): Promise<void> {
+export async function sendSettingsAfterStart(state: ClusterState, ids: readonly string[]): Promise<void> {
   const { spec, loss, cut } = state;
   const isInEnvironment = spec.target === 'local' && loss === undefined && cut === undefined;
-  // One process has all links of a database.
-  if (!isInEnvironment) await sendRecorded(state, isDatabase(spec.store) ? [leader] : ids, ['links', 'cuts']);
+  // A gateway that has started again has lost the links of all nodes.
+  if (!isInEnvironment) await sendRecorded(state, isDatabase(spec.store) ? state.nodes.map(({ id }) => id) : ids, ['links', 'cuts']);
 }
 
-/** Sets the quorum of the spec, if another one is in force. A database is skipped, because it was started with that quorum. */
+/** Sets the quorum of the spec, if another one is in force. */
 export async function setSpecQuorum(state: ClusterState, leader: string): Promise<void> {
   const { spec, nodes } = state;
   const url = nodes.find(({ id }) => id === leader)?.url;
-  if (url === undefined || isDatabase(spec.store)) return;
+  if (url === undefined) return;
   const client = new KvClient(accessTo(state));
   if ((await client.status(url)).write_quorum !== spec.quorum) await client.setQuorum(url, spec.quorum);
 }

@@ -88,6 +88,12 @@ export interface Driver {
    */
   requireRefill?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
 
+  /** Returns the replicas that are stuck, and that a restart of these nodes can repair with a new copy of the leader's data. */
+  findStuck?(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[]): Promise<readonly string[]>;
+
+  /** Like `removeData`, and keeps the data of each node as a copy. */
+  setDataAside?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
+
   /**
    * Prepares the data of a copied cluster, so that its nodes can start at the ports of the plan. The original stays as it is.
    *

@@ -4,7 +4,7 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.ts';
-import type { Plans } from '../../lib/next-step.ts';
+import { decodePlans, type Plans } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { parseVersion } from '../../store/core/version.ts';
@@ -19,7 +19,7 @@ import {
   withoutForcedPromotion,
   withPartitions,
 } from '../model/diagnosis.ts';
-import type { ClusterState } from '../state/state-file.ts';
+import { type ClusterState, lacksGateway } from '../state/state-file.ts';
 import { accessTo, type Cluster, commandsFor, storeOf } from './cluster-ref.ts';
 import { type DryRun, dryRunAt } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
@@ -41,6 +41,11 @@ export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, qu
   const { nodes } = status;
   // `kvctl up`, or kvctl on another machine, helps here, and nothing else.
   if (nodes.some(({ state }) => state === 'elsewhere') || nodes.every(({ state }) => state === 'stopped')) return null;
+  if (cluster.target !== 'remote' && lacksGateway(cluster)) {
+    const next: Plans = [[{ kind: 'restart', nodes: [] }]];
+    const finding = "every write fails: the gateway, kvctl's own process in front of the database, has ended";
+    return { finding, next, advice: formatPlans(next, commandsFor(cluster)) };
+  }
   // Only the leader could report whether enough followers respond.
   if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
   const seen = await seenCluster(cluster, status);
@@ -115,6 +120,7 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
       candidacy: dryRuns.get(row.node)?.candidacy ?? null,
       isBlank: row.is_blank ?? false,
       isOutdated: row.is_outdated ?? false,
+      ...(row.stuck && { repair: decodePlans(row.stuck.next) }),
       ...(damages[index] && { damage: damages[index] }),
     })),
     leader: leading?.node ?? null,

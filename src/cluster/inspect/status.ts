@@ -25,7 +25,7 @@ import {
   reportedLeaderOf,
 } from './leader-rules.ts';
 import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node-reports.ts';
-import { replacedDataOf } from './replaced-data.ts';
+import { copyDirectories } from './replaced-data.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
 export interface ClusterStatus {
@@ -74,7 +74,9 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly is_behind?: true;
   /** Present if a session blocks the replay of a database's replica. `waiting_for` names it. */
   readonly is_blocked?: true;
-  /** Present if earlier data of a database's node were set aside: their directory. */
+  /** Present if a database's replica will never catch up by itself. */
+  readonly stuck?: NonNullable<NodeStatus['stuck']>;
+  /** Present if earlier data of a database's node were set aside: the directory of the newest copy. */
   readonly replaced_data?: string;
   readonly lag_ms: number | null;
   /** Nodes with which it does not exchange messages because of a partition; null if it does not tell. */
@@ -127,10 +129,10 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       const isOld = status !== null && isReplaced(status, statuses);
       const row = rowOf(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
       const fromOthers = isRemote && status === null && item.process === 'running' ? reportedByOthers(item.id, leader, reported) : {};
-      const replaced = replacedDataOf(cluster, item.id);
+      const replaced = copyDirectories(cluster, item.id).at(-1);
       return {
         ...row,
-        ...(replaced !== null && { replaced_data: replaced }),
+        ...(replaced !== undefined && { replaced_data: replaced }),
         ...fromOthers,
         is_replaced: isOld,
         is_outdated: status?.is_outdated ?? null,
@@ -289,6 +291,7 @@ function rowOf(
     watermark: status?.watermark ?? null,
     lag_records: isLeader ? 0 : (link?.lag_records ?? null),
     ...(link?.is_behind && { is_behind: true }),
+    ...(status?.stuck && { stuck: status.stuck }),
     ...(status?.is_blocked && { is_blocked: true }),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,
@@ -308,11 +311,12 @@ function stateOf(state: ProcessState, status: NodeStatus | null, failure: Failur
 }
 
 /** Returns the condition of a node by the same rules as the dashboard. */
-export function conditionOfRow({ state, link }: NodeRow): NodeCondition {
+export function conditionOfRow({ state, link, stuck }: NodeRow): NodeCondition {
   return conditionOf({
     process: state === 'paused' || state === 'stopped' ? state : 'running',
     isCut: state === 'running' && link === 'down',
     isAnswering: state === 'running' || (state === 'unreachable' && link === 'stream'),
+    isStuck: stuck !== undefined,
     isStreaming: link === null || link === 'stream',
   });
 }

@@ -7,6 +7,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { isListening } from '../../io/listening.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
+import { decodePlans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -14,7 +15,7 @@ import type { DriverOptions, NodeExit, StartedNode } from '../drivers/driver.ts'
 import { renderLogLine } from '../drivers/log-lines.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { noLeaderError } from '../inspect/advice.ts';
-import { accessTo } from '../inspect/cluster-ref.ts';
+import { accessTo, commandsFor } from '../inspect/cluster-ref.ts';
 import { whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
 import { nameOption } from '../spec/names.ts';
@@ -77,6 +78,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
       continue;
     }
     await throwIfStuck(options, snapshot);
+    throwIfOnlyStuckAreMissing(options, snapshot);
     const leftMs = deadlineMs - performance.now();
     if (leftMs <= 0) throw await timeoutError(options, snapshot);
     await sleep(Math.min(POLL_MS, leftMs));
@@ -94,6 +96,7 @@ interface Snapshot {
 interface UnreadyNode {
   readonly id: string;
   readonly why: string;
+  readonly stuck?: NodeStatus['stuck'];
 }
 
 /** Polls only the leader once one is known and past the phase `looking`; until then all nodes. */
@@ -117,6 +120,7 @@ function unreadyNodes(leader: NodeStatus, { wanted, stoppedAt }: ReadinessOption
     const link = leader.replicas.find(({ node }) => node === id);
     if (link === undefined) return [{ id, why: `leader ${leader.node} does not know it` }];
     if (link.silent_ms === null || link.silent_ms > sinceStoppedMs) return [{ id, why: `it has not answered leader ${leader.node} yet` }];
+    if (link.stuck !== undefined) return [{ id, why: link.stuck.finding, stuck: link.stuck }];
     if (!link.is_up) return [{ id, why: 'the leader does not reach it' }];
     return link.link === 'stream' ? [] : [{ id, why: 'it has not caught up yet' }];
   });
@@ -171,6 +175,16 @@ async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, statu
   if (why === null || !(await haveAllResponded(state, statuses))) return;
   const finding = `${wanted.join(', ')} started, but there is no leader, because ${why}`;
   throw await noLeaderError(state, 'not_ready', finding, { missing: wanted, is_leaderless: true });
+}
+
+/** Throws `not_ready`, with the repair, once all nodes are ready except replicas that will never catch up. */
+function throwIfOnlyStuckAreMissing({ state }: ReadinessOptions, { missing }: Snapshot): void {
+  if (missing.length === 0 || missing.some(({ stuck }) => stuck === undefined)) return;
+  const repairs = missing.map(({ stuck }) => decodePlans(stuck?.next ?? []));
+  const next = repairs.length === 1 ? repairs.flat() : [repairs.flatMap(([first = []]) => first)];
+  const { id: node, log } = state.nodes.find(({ id }) => id === missing[0]?.id) as NodeState;
+  const detail = { node, log, exit_code: null, missing: missing.map(({ id }) => id) };
+  throw new KvctlError('not_ready', missing.map(({ why }) => why).join('; '), detail).shownAt(commandsFor(state), next);
 }
 
 async function haveAllResponded(cluster: ClusterState, statuses: readonly NodeStatus[]): Promise<boolean> {

@@ -32,6 +32,7 @@ import { failoverMsOf } from '../inspect/cluster-ref.ts';
 import { findLeader, waitForLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
+import { noCopyWarning } from '../inspect/replaced-data.ts';
 import { crashedNodes } from '../inspect/status.ts';
 import { nameOption } from '../spec/names.ts';
 import { planOf } from '../spec/node-plan.ts';
@@ -73,6 +74,8 @@ export interface LaunchOptions extends LifecycleOptions, Pick<StartOptions, 'ent
   readonly isTemporary?: boolean | undefined;
   /** True if the quorum of the spec was asked for. Otherwise a cluster that has data keeps the one that its nodes have stored. */
   readonly isQuorumExplicit?: boolean | undefined;
+  /** Called with a warning about data that may be lost, before that happens. */
+  readonly onLoss?: (warning: string) => void;
 }
 
 export type NodeEnvironments = Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -123,6 +126,7 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
     }
     const reused = await reusableState(spec, paths);
     await (await driverOf(spec)).prepare(spec, options);
+    if (reused !== null) warnOfNoCopy(reused, options);
     const shouldPurge = reused === null;
     if (existing !== null) await (await driverOf(existing)).release(existing, paths, shouldPurge);
     if (shouldPurge) discard(paths);
@@ -169,11 +173,16 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   const { reused, paths, isQuorumExplicit } = request;
   const started = await start(planned, idsOf(planned), paths, options);
   const leader = await untilReady(started, options);
-  await sendSettingsAfterStart(started.state, idsOf(started.state), leader);
+  await sendSettingsAfterStart(started.state, idsOf(started.state));
   if (reused === null) return recordReady(started.state, leader, paths);
   // Nodes with data have stored a quorum, which takes precedence over their environment.
   if (isQuorumExplicit) await setSpecQuorum(started.state, leader);
   return recordReady(await withQuorumInForce(started.state, options), leader, paths);
+}
+
+function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): void {
+  const warning = noCopyWarning(state);
+  if (warning !== null) onLoss?.(warning);
 }
 
 function isNotReady(error: unknown): boolean {
@@ -276,14 +285,12 @@ export interface RestartOptions extends LaunchOptions {
    * other node has.
    */
   readonly force?: boolean;
-  /** Called with a warning about the data that `force` loses, before that happens. */
-  readonly onLoss?: (warning: string) => void;
 }
 
 /**
  * Stops the given nodes and starts them with the same data, port and environment. If `ids` is null, these are the stopped and
  * failed nodes or, if there are none, the gateway of a database. Returns them when a leader accepts writes and they have caught
- * up.
+ * up. A database's replica that is stuck sets its data aside, and gets those of the leader.
  *
  * Throws `not_ready` with the missing nodes, but leaves running what it started; and `node_failed` if data would be lost. The
  * lock is released before the waiting, because a leader may need followers that only another `restart` will start.
@@ -304,7 +311,11 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     const driver = await driverOf(state);
     driver.requireStartable?.(state, paths);
     if (options.purge) await driver.requireRefill?.(state, paths, wanted);
+    const restarted = observed.filter(({ node }) => wanted.includes(node.id));
+    const stuck = options.purge ? [] : ((await driver.findStuck?.(state, paths, restarted)) ?? []);
+    if (!options.purge && stuck.length < wanted.length) warnOfNoCopy(state, options);
     await stopNodes(state, wanted, options);
+    if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
     if (options.purge) await driver.removeData(state, wanted);
     return options.force && !options.purge ? startWithDamagedData(state, wanted, paths, options) : start(state, wanted, paths, options);
   });
@@ -323,7 +334,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     return null;
   });
   if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
-  await sendSettingsAfterStart(loadState(name, paths.home), started.wanted, leader);
+  await sendSettingsAfterStart(loadState(name, paths.home), started.wanted);
   if (started.state.born_at === null)
     await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
   return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
@@ -445,6 +456,7 @@ async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options
   if (lacksGateway(existing)) {
     const started = await startGateway(existing, observed, paths, options);
     const leader = await untilReady(started, options);
+    await sendSettingsAfterStart(started.state, started.wanted);
     return { state: recordReady(started.state, leader, paths), isAlreadyRunning: true, stopped, paused };
   }
   // The state file may name an earlier leader, because a failover does not update it.

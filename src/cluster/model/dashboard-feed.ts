@@ -34,7 +34,7 @@ export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candid
 export interface LeaderSnapshot extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum'> {
   /** When the leader responded. If it is slow, several snapshots contain the same response. */
   readonly answeredMs: Ms;
-  readonly replicas: readonly Pick<ReplicaStatus, 'node' | 'link' | 'is_up' | 'is_blank' | 'lag_records'>[];
+  readonly replicas: readonly Pick<ReplicaStatus, 'node' | 'link' | 'is_up' | 'stuck' | 'is_blank' | 'lag_records'>[];
 }
 
 export interface ClusterSnapshot
@@ -284,7 +284,13 @@ function signalsOf(
   replica: LeaderSnapshot['replicas'][number] | undefined,
 ): NodeSignals {
   const isCut = isDisconnected || link?.is_partitioned === true || (link?.one_way ?? null) !== null;
-  return { process, isCut, isAnswering, isStreaming: replica === undefined || (replica.is_up && replica.link === 'stream') };
+  return {
+    process,
+    isCut,
+    isAnswering,
+    isStuck: replica?.stuck !== undefined,
+    isStreaming: replica === undefined || (replica.is_up && replica.link === 'stream'),
+  };
 }
 
 /** The part of a cluster that does not change with every write. */

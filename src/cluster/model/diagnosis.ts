@@ -13,9 +13,10 @@ import type { StoreName } from '../../store/api/store.ts';
 /**
  * `cut off`: no message passes between the node and the leader, or only in one direction.
  * `catching up`: it was away, or is new, and gets what it missed.
+ * `stuck`: a database's replica that will never catch up by itself.
  * `unreachable`: its process runs, or runs elsewhere, and does not respond.
  */
-export type NodeCondition = 'running' | 'catching up' | 'cut off' | 'paused' | 'stopped' | 'unreachable';
+export type NodeCondition = 'running' | 'catching up' | 'stuck' | 'cut off' | 'paused' | 'stopped' | 'unreachable';
 
 /** What is known of a node, from outside and by its leader. */
 export interface NodeSignals {
@@ -26,13 +27,15 @@ export interface NodeSignals {
   readonly isAnswering: boolean;
   /** False if the leader still sends it what it missed. */
   readonly isStreaming: boolean;
+  readonly isStuck?: boolean;
 }
 
 /** Every part of kvctl that names the condition of a node has it from here. */
-export function conditionOf({ process, isCut, isAnswering, isStreaming }: NodeSignals): NodeCondition {
+export function conditionOf({ process, isCut, isAnswering, isStreaming, isStuck }: NodeSignals): NodeCondition {
   if (process === 'paused' || process === 'stopped') return process;
   if (isCut) return 'cut off';
   if (!isAnswering) return 'unreachable';
+  if (isStuck) return 'stuck';
   return isStreaming ? 'running' : 'catching up';
 }
 
@@ -58,6 +61,8 @@ export interface SeenNode {
   readonly isCut?: boolean;
   /** Set if the node cannot run with its files, so that a plain restart does not help. */
   readonly damage?: SeenDamage;
+  /** What repairs a node that is stuck. Without this member, a restart does. */
+  readonly repair?: Plans;
 }
 
 export interface SeenDamage {
@@ -90,6 +95,8 @@ export interface Diagnosis {
   readonly available: number;
   /** The last leader, if its process runs and does not respond: perhaps it is only slow. */
   readonly unresponsiveLeader: string | null;
+  /** Present if a follower is stuck. It may still acknowledge writes that it cannot apply. */
+  readonly hasStuckFollower?: true;
   /** Alternative plans. Each is a sequence of steps that is enough by itself. */
   readonly plans: Plans;
 }
@@ -146,26 +153,41 @@ function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly N
 /** Returns null if the cluster can take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, nodes, quorum, store } = cluster;
-  if (leader === null) return markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(cluster), cluster), cluster.lastLeader);
+  if (leader === null) {
+    const seen = ignoringStuck(cluster);
+    return markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), cluster.lastLeader);
+  }
   const followers = nodes.filter(({ id }) => id !== leader);
   const available = reachableFollowers(cluster).length;
   if (quorum <= available) return null;
   const cutOffLeader = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
   if (cutOffLeader !== undefined) return { kind: 'too few', available, unresponsiveLeader: null, plans: [bringBack([cutOffLeader])] };
-  // Undamaged nodes come first, because they are cheaper to bring back.
-  const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(isDamaged(a)) - Number(isDamaged(b)));
+  // Nodes that need no new data come first, because they are cheaper to bring back.
+  const needsData = (node: SeenNode): boolean => isDamaged(node) || isStuck(node);
+  const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(needsData(a)) - Number(needsData(b)));
   // Blank followers wait until all other nodes are back, unless an operator decides that those never will.
   const areBlanksBlocked = followers.some((node) => node.isBlank && isAvailable(node)) && !canRefillBlankNodes(nodes);
   // Nodes that kept their data in memory come back without them, and are filled under the same condition.
   const needsAll = areBlanksBlocked || (store === 'memory' && !canRefillBlankNodes(nodes));
   const needed = needsAll ? unavailable : unavailable.slice(0, quorum - available);
-  const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !isDamaged(node)));
+  const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !needsData(node)));
+  recoverySteps.push(...needed.filter(isStuck).flatMap((node) => (node.repair ?? [bringBack([node])])[0] ?? []));
   if (needed.some(isDamaged)) recoverySteps.push(...purgeSteps(nodes, true));
   // The new epoch of a refill needs a majority, too.
   const mayRefill = areBlanksBlocked && nodes.filter(isAvailable).length >= majorityOf(nodes.length);
   const refill: readonly NextStep[] = mayRefill ? [{ kind: 'refill', nodes: [leader] }] : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
-  return { kind: 'too few', available, unresponsiveLeader: null, plans: plans.filter((plan) => plan.length > 0) };
+  const stuck = followers.some(isStuck) && { hasStuckFollower: true as const };
+  return { kind: 'too few', available, unresponsiveLeader: null, ...stuck, plans: plans.filter((plan) => plan.length > 0) };
+}
+
+function isStuck({ condition }: Availability): boolean {
+  return condition === 'stuck';
+}
+
+/** A stuck replica is repaired only under a leader, because its restart could otherwise discard the only copy of a write. */
+function ignoringStuck(cluster: SeenCluster): SeenCluster {
+  return { ...cluster, nodes: cluster.nodes.map((node) => (isStuck(node) ? { ...node, condition: 'catching up' } : node)) };
 }
 
 /** A leader that is paused or does not respond may still have every write, so force is advised only once it is known to be gone. */
@@ -308,7 +330,7 @@ export function bringBack(unavailable: readonly Availability[]): Recovery[] {
   const steps: readonly Recovery[] = [
     { kind: 'resume', nodes: select('paused') },
     { kind: 'heal', nodes: healsAll ? [] : select('cut off') },
-    { kind: 'restart', nodes: select('stopped', 'unreachable') },
+    { kind: 'restart', nodes: select('stopped', 'unreachable', 'stuck') },
   ];
   return steps.filter(({ kind, nodes }) => nodes.length > 0 || (kind === 'heal' && healsAll));
 }
@@ -318,7 +340,7 @@ export function bringBack(unavailable: readonly Availability[]): Recovery[] {
  * the quorum, the first plan becomes to bring the unavailable nodes back.
  */
 export function refinePlans(plans: Plans, nodes: readonly Availability[]): Plans {
-  const recovery = bringBack(nodes.filter((node) => !isAvailable(node)));
+  const recovery = bringBack(nodes.filter((node) => !isAvailable(node) && !isStuck(node)));
   const others = plans.filter((steps) => steps.some(({ kind }) => kind !== 'restart'));
   const lacksNodes = others.length < plans.length || plans.flat().some((step) => step.kind === 'quorum' && step.isForced);
   return lacksNodes && recovery.length > 0 ? [recovery, ...others] : plans;
@@ -332,12 +354,15 @@ export interface DiagnosisText extends Advice {
 /** Returns the diagnosis as text for a terminal. */
 export function formatDiagnosis(
   { quorum }: Pick<SeenCluster, 'quorum'>,
-  { kind, available, unresponsiveLeader, plans }: Diagnosis,
+  { kind, available, unresponsiveLeader, hasStuckFollower, plans }: Diagnosis,
   target: CommandsFor,
 ): DiagnosisText {
   const followers = quorum === 1 ? '1 follower' : `${quorum} followers`;
   const why =
     kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
-  const finding = unresponsiveLeader === null ? `every write fails: ${why}` : `the last leader, ${unresponsiveLeader}, does not respond`;
+  const finding =
+    unresponsiveLeader === null
+      ? `${hasStuckFollower ? 'writes may fail' : 'every write fails'}: ${why}`
+      : `the last leader, ${unresponsiveLeader}, does not respond`;
   return { finding, next: plans, advice: formatPlans(plans, target) };
 }

@@ -22,8 +22,9 @@ export interface GatewayConfig {
   /** Identifies the cluster, and stays the same when the gateway is started again. */
   readonly lineage: string;
   readonly quorumTimeoutMs: Ms;
-  /** The settings at the start. The delays are written as for the option `--delay`. */
+  /** Counts until the gateway has stored a quorum. */
   readonly quorum: number;
+  /** The delays at the start, written as for the option `--delay`. */
   readonly delay: string;
   readonly seed: number;
 }
@@ -31,14 +32,16 @@ export interface GatewayConfig {
 /** All that the gateway uses of its machine. The simulation (test/sim/gateway) has a model of each part. */
 export interface Host {
   readonly engine: Engine;
-  /** By node. That of the primary is not in use. */
+  /** By node. The primary's link is not in use. */
   readonly links: readonly Link[];
   readonly time: Time;
   readonly records: Records;
   readonly processes: Processes;
+  /** Ends the gateway's process at once. */
+  readonly halt: (error: Error) => never;
 }
 
-export interface Context extends GatewayState, Omit<Host, 'records'> {
+export interface Context extends GatewayState, Omit<Host, 'records' | 'halt'> {
   readonly config: GatewayConfig;
   readonly servers: Servers;
   readonly reconciler: Reconciler;

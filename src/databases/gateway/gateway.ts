@@ -1,4 +1,5 @@
 /** Assembles the gateway, and has one method for each thing that its routes and ports ask of it. README.md describes the parts. */
+
 import type { Ms } from '../../lib/units.ts';
 import type {
   FollowerLog,
@@ -13,6 +14,7 @@ import { linkChangeOf } from '../../store/node/routes/body.ts';
 import type { Engine, EngineStatus, Roles } from '../engine.ts';
 import { traitsOf } from '../traits.ts';
 import { admitsClient, admitsReplica } from './admission.ts';
+import { Backoff } from './backoff.ts';
 import type { Context, GatewayConfig, Host } from './context.ts';
 import { Hold } from './hold.ts';
 import { Leadership } from './leadership.ts';
@@ -30,6 +32,7 @@ import { Replicas } from './replicas.ts';
 import { Reporter } from './reporter.ts';
 import { Servers } from './servers.ts';
 import type { GatewayState } from './state.ts';
+import { TermStore } from './term-store.ts';
 import type { GatewayTrace } from './trace.ts';
 import { type GatewayAcceptedWrite, type GatewayWrite, Writer } from './write.ts';
 
@@ -43,17 +46,19 @@ export class Gateway {
   readonly #context: Context;
   readonly #opening: Opening;
   readonly #monitor: Monitor;
+  readonly #backoff: Backoff;
   readonly #writer: Writer;
   readonly #reporter: Reporter;
 
-  constructor(config: GatewayConfig, { records, ...host }: Host) {
+  constructor(config: GatewayConfig, { records, halt, ...host }: Host) {
     const { engine, links, time } = host;
     const ids = config.members.map(({ id }) => id);
+    const leadership = new Leadership(new TermStore(records.term, halt), config.quorum, () => this.#onChange());
     const state: GatewayState = {
-      leadership: new Leadership(records.term, config.quorum, () => this.#onChange()),
+      leadership,
       replicas: new Replicas(ids, engine.rollsBack, records.diverged),
       refills: new RefillWatch(records.refills),
-      quorums: new EarlierQuorums(records.quorums, config.quorum),
+      quorums: new EarlierQuorums(records.quorums, leadership.quorum),
       network: new GatewayNetwork(ids, config.delay, config.seed),
       hold: new Hold(records.hold),
     };
@@ -63,6 +68,7 @@ export class Gateway {
     this.#context = { ...state, ...host, config, servers: this.servers, reconciler: new Reconciler(state, engine, links) };
     this.#opening = new Opening(this.#context);
     this.#monitor = new Monitor(this.#context, this.#opening, () => this.onReplicaStart());
+    this.#backoff = new Backoff(this.#context, this.#opening);
     this.#writer = new Writer(this.#context, this.#opening);
     this.#reporter = new Reporter(this.#context, this.#opening);
     this.trace = this.#writer.trace;
@@ -155,6 +161,7 @@ export class Gateway {
   }
 
   async #admitsReplica(node: number): Promise<boolean> {
+    await this.#backoff.wait(node);
     if (!(await admitsReplica(this.#context, this.#opening, node).catch(() => false))) return false;
     if (!this.#context.network.isCut(node, this.roles.source)) this.#context.replicas.connects(node);
     this.#monitor.wake([node]);

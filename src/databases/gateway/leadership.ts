@@ -11,12 +11,13 @@
  *   commitPromotion   promoting                   installing   the candidate has all writes; it is the primary of the next epoch
  *   abortPromotion    promoting                   installing   it failed, and the primary was installing or open before
  *                     promoting                   opening      it failed, and the primary was opening or outdated before
- *   elected           open                        open         the members of etcd have chosen another primary
+ *   elected           any but promoting           the same     the members of etcd have chosen another primary
  *
  * The first phase is `opening`. Only `open` admits writes. `claim`, `release` and `commitQuorum` leave the phase as it is.
  *
  * Invariants:
  * - At most one change is under way. It claims the leadership before it reads anything, and only it can release its claim.
+ * - The quorum is stored with the term, before its change is acknowledged.
  * - A promotion takes place when its term is durable. Until then epoch, primary and quorum stay, and afterwards it is never undone.
  *   A primary that has retired before an abort stays down until it is restarted.
  * - A verdict counts only for the phase object in which its observation began.
@@ -27,11 +28,11 @@ import { type Roles, UNKNOWN_POSITION } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
 import type { Term } from './term.ts';
 
-/** `incarnation` is that of the primary's server (`PrimaryControl.incarnationOf`); null until it has responded, which it did at `since`. */
+/** `incarnation` identifies the start of the primary's server. It is null until the server's first response, whose time is `since`. */
 export type Phase =
   | { readonly name: 'opening'; readonly incarnation: string | null; readonly since: Ms }
   | { readonly name: 'outdated' | 'installing' | 'open'; readonly incarnation: string }
-  /** Here it is null unless the primary was installing or open. */
+  /** `incarnation` is null unless the primary was installing or open. */
   | { readonly name: 'promoting'; readonly incarnation: string | null; readonly step: PromotionStep };
 
 /**
@@ -43,7 +44,7 @@ export type PromotionStep =
   | { readonly name: 'draining' }
   /** The primary's server ends the writes of all clients. */
   | { readonly name: 'fencing' }
-  /** It may not respond to that, so it also loses its replicas, and with them its quorum. */
+  /** The primary may miss its fence, so its replicas are disconnected, which leaves it without a quorum. */
   | { readonly name: 'detaching' }
   /** The receivers get the log of the source. While retiring, the old primary stops. */
   | ({ readonly name: 'catching up' | 'retiring' } & Transfer)
@@ -51,7 +52,7 @@ export type PromotionStep =
 
 export interface Transfer {
   readonly source: number;
-  /** That of the source when its log was assessed. */
+  /** The source's incarnation when its log was assessed. */
   readonly incarnation: string;
   readonly receivers: readonly number[];
 }
@@ -62,17 +63,17 @@ export class Leadership {
   readonly #file: Stored<Term>;
   readonly #onChange: () => void;
   #term: Term;
-  #quorum: number;
+  readonly #initialQuorum: number;
   #phase: Phase = { name: 'opening', incarnation: null, since: 0 };
   #change: Change | null = null;
   #linkGeneration = 0;
   /** The highest term of etcd that was seen. A deposed leader claims an earlier one until it hears of its successor. */
   #raftTerm = 0;
 
-  constructor(file: Stored<Term>, quorum: number, onChange: () => void) {
+  constructor(file: Stored<Term>, initialQuorum: number, onChange: () => void) {
     this.#file = file;
     this.#term = file.value;
-    this.#quorum = quorum;
+    this.#initialQuorum = initialQuorum;
     this.#onChange = onChange;
   }
 
@@ -90,13 +91,13 @@ export class Leadership {
   }
 
   /** The position with which the primary was promoted; null once it has opened. */
-  get inherited(): number | null {
-    return this.#term.inherited ?? null;
+  get promotedAtPosition(): number | null {
+    return this.#term.promotedAtPosition ?? null;
   }
 
   /** The acknowledged quorum. */
   get quorum(): number {
-    return this.#quorum;
+    return this.#term.quorum ?? this.#initialQuorum;
   }
 
   get change(): Change | null {
@@ -125,7 +126,7 @@ export class Leadership {
   /** Returns false if the change was displaced. */
   commitQuorum(change: Extract<Change, { kind: 'quorum' }>): boolean {
     if (this.#change !== change) return false;
-    this.#quorum = change.quorum;
+    if (change.quorum !== this.quorum) this.#save({ ...this.#term, quorum: change.quorum });
     return true;
   }
 
@@ -144,14 +145,14 @@ export class Leadership {
   }
 
   installed(seen: Phase): void {
-    const { inherited, ...term } = this.#term;
-    if (seen === this.#phase && inherited !== undefined) this.#save(term);
+    const { promotedAtPosition, ...term } = this.#term;
+    if (seen === this.#phase && promotedAtPosition !== undefined) this.#save(term);
     this.#move(seen, ['installing'], 'open');
   }
 
   /** The file keeps the node that was promoted last, which leads again after the next start. */
   elected(seen: Phase, primary: number, raftTerm: number): void {
-    if (seen !== this.#phase || seen.name !== 'open' || raftTerm < this.#raftTerm) return;
+    if (seen !== this.#phase || seen.name === 'promoting' || raftTerm < this.#raftTerm) return;
     this.#raftTerm = raftTerm;
     if (primary === this.#term.primary) return;
     this.#term = { ...this.#term, primary };
@@ -168,8 +169,12 @@ export class Leadership {
   /** The incarnation and the position are those of the candidate when it was seen with all writes. */
   commitPromotion(candidate: number, { incarnation, position }: { incarnation: string; position: number }, quorum: number): void {
     assert(this.#phase.name === 'promoting', 'only a promotion that has begun can commit');
-    this.#save({ primary: candidate, epoch: this.#term.epoch + 1, ...(position !== UNKNOWN_POSITION && { inherited: position }) });
-    this.#quorum = quorum;
+    this.#save({
+      primary: candidate,
+      epoch: this.#term.epoch + 1,
+      quorum,
+      ...(position !== UNKNOWN_POSITION && { promotedAtPosition: position }),
+    });
     this.#linkGeneration += 1;
     this.#enter({ name: 'installing', incarnation });
   }

@@ -2,8 +2,11 @@
  * Reports which followers have applied the primary's log. Unlike a comparison of kvctl's keys, this covers the writes of other
  * clients. The primary's position is read once, because the lag never reaches zero while a client writes.
  */
+
 import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { formatAdvice } from '../../lib/next-step-text.ts';
+import { currentCluster } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
@@ -76,6 +79,6 @@ async function followerLogOf({ servers, replicas, hold }: Context, index: number
   // A position counts only in a log that the primary continues. A replica that still connects would not be held afterwards.
   const counts = replicas.mayFollow(index) && seen.isComplete && !(hold.isOn && replicas.isConnecting(index));
   if (counts && hasApplied(seen, goal)) return { node, state: 'applied', error: null };
-  const error = await servers.whyReplicaIsStuck(index, goal.position - seen.position);
-  return { node, state: error === null ? 'behind' : 'failed', error };
+  const stuck = await servers.whyReplicaIsStuck(index, goal.position - seen.position);
+  return { node, state: stuck === null ? 'behind' : 'failed', error: stuck && formatAdvice(stuck, currentCluster()) };
 }

@@ -77,7 +77,7 @@ async function main(): Promise<void> {
     seed: Number(setting('SEED')),
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };
-  const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile) });
+  const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile), halt });
   gateway.onReplicaStart = () => rolePorts?.replica.endFallbacks();
   await Promise.all(links.map((link) => link.open()));
   for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) {
@@ -109,7 +109,9 @@ async function logOpening(gateway: Gateway, log: Log): Promise<void> {
   log.info('the primary takes writes');
 }
 
-main().catch((error: NodeJS.ErrnoException) => {
+function halt(error: NodeJS.ErrnoException): never {
   process.stderr.write(`kvctl gateway: ${error.message}\n`);
   process.exit(error.code === 'EADDRINUSE' ? NODE_EXIT_PORT_TAKEN : 1);
-});
+}
+
+main().catch(halt);

@@ -4,9 +4,11 @@
  *
  * A node that has settled gets one cheap call a second, because polls would distort measurements.
  */
+
 import type { Ms } from '../../lib/units.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
 import type { Context } from './context.ts';
+import type { Phase } from './leadership.ts';
 import type { Opening } from './opening.ts';
 import { forgetReplicatedQuorums, recordRaisedQuorum } from './quorum-change.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
@@ -21,12 +23,18 @@ const SHORTEST_PAUSE_MS: Ms = 5;
 /** During this time after the gateway's start, servers that do not respond are tried more often, because `up` and `exec` wait for them. */
 const START_MS: Ms = 10_000;
 const STARTING_MS: Ms = 25;
+/** The longest pause before a server is tried again that rejects connections, and logs each of them. */
+const REJECTING_MS: Ms = 10_000;
+/** How long etcd's recorded primary may take to get the leadership back: if its process is known to run, and otherwise. */
+const TAKE_BACK_MS = { running: 20_000, other: 5_000 };
 
 interface Watch {
   incarnation: string | null;
   /** When something last happened that the node has to follow. */
   eventAt: Ms;
   dueAt: Ms;
+  /** Since when the server has rejected all connections; null if it has not rejected the last one. */
+  rejectsSince: Ms | null;
   endPause: () => void;
 }
 
@@ -36,6 +44,8 @@ export class Monitor {
   readonly #onReplicaStart: () => void;
   readonly #watches: readonly Watch[];
   readonly #startedAt: Ms;
+  /** When another member of etcd was first seen to lead, in a phase in which the primary is not open. */
+  #rivalSeen: { readonly phase: Phase; readonly at: Ms } | null = null;
   #isStopped = false;
 
   constructor(context: Context, opening: Opening, onReplicaStart: () => void) {
@@ -47,6 +57,7 @@ export class Monitor {
       incarnation: null,
       eventAt: context.time.now(),
       dueAt: 0,
+      rejectsSince: null,
       endPause: () => undefined,
     }));
   }
@@ -68,8 +79,7 @@ export class Monitor {
   async #run(node: number, watch: Watch): Promise<void> {
     const { time } = this.#context;
     while (!this.#isStopped) {
-      if (!(await this.#contact(node, watch)))
-        watch.dueAt = time.now() + (watch.incarnation === null && time.now() < this.#startedAt + START_MS ? STARTING_MS : TICK_MS);
+      if (!(await this.#contact(node, watch))) watch.dueAt = time.now() + this.#retryMs(watch);
       else if (watch.dueAt <= time.now()) {
         watch.dueAt = Number.POSITIVE_INFINITY;
         // A request that needs this server reports its error.
@@ -78,9 +88,15 @@ export class Monitor {
       }
       await new Promise<void>((resolve) => {
         watch.endPause = resolve;
-        time.after(Math.min(TICK_MS, watch.dueAt - time.now()), resolve);
+        time.after(Math.min(watch.rejectsSince === null ? TICK_MS : REJECTING_MS, watch.dueAt - time.now()), resolve);
       });
     }
+  }
+
+  #retryMs({ incarnation, rejectsSince }: Watch): Ms {
+    const now = this.#context.time.now();
+    const shortestMs = incarnation === null && now < this.#startedAt + START_MS ? STARTING_MS : TICK_MS;
+    return Math.max(shortestMs, Math.min(REJECTING_MS, BACKOFF * (now - (rejectsSince ?? now))));
   }
 
   #pauseMs(node: number, { eventAt }: Watch, isSettled: boolean): Ms {
@@ -92,9 +108,13 @@ export class Monitor {
 
   /** Detects a restart. Returns false if the server does not accept a connection. */
   async #contact(node: number, watch: Watch): Promise<boolean> {
-    const { servers, replicas, leadership } = this.#context;
-    const incarnation = await servers.incarnationOf(node).catch((error: Error) => this.#opening.failed(node, error));
-    if (incarnation === undefined) return false;
+    const { servers, replicas, leadership, engine, time } = this.#context;
+    const incarnation = await servers.incarnationOf(node).catch((error: Error) => error);
+    watch.rejectsSince = engine.isServerError(incarnation) ? (watch.rejectsSince ?? time.now()) : null;
+    if (typeof incarnation !== 'string') {
+      this.#opening.failed(node, incarnation);
+      return false;
+    }
     if (incarnation === watch.incarnation) return true;
     if (watch.incarnation !== null) {
       replicas.needsComparison(node);
@@ -113,12 +133,24 @@ export class Monitor {
     await reconciler.maintain(node);
     if (leadership.phase.name === 'open') await this.#opening.compare(node);
     const { phase, roles } = leadership;
+    if (engine.control === null && phase.name !== 'open' && node !== roles.primary) await this.#followEarlyElection(node);
     // The next phase wakes a replica. During a promotion it may have to connect to the source.
     if (phase.name !== 'open') return phase.name !== 'promoting' && node !== roles.primary;
     if (engine.control === null) return this.#pollMember(node);
     if (node !== roles.primary) return this.#pollReplica(node);
     await recordRaisedQuorum(this.#context);
     return forgetReplicatedQuorums(this.#context);
+  }
+
+  /** Accepts another leader of etcd if the recorded primary does not open, for example because it was not started. */
+  async #followEarlyElection(node: number): Promise<void> {
+    const { leadership, servers, processes, time } = this.#context;
+    const { phase, roles } = leadership;
+    const raftTerm = (await servers.tryObserve(node))?.electedIn;
+    if (raftTerm === undefined) return;
+    if (this.#rivalSeen?.phase !== phase) this.#rivalSeen = { phase, at: time.now() };
+    const graceMs = TAKE_BACK_MS[processes.isRunning(roles.primary) ? 'running' : 'other'];
+    if (time.now() - this.#rivalSeen.at >= graceMs) leadership.elected(phase, node, raftTerm);
   }
 
   /** Follows the elections of etcd. */

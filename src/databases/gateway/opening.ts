@@ -32,7 +32,7 @@ export class Opening {
     return this.#obstacle;
   }
 
-  /** That of the primary's server when it opened. */
+  /** The primary's server version, as of its last opening. */
   get version(): string {
     return this.#version.text;
   }
@@ -53,7 +53,7 @@ export class Opening {
   }
 
   /** Records the error of a server as the obstacle, if it is the primary. */
-  failed(node: number, { message }: Error): undefined {
+  failed(node: number, { message }: Error): void {
     if (node === this.#context.leadership.roles.primary) this.#obstacle = message;
   }
 
@@ -90,18 +90,19 @@ export class Opening {
     const { primary } = leadership.roles;
     // A standby of PostgreSQL may reject queries until it has received more of the log.
     const needsLog = (error: unknown): LogRelation | null => (this.#asking.has(node) && engine.isServerError(error) ? 'unknown' : null);
+    const compared = await servers.incarnationOf(node).catch(() => null);
     const relation = await (engine.control?.compareLog(node, primary).catch(needsLog) ?? 'contained');
     const incarnation = await servers.incarnationOf(primary).catch(() => null);
     if (phase !== leadership.phase) return;
     this.#comparisons.delete(node);
-    if (relation !== null && incarnation === phase.incarnation) replicas.compared(node, relation, phase.name === 'open');
+    if (relation !== null && incarnation === phase.incarnation) replicas.compared(node, compared, relation, phase.name === 'open');
   }
 
   /** Returns what the primary waits for; null if it does not. */
   async #examine(phase: Phase): Promise<string | null> {
     if (phase.name !== 'opening' && phase.name !== 'outdated') return null;
     const { leadership, replicas, servers, processes, time } = this.#context;
-    if (await this.#hasInheritance(phase)) {
+    if (await this.#hasPromotedLog(phase)) {
       replicas.promoted(leadership.roles.primary);
       leadership.foundCurrent(phase);
       return null;
@@ -120,12 +121,12 @@ export class Opening {
   }
 
   /** Returns true if a crash has interrupted the promotion of the primary, and the primary still has what it was promoted with. */
-  async #hasInheritance(phase: Phase): Promise<boolean> {
+  async #hasPromotedLog(phase: Phase): Promise<boolean> {
     const { leadership, servers } = this.#context;
-    const { inherited, roles } = leadership;
-    if (inherited === null) return false;
+    const { promotedAtPosition, roles } = leadership;
+    if (promotedAtPosition === null) return false;
     const { received, incarnation } = await servers.observe(roles.primary, COMPARE_MS);
-    return phase === leadership.phase && incarnation === phase.incarnation && received >= inherited;
+    return phase === leadership.phase && incarnation === phase.incarnation && received >= promotedAtPosition;
   }
 
   async #install(phase: Phase): Promise<void> {

@@ -62,10 +62,13 @@ export async function promote(context: Context, opening: Opening, candidate: num
     if (isDryRun) return responseOf(context, order, unchanged, true);
     return await whileReleased(context, { reason: 'promotion', skipsDelays: false }, async () => {
       const outcome = isLeading ? unchanged : await replacePrimary(context, opening, order, before);
+      // Another promotion may begin while this one waits for the followers.
+      const { epoch } = leadership.roles;
       leadership.release(claim);
       if (isLeading) await changeQuorum(context, quorum);
       const others = servers.except(candidate).filter((node) => !outcome.missing.includes(node));
-      return responseOf(context, order, { ...outcome, missing: [...outcome.missing, ...(await awaitFollowers(context, others))] }, false);
+      const missing = [...outcome.missing, ...(await awaitFollowers(context, others))];
+      return { ...responseOf(context, order, { ...outcome, missing }, false), epoch };
     });
   } finally {
     leadership.release(claim);
@@ -76,7 +79,7 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
   const { leadership, servers, engine, time } = context;
   const { candidate, gather, deadline } = order;
   const { primary: oldPrimary } = leadership.roles;
-  const { assessment, candidate: inherited } = await new Takeover(context, order).run(before).catch(async (error) => {
+  const { assessment, candidate: atCommit } = await new Takeover(context, order).run(before).catch(async (error) => {
     leadership.abortPromotion();
     await tryWithin(OPEN_MS, opening.advance(), time);
     throw error;
@@ -87,11 +90,11 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
     throw new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]] }, { goes_on: true });
   }
   const promoted = engine.appliesLogOnPromotion ? await servers.tryObserve(candidate, NODE_STATUS_TIMEOUT_MS) : null;
-  const recovered = ((promoted ?? inherited).head % EPOCH_SIZE) - ((before.observations[candidate]?.head ?? 0) % EPOCH_SIZE);
+  const recovered = ((promoted ?? atCommit).head % EPOCH_SIZE) - ((before.observations[candidate]?.head ?? 0) % EPOCH_SIZE);
   // A primary that was replaced, or a replica that has more than the new one, needs a new copy of the data.
   const needsCopy = (node: number): boolean => {
     const seen = assessment.observations[node];
-    return !engine.rollsBack && seen != null && (node === oldPrimary || (gather === 'none' && seen.received > inherited.received));
+    return !engine.rollsBack && seen != null && (node === oldPrimary || (gather === 'none' && seen.received > atCommit.received));
   };
   return {
     assessment,

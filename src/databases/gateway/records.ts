@@ -22,26 +22,36 @@ export interface Records {
 export function openRecords(termFile: string, nodes: number, quorum: number): Records {
   const directory = dirname(termFile);
   const term = readTerm(termFile, nodes);
-  markTerm(termFile);
+  markTerm(termFile, term);
   // A new cluster and one of an earlier version have no file. If it is damaged, any quorum may have been in force.
-  const recent = existsSync(join(directory, 'quorums.json')) ? 0 : quorum;
+  const recent = existsSync(join(directory, 'quorums.json')) ? 0 : (term.quorum ?? quorum);
   const holdFile = join(directory, 'hold');
   return {
-    term: storedBy(term, (next) => persistTerm(termFile, next)),
+    term: storedBy(
+      () => readTerm(termFile, nodes),
+      (next) => persistTerm(termFile, next),
+    ),
     quorums: new RecordFile(directory, 'quorums.json', quorumsSchema, { recent, earlier: [] }),
     refills: new RecordFile(directory, 'refills.json', refillsSchema, []),
     diverged: new RecordFile(directory, 'diverged.json', z.array(z.number()), []),
-    hold: storedBy(existsSync(holdFile), () => writeFileSync(holdFile, '')),
+    hold: storedBy(
+      () => existsSync(holdFile),
+      () => writeFileSync(holdFile, ''),
+    ),
   };
 }
 
-function storedBy<T>(value: T, write: (value: T) => void): Stored<T> {
-  const stored = {
-    value,
+function storedBy<T>(read: () => T, write: (value: T) => void): Stored<T> {
+  let known: T | null = read();
+  return {
+    get value(): T {
+      known ??= read();
+      return known;
+    },
     save: (next: T): void => {
+      known = null;
       write(next);
-      stored.value = next;
+      known = next;
     },
   };
-  return stored;
 }

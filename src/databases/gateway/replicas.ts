@@ -1,16 +1,18 @@
 /** What the gateway has found out about the replicas: how their logs relate to that of the primary, and whether they stream. */
-import { suggest } from '../../lib/suggested-command.ts';
+import type { Advice } from '../../lib/next-step.ts';
 import type { LogRelation } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
+import { byReseeding } from '../stuck-replica.ts';
 
 export class Replicas {
   readonly #ids: readonly string[];
   readonly #rollsBack: boolean;
   /** The replicas that were found ahead of a primary that was open. */
   readonly #diverged: Stored<number[]>;
-  /** One that is ahead stays so until it is compared again. */
+  /** A replica that is ahead stays so until it is compared again. */
   readonly #relations = new Map<number, LogRelation>();
-  /** By node: the last `Leadership.linkGeneration` on which it has streamed. */
+  readonly #comparedIncarnations = new Map<number, string | null>();
+  /** By node: the last `Leadership.linkGeneration` in which the replica has streamed. */
   readonly #streamedIn = new Map<number, number>();
   readonly #connecting = new Set<number>();
 
@@ -25,7 +27,7 @@ export class Replicas {
     return [...this.#ids.keys()].filter((node) => this.#relations.get(node) === 'ahead');
   }
 
-  /** The same, if the primary has taken writes since, so that no log has all of them. */
+  /** The replicas that are ahead of a primary which has taken writes since, so that no log has all writes. */
   get diverged(): number[] {
     return this.ahead.filter((node) => this.#diverged.value.includes(node));
   }
@@ -45,21 +47,21 @@ export class Replicas {
     return relation !== undefined && relation !== 'ahead' && (relation !== 'replaced' || this.#rollsBack);
   }
 
-  /** Returns why a replica may not follow the primary; null if it may, or was not compared. */
-  whyExcluded(node: number, primaryNode: number): string | null {
-    if (!this.isCompared(node) || this.mayFollow(node)) return null;
-    const [id, primary] = [this.#ids[node], this.#ids[primaryNode]];
-    const purge = suggest(`restart ${id} --purge`);
+  /** Returns why a replica may not follow the primary; null if it may, or if this incarnation was not compared. */
+  whyExcluded(node: number, incarnation: string, primary: number): Advice | null {
+    if (!this.isCompared(node) || this.mayFollow(node) || this.#comparedIncarnations.get(node) !== incarnation) return null;
+    const [id = '', primaryId] = [this.#ids[node], this.#ids[primary]];
     if (this.#relations.get(node) === 'replaced')
-      return `${id} has writes that the promotion of ${primary} gave up: ${purge} gives it a new copy of the data`;
-    if (!this.#diverged.value.includes(node)) return `${id} has writes that ${primary} has lost`;
-    const promote = suggest(`promote ${id} --force --gather none`);
-    return `${id} has writes that ${primary} has lost: ${purge} discards them, and ${promote} discards the later writes of ${primary}`;
+      return { finding: `${id} has writes that the promotion of ${primaryId} gave up`, next: byReseeding(node) };
+    const finding = `${id} has writes that ${primaryId} has lost`;
+    if (!this.#diverged.value.includes(node)) return { finding, next: [] };
+    return { finding, next: [...byReseeding(node), [{ kind: 'promote', nodes: [id], isForced: true, isAlone: true }]] };
   }
 
   /** @param hasPrimaryOpened true if the primary may have taken writes since its start */
-  compared(node: number, relation: LogRelation, hasPrimaryOpened: boolean): void {
+  compared(node: number, incarnation: string | null, relation: LogRelation, hasPrimaryOpened: boolean): void {
     this.#relations.set(node, relation);
+    this.#comparedIncarnations.set(node, incarnation);
     const diverged = this.#diverged.value;
     if (diverged.includes(node)) {
       if (relation !== 'ahead') this.#diverged.save(diverged.filter((other) => other !== node));

@@ -1,5 +1,9 @@
 /** What a node reports about itself, its replicas and its links. It only reads the servers and the state of the gateway. */
+
 import { formatDistribution } from '../../lib/distribution.ts';
+import { type Advice, encodePlans } from '../../lib/next-step.ts';
+import { formatAdvice } from '../../lib/next-step-text.ts';
+import { currentCluster } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { type EngineStatus, formatSeq, hasApplied, isRefused, versionOf } from '../engine.ts';
@@ -7,7 +11,10 @@ import type { Context, Member } from './context.ts';
 import { type Opening, whyOutdated } from './opening.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 
-type Condition = Pick<NodeStatus, 'role' | 'phase' | 'waiting_for' | 'is_outdated' | 'is_blocked' | 'replicas'>;
+type Condition = Pick<
+  NodeStatus,
+  'role' | 'phase' | 'waiting_for' | 'waiting_finding' | 'stuck' | 'is_outdated' | 'is_blocked' | 'replicas'
+>;
 
 export class Reporter {
   readonly #context: Context;
@@ -101,8 +108,11 @@ export class Reporter {
   async #replicaCondition(node: number, seen: Observation | null): Promise<Condition> {
     const { leadership, servers } = this.#context;
     const blocked = seen !== null && seen.received > seen.position ? await servers.whyReplayIsBlocked(node) : null;
-    const waitingFor = blocked ?? (leadership.phase.name === 'outdated' ? null : await servers.whyReplicaIsStuck(node));
-    return { role: 'follower', phase: 'following', waiting_for: waitingFor, ...(blocked !== null && { is_blocked: true }), replicas: [] };
+    const following = { role: 'follower', phase: 'following', waiting_for: blocked, replicas: [] } satisfies Condition;
+    if (blocked !== null) return { ...following, is_blocked: true };
+    const stuck = leadership.phase.name === 'outdated' ? null : await servers.whyReplicaIsStuck(node);
+    if (stuck === null) return following;
+    return { ...following, waiting_for: formatAdvice(stuck, currentCluster()), waiting_finding: stuck.finding, stuck: encoded(stuck) };
   }
 
   async #replicaStatus(node: number, primary: EngineStatus): Promise<ReplicaStatus> {
@@ -113,8 +123,9 @@ export class Reporter {
     const isCaughtUp = seen !== null && hasApplied(seen, primary) && replicas.mayFollow(node);
     if (isCaughtUp) this.#caughtUpAt[node] = now;
     const heardAt = this.#heardAt.get(node);
-    // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up and catching up.
-    const isStuck = seen !== null && (await servers.whyReplicaIsStuck(node, primary.position - seen.position)) !== null;
+    // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
+    const stuck = seen && (await servers.whyReplicaIsStuck(node, primary.position - seen.position));
+    const isStuck = stuck !== null;
     const lag = seen && (isCaughtUp ? 0 : lagOf(seen, primary));
     const { id, url } = config.members[node] as Member;
     return {
@@ -127,6 +138,7 @@ export class Reporter {
       watermark: formatSeq(seen?.head ?? 0),
       lag_records: lag,
       ...(seen !== null && lag === null && { is_behind: true }),
+      ...(isStuck && { stuck: encoded(stuck) }),
       lag_ms: isCaughtUp ? 0 : now - (this.#caughtUpAt[node] ?? now),
       in_flight: 0,
       queued: 0,
@@ -165,4 +177,8 @@ export class Reporter {
 function lagOf(follower: EngineStatus, primary: EngineStatus): number | null {
   const isSameEpoch = versionOf(follower.head).epoch === versionOf(primary.head).epoch;
   return isSameEpoch && primary.head > follower.head ? primary.head - follower.head : null;
+}
+
+function encoded({ finding, next }: Advice): NonNullable<NodeStatus['stuck']> {
+  return { finding, next: encodePlans(next) };
 }

@@ -1,6 +1,8 @@
 /** Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. It only reads. */
+
 import { type Time, tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import type { Advice } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { asKvctlError } from '../../store/node/response.ts';
@@ -82,10 +84,12 @@ export class Servers {
   }
 
   /** See `Engine.whyReplicaIsStuck`. */
-  async whyReplicaIsStuck(node: number, behind = Number.POSITIVE_INFINITY): Promise<string | null> {
+  whyReplicaIsStuck(node: number, behind = Number.POSITIVE_INFINITY): Promise<Advice | null> {
     const { engine, state, time } = this.#options;
     const { primary } = state.leadership.roles;
-    return state.replicas.whyExcluded(node, primary) ?? tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(node, behind, primary), time);
+    const ask = async (): Promise<Advice | null> =>
+      state.replicas.whyExcluded(node, await this.incarnationOf(node), primary) ?? engine.whyReplicaIsStuck(node, behind, primary);
+    return tryWithin(POLL_TIMEOUT_MS, ask(), time);
   }
 
   /** See `PrimaryControl.whyReplayIsBlocked`. */

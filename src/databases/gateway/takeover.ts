@@ -3,8 +3,11 @@
  *
  * Invariant: no write is acknowledged after the positions were read that the candidate has to reach.
  */
+
 import { type PollOptions, retryUntilSuccess, tryWithin, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { formatAdvice } from '../../lib/next-step-text.ts';
+import { currentCluster } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Assessment, nodeWithLongestLog, type Observations } from './assessment.ts';
 import type { Context } from './context.ts';
@@ -24,7 +27,7 @@ export interface TakeoverOrder extends SurveyOrder {
   readonly deadline: Ms;
 }
 
-export interface Inheritance {
+export interface TakeoverResult {
   readonly assessment: Assessment;
   /** The candidate with all that it has of the earlier epochs. */
   readonly candidate: Observation;
@@ -42,7 +45,7 @@ export class Takeover {
   }
 
   /** Returns when the promotion has committed. After an error it has not, and the caller aborts it. */
-  async run(before: Assessment): Promise<Inheritance> {
+  async run(before: Assessment): Promise<TakeoverResult> {
     const { leadership, replicas, quorums, engine } = this.#context;
     const { candidate, quorum } = this.#order;
     const assessment = await this.#stopWrites(before);
@@ -115,13 +118,15 @@ export class Takeover {
 
   /** Returns once the candidate has applied what it has received, because the commit cannot be undone. */
   async #awaitReplay(assessment: Assessment): Promise<void> {
-    const { servers, engine } = this.#context;
+    const { servers, engine, time } = this.#context;
     const { candidate } = this.#order;
     if (assessment.observations[candidate]?.hasReplayFailed)
       return engine.control?.keepUnapplied?.(candidate).catch(({ message }: Error) => Promise.reject(this.#notPromotedError(message)));
     const isReplayed = async (): Promise<boolean> => {
       const { position, received } = await this.#observeUnchanged(candidate, assessment);
-      return position >= received || (engine.appliesLogOnPromotion === true && (await servers.whyReplayIsBlocked(candidate)) === null);
+      if (position >= received || !engine.appliesLogOnPromotion) return position >= received;
+      const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(candidate, received - position, candidate), time);
+      return stuck === null && (await servers.whyReplayIsBlocked(candidate)) === null;
     };
     if (await until(isReplayed, this.#pollUntil())) return;
     throw this.#notPromotedError((await this.#whyNotReplaying(candidate)) ?? 'it has not applied its log in time: ask again');
@@ -176,7 +181,12 @@ export class Takeover {
 
   async #whyNotReplaying(node: number): Promise<string | null> {
     const { servers, replicas } = this.#context;
-    return (await servers.whyReplayIsBlocked(node)) ?? (replicas.isPrimaryOutdated ? null : servers.whyReplicaIsStuck(node));
+    const blocked = await servers.whyReplayIsBlocked(node);
+    const stuck = blocked !== null || replicas.isPrimaryOutdated ? null : await servers.whyReplicaIsStuck(node);
+    if (stuck === null) return blocked;
+    // A new copy needs a primary that runs.
+    const next = stuck.next.filter((steps) => steps.every(({ kind }) => kind !== 'reseed'));
+    return formatAdvice({ ...stuck, next: next.length > 0 ? next : [[{ kind: 'status' }]] }, currentCluster());
   }
 
   #notPromotedError(why: string): KvctlError {

@@ -1,8 +1,8 @@
 /**
- * The file in which the gateway records which node is the primary. It exists after the first promotion.
+ * The file in which the gateway records the primary and the quorum. It exists after the first promotion or change of the quorum.
  *
  * Invariant: n1 does not become the primary because the file is damaged, or is known to be lost. The other nodes would discard the
- * writes of later epochs. An empty file beside it, the marker, shows that it has existed.
+ * writes of later epochs. An empty file beside it, the marker, shows that there was a promotion.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,21 +15,23 @@ export interface Term {
   readonly primary: number;
   /** 1 for the first primary, and one more after each promotion. */
   readonly epoch: number;
-  /** The position with which the primary was promoted. It is present only until the primary opens. */
-  readonly inherited?: number;
+  /** Absent until it was changed, and in the files of earlier versions. The quorum of the cluster's state file counts then. */
+  readonly quorum?: number;
+  /** The position with which the primary was promoted. It is present only until the primary opens. The file calls it `inherited`. */
+  readonly promotedAtPosition?: number;
 }
 
 const HOW_TO_WRITE = 'Write them again: {"primary":1,"epoch":2} means n2 after one promotion';
 
 /** Returns when the term is durable. */
-export function persistTerm(file: string, term: Term): void {
-  replaceDurably(file, JSON.stringify(term));
-  markTerm(file);
+export function persistTerm(file: string, { promotedAtPosition: inherited, ...term }: Term): void {
+  replaceDurably(file, JSON.stringify({ ...term, inherited }));
+  markTerm(file, term);
 }
 
-/** Creates the marker if the file exists. Earlier versions of kvctl wrote the file without one. */
-export function markTerm(file: string): void {
-  if (existsSync(file) && !existsSync(markerOf(file))) replaceDurably(markerOf(file), '');
+/** Creates the marker after a promotion. Earlier versions of kvctl wrote the file without one. */
+export function markTerm(file: string, { epoch }: Term): void {
+  if (epoch > 1 && !existsSync(markerOf(file))) replaceDurably(markerOf(file), '');
 }
 
 /**
@@ -46,7 +48,7 @@ export function readTerm(file: string, nodes: number, findPromotion: () => strin
     throw refusal(`the file is missing, although ${evidence}`);
   }
   const term = parseTerm(attempt(`expected to read ${file}`, () => readFileSync(file, 'utf8')));
-  if (term === null) throw refusal('the file is damaged');
+  if (term === null || (term.quorum ?? 0) >= nodes) throw refusal('the file is damaged');
   if (term.primary >= nodes) throw refusal(`it names n${term.primary + 1}, and the last node is n${nodes}`);
   return term;
 }
@@ -57,9 +59,15 @@ function markerOf(file: string): string {
 
 function parseTerm(text: string): Term | null {
   try {
-    const { primary, epoch, inherited } = JSON.parse(text) as Term;
-    const isValid = Number.isInteger(primary) && primary >= 0 && Number.isInteger(epoch) && epoch >= 1;
-    return isValid ? { primary, epoch, ...(typeof inherited === 'number' && { inherited }) } : null;
+    const { primary, epoch, quorum, inherited } = JSON.parse(text) as Term & { readonly inherited?: unknown };
+    const isValid = [primary, epoch, quorum === undefined ? 0 : quorum].every((number) => Number.isInteger(number) && number >= 0);
+    if (!isValid || epoch === 0) return null;
+    return {
+      primary,
+      epoch,
+      ...(quorum !== undefined && { quorum }),
+      ...(typeof inherited === 'number' && { promotedAtPosition: inherited }),
+    };
   } catch {
     return null;
   }

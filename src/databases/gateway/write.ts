@@ -1,4 +1,5 @@
 /** Sends a write of kvctl's HTTP API to the primary. */
+
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -7,6 +8,7 @@ import type { AcceptedWrite, RequestedWrite } from '../../store/node/routes/writ
 import { type EngineWrite, formatSeq, seqOf, versionOf, type WriteOutcome } from '../engine.ts';
 import type { Context } from './context.ts';
 import type { Opening } from './opening.ts';
+import type { PendingWrite } from './quorum.ts';
 import { notOpenError, requireLeader, requireQuorumInRange } from './refusals.ts';
 import { GatewayTrace, type TracedFollower } from './trace.ts';
 
@@ -17,12 +19,17 @@ export interface GatewayAcceptedWrite extends AcceptedWrite {
   readonly floorMs: Ms | null;
 }
 
+/** A write that has timed out, and that the server hides from readers while it waits. */
+interface HiddenWrite {
+  readonly node: number;
+  readonly key: string;
+}
+
 export class Writer {
   readonly trace: GatewayTrace;
   readonly #context: Context;
   readonly #opening: Opening;
-  /** The writes that have timed out, and that the server hides while they wait. */
-  readonly #hidden = new Set<{ readonly node: number; readonly key: string }>();
+  readonly #hidden = new Set<HiddenWrite>();
 
   constructor(context: Context, opening: Opening) {
     this.#context = context;
@@ -31,7 +38,7 @@ export class Writer {
   }
 
   /**
-   * Runs the work in a moment in which the node is an open primary, and otherwise throws `not_leader` or `not_open`. A closed one may
+   * Runs the work in a moment in which the node is an open primary, and otherwise throws `not_leader` or `not_open`. A closed primary may
    * lack acknowledged writes, or show writes that a promotion is giving up.
    */
   async ifOpen<T>(node: number, timeoutMs: Ms, work: () => T): Promise<Awaited<T>> {
@@ -63,14 +70,11 @@ export class Writer {
   }
 
   async #send(node: number, write: EngineWrite): Promise<GatewayAcceptedWrite> {
-    const { leadership, engine, quorums, network, reconciler } = this.#context;
+    const { leadership, engine, quorums, network } = this.#context;
     const { roles, quorum: clusterQuorum } = leadership;
-    const isSetting = engine.setQuorum !== undefined;
-    const role = reconciler.roleOf(node);
-    const onServer = role?.name === 'primary' && leadership.change?.kind !== 'quorum' ? role.quorum : quorums.recent;
-    const pending = { lowest: isSetting ? Math.min(onServer, clusterQuorum) : clusterQuorum };
-    const traceEnd = this.trace.begin(write.quorum, () => this.#tracedFollowers(node));
     const isSameEpoch = (): boolean => roles.epoch === leadership.roles.epoch;
+    const pending = { lowest: this.#lowestQuorumInForce(node) };
+    const traceEnd = this.trace.begin(write.quorum, () => this.#tracedFollowers(node));
     let outcome: WriteOutcome | undefined;
     quorums.pending.add(pending);
     try {
@@ -80,26 +84,40 @@ export class Writer {
       traceEnd(outcome?.seq ?? null, outcome?.failureReason === null && isSameEpoch());
     }
     network.countWrite();
-    if ('hiddenUntil' in outcome) {
-      const hidden = { node, key: write.key };
-      this.#hidden.add(hidden);
-      void Promise.allSettled([outcome.hiddenUntil]).then(() => this.#hidden.delete(hidden));
-    }
+    if ('hiddenUntil' in outcome) this.#recordHidden({ node, key: write.key }, outcome.hiddenUntil);
     // If the epoch changed meanwhile, the write is not acknowledged: the new primary may not be among the replicas that confirmed it.
     if (outcome.failureReason !== null || !isSameEpoch()) throw quorumNotMetError(write.quorum, outcome, isSameEpoch());
-    // A server whose quorum is lowered also releases the commits that wait.
-    const quorum = isSetting ? Math.min(write.quorum, pending.lowest) : write.quorum;
-    const acks = isSetting ? quorum : outcome.acks;
-    // No write of etcd has fewer copies than the others, whatever it asks for.
-    const usual = engine.control === null ? quorum : clusterQuorum;
+    const { quorum, acks } = this.#metQuorum(write, outcome, pending);
     return {
       version: versionOf(outcome.seq),
       existed: outcome.existed,
       acks,
       quorum,
-      clusterQuorum: usual,
+      // A response warns if `quorum` is below this. etcd stores every write on a majority, so it needs no warning.
+      clusterQuorum: engine.control === null ? quorum : clusterQuorum,
       floorMs: this.#floorMs(quorum),
     };
+  }
+
+  /** Returns the cluster's quorum, or a lower one that the server's setting may have during and after a change. */
+  #lowestQuorumInForce(node: number): number {
+    const { leadership, engine, quorums, reconciler } = this.#context;
+    if (engine.setQuorum === undefined) return leadership.quorum;
+    const role = reconciler.roleOf(node);
+    const isSettingKnown = role?.name === 'primary' && leadership.change?.kind !== 'quorum';
+    return Math.min(leadership.quorum, isSettingKnown ? role.quorum : quorums.recent);
+  }
+
+  /** Returns the quorum that an acknowledged write has certainly met. Lowering a server's setting also releases the commits that wait. */
+  #metQuorum(write: EngineWrite, { acks }: WriteOutcome, { lowest }: PendingWrite): Pick<AcceptedWrite, 'quorum' | 'acks'> {
+    if (this.#context.engine.setQuorum === undefined) return { quorum: write.quorum, acks };
+    const quorum = Math.min(write.quorum, lowest);
+    return { quorum, acks: quorum };
+  }
+
+  #recordHidden(write: HiddenWrite, ended: Promise<unknown>): void {
+    this.#hidden.add(write);
+    void Promise.allSettled([ended]).then(() => this.#hidden.delete(write));
   }
 
   /** Throws `bad_request`. */

@@ -5,7 +5,10 @@
  * caught up. So a write counts as acknowledged only if the server is semi-synchronous after the commit.
  */
 
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { tryWithin, within } from '../../io/wait.ts';
+import type { Advice } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { describeBlockedReplay } from '../blocked-replay.ts';
@@ -33,14 +36,17 @@ import {
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { ReplacedData } from '../replaced-data.ts';
+import { byReseeding } from '../stuck-replica.ts';
 import { Applier } from './applier.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
 import { Gaps } from './gaps.ts';
 import { blockingSessions } from './locks.ts';
+import { Refusals } from './refusals.ts';
 import {
   becomePrimary,
   becomeReplica,
   discardData,
+  hasWholeLog,
   headOf,
   LOG_FILES,
   type Role,
@@ -91,6 +97,7 @@ export class MariadbEngine implements Engine {
   readonly control: PrimaryControl = {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
+    canRefill: (source) => this.#canRefill(source),
     keepUnapplied: (node) => this.#replaced.keep(node),
     pausesReplay: true,
     setHeld: (node, isHeld) => this.#connections.withControl(node, (server) => (this.#appliers[node] as Applier).setHeld(server, isHeld)),
@@ -103,6 +110,7 @@ export class MariadbEngine implements Engine {
   readonly #connections: Connections<Connection>;
   readonly #gaps: Gaps;
   readonly #replaced: ReplacedData;
+  readonly #refusals: readonly Refusals[];
   readonly #appliers: readonly Applier[];
   /** By node: the source's position when the node last began to connect to it. The node has caught up once it gets there. */
   readonly #catchUpTargets = new Map<number, number>();
@@ -111,6 +119,7 @@ export class MariadbEngine implements Engine {
     this.#options = options;
     this.#gaps = new Gaps(options.dataRoot);
     this.#replaced = new ReplacedData(options, LOG_FILES);
+    this.#refusals = options.ports.map(() => new Refusals());
     this.#appliers = options.ports.map((_, node) => new Applier(() => this.#connect(node, USERS.admin, POOL_CONNECT_MS)));
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connectClient(node),
@@ -228,13 +237,33 @@ export class MariadbEngine implements Engine {
     return error instanceof ServerError;
   }
 
-  async whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
-    if (behind <= 0) return null;
-    const { link } = await this.#roleOf(node);
-    if (link?.state === 'rejected') return this.#replaced.refusalOf(node);
-    if (link?.state !== 'failed') return null;
-    const id = `n${node + 1}`;
-    return `${id} cannot apply the log (${link.error}): ${suggest(`restart ${id} --purge`)} gives it all data again`;
+  async whyReplicaIsStuck(node: number, _behind: number, primary: number): Promise<Advice | null> {
+    const [id, role] = [`n${node + 1}`, await this.#roleOf(node)];
+    if (role.link?.state === 'failed') return this.#withRemedy(`${id} cannot apply the log (${role.link.error})`, node, primary);
+    const { persistentIn, whyNotKept, error } = this.#refusals[node] as Refusals;
+    if (persistentIn === null || role.link?.state === 'streaming') return null;
+    if (persistentIn !== (await this.#describeSituation(node, role, primary))) return null;
+    if (whyNotKept !== null) return { finding: whyNotKept, next: [] };
+    return this.#withRemedy(`${id} cannot receive the log (${error})`, node, primary);
+  }
+
+  /** Without the primary's whole log, a replica needs its files (server.ts). Those of a container are not visible from here. */
+  async #withRemedy(finding: string, node: number, primary: number): Promise<Advice> {
+    if ((await tryWithin(SOURCE_MS / 2, this.#canRefill(primary))) !== false) return { finding, next: byReseeding(node) };
+    const { dataRoot } = this.#options;
+    if (dataRoot !== undefined && existsSync(join(dataRoot, `n${primary + 1}`))) return { finding, next: byReseeding(primary, node) };
+    return { finding: `${finding}, and n${primary + 1} has purged the log that could fill it: dump its data into a new cluster`, next: [] };
+  }
+
+  #canRefill(source: number): Promise<boolean> {
+    return this.#connections.withControl(source, hasWholeLog);
+  }
+
+  /** See `Refusals.mayRetry`. */
+  async #describeSituation(node: number, { received }: Role, source: number): Promise<string> {
+    const ofSource = Promise.all([this.#connections.incarnationOf(source), this.#roleOf(source).then(({ position }) => epochOf(position))]);
+    const known = await tryWithin(SOURCE_MS, ofSource);
+    return `${await this.#connections.incarnationOf(node)} ${received} ${source} ${known}`;
   }
 
   close(): void {
@@ -247,6 +276,10 @@ export class MariadbEngine implements Engine {
     if (node === primary || node === source) return;
     const before = await this.#roleOf(node);
     if (before.isReadOnly && before.link?.state === 'streaming') return;
+    const refusals = this.#refusals[node] as Refusals;
+    const refusal = before.isReadOnly && before.link?.isRefused ? before.link.error : null;
+    if (refusal !== null && !refusals.mayRetry(await this.#describeSituation(node, before, source), refusal)) return;
+    const canRefill = refusal !== null && (await tryWithin(SOURCE_MS, this.#canRefill(source))) === true;
     const target = (await tryWithin(SOURCE_MS, this.#roleOf(source)))?.position ?? 0;
     await this.#connections.withControl(node, async (server) => {
       const { isReadOnly, position, hasReplayFailed, link } = await roleOf(server, this.#appliers[node]?.isHeld);
@@ -259,10 +292,17 @@ export class MariadbEngine implements Engine {
       const port = this.#options.linkPorts[node] as number;
       const isConfigured = link?.port === port;
       if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return;
+      if (hasDiverged && !canRefill) return;
       // Starting both threads again discards what it has not applied.
-      if (hasReplayFailed && !hasDiverged) await this.#replaced.keep(node);
-      if (hasDiverged || hasReplayFailed) onDiscard();
-      if (hasDiverged && !(await discardData(server, () => this.#replaced.keep(node)))) return;
+      if (hasDiverged || hasReplayFailed) {
+        refusals.whyNotKept = await this.#replaced.keep(node).then(
+          () => null,
+          ({ message }: Error) => message,
+        );
+        if (refusals.whyNotKept !== null) return;
+        onDiscard();
+      }
+      if (hasDiverged) await discardData(server);
       if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
       else await resumeReplication(server);
     });

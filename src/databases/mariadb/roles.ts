@@ -9,7 +9,7 @@ import { APPLICATION } from '../application.ts';
 import { EPOCH_SIZE } from '../engine.ts';
 import type { Connection } from './connection.ts';
 import { endLockHolders, endSession } from './locks.ts';
-import { DATABASE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
+import { DATABASE, FIRST_LOG_FILE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
 
 /** What a server reports about its replication. */
 export interface Role {
@@ -29,6 +29,8 @@ export interface ReplicaLink {
   readonly state: 'streaming' | 'connecting' | 'stopped' | 'rejected' | 'failed';
   /** Empty if there is none. */
   readonly error: string;
+  /** True if an error has ended the thread that receives the log. */
+  readonly isRefused?: boolean;
   /** False until it has reached a source after its start, which discards what it had received and not applied. */
   readonly hasConnected: boolean;
 }
@@ -102,7 +104,8 @@ export async function roleOf(server: Connection, isHeld = false): Promise<Role> 
   const received = Math.max(position, numberOf(status.Gtid_IO_Pos));
   const willApply = status.Slave_SQL_Running === 'Yes' || (status.Last_SQL_Error === '' && status.Slave_IO_Running !== 'No');
   const error = status.Last_SQL_Error || status.Last_IO_Error;
-  const link = { port: status.Master_Port, state: stateOf(status), error, hasConnected: status.Master_Server_Id !== 0 };
+  const isRefused = status.Slave_IO_Running === 'No' && status.Last_IO_Error !== '';
+  const link = { port: status.Master_Port, state: stateOf(status), error, isRefused, hasConnected: status.Master_Server_Id !== 0 };
   return { isReadOnly, position, received, hasReplayFailed: received > position && !willApply, link };
 }
 
@@ -206,23 +209,20 @@ export async function resumeReplication(server: Connection): Promise<void> {
   await server.query('start slave');
 }
 
-/**
- * Deletes the data and the log of a replica, which then gets all transactions of its source again. Returns false if `keep` rejects.
- * @param keep copies the log
- */
-export async function discardData(server: Connection, keep: () => Promise<void>): Promise<boolean> {
-  try {
-    await keep();
-  } catch {
-    return false;
-  }
+/** Returns false if the server has purged the beginning of its binary log, from which an empty replica is filled. */
+export async function hasWholeLog(server: Connection): Promise<boolean> {
+  const [oldest] = await server.query<{ Log_name: string }>('show binary logs');
+  return oldest?.Log_name === FIRST_LOG_FILE;
+}
+
+/** Deletes the data and the log of a replica, which then gets all transactions of its source again. */
+export async function discardData(server: Connection): Promise<void> {
   await endLockHolders(server);
   await server.query('stop slave');
   await withoutLog(server, () => dropReplicated(server));
   await server.query('reset slave all');
   // This comes last, so that an interrupted call leaves the log, by which it is repeated.
   await server.query('reset master');
-  return true;
 }
 
 /** Runs statements that replicas do not get, and that no foreign key holds up. */

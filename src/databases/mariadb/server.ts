@@ -1,17 +1,18 @@
 /**
  * How the servers of MariaDB are configured and started. Each one starts read-only and follows no other; the engine gives it its
- * role (roles.ts). None needs a copy of another one's files, because all keep their whole binary log.
+ * role (roles.ts). An empty replica is filled from the primary's binary log, unless an administrator has purged a part of that.
  */
 
 import { existsSync, realpathSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { makePrivateDirectory, removePath, replaceFile } from '../../io/private-files.ts';
+import { readText } from '../../io/read-text.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
-import { startStatements } from './schema.ts';
+import { FIRST_LOG_FILE, startStatements } from './schema.ts';
 
 const INSTALLER = 'mariadb-install-db';
 /** It has the password, so other users must not be able to read it. A command line would be visible to all users. */
@@ -49,8 +50,10 @@ const SETTINGS = [
 ];
 
 export const mariadbServer: Server = {
-  prepare: async (nodes) => {
-    await createDatabases(nodes.filter((node) => !existsSync(dataDirOf(node))));
+  prepare: async (nodes, primary) => {
+    const empty = nodes.filter((node) => !existsSync(dataDirOf(node)));
+    const isPrimaryStopped = nodes.some(({ id }) => id === primary.id);
+    await createDatabases(empty, isPrimaryStopped && hasPurgedLog(primary) ? dataDirOf(primary) : null);
     for (const node of nodes) {
       const token = `${node.environment['CLUSTER_TOKEN']}`;
       replaceFile(join(dataDirOf(node), START_FILE), startStatements(token, applicationPassword(token)));
@@ -102,8 +105,16 @@ ${startStatements(token, '$APPLICATION_PASSWORD')}END
 exec mariadbd "$@"`;
 }
 
-/** Creates one database and copies it, which takes a tenth of the time. Throws `node_failed`. */
-async function createDatabases(nodes: readonly ServerNode[]): Promise<void> {
+function hasPurgedLog(node: ServerNode): boolean {
+  const index = readText(join(dataDirOf(node), 'binlog.index'));
+  return index !== '' && !index.includes(FIRST_LOG_FILE);
+}
+
+/**
+ * Creates one database and copies it, which takes a tenth of the time. Throws `node_failed`.
+ * @param original the data of a stopped server to begin with; null for an empty database
+ */
+async function createDatabases(nodes: readonly ServerNode[], original: string | null): Promise<void> {
   const drafts = nodes.map((node) => `${dataDirOf(node)}.draft`);
   const [first, ...others] = drafts;
   if (first === undefined) return;
@@ -112,7 +123,8 @@ async function createDatabases(nodes: readonly ServerNode[]): Promise<void> {
   try {
     // The installer is a shell script that splits paths at blanks.
     const options = ['--no-defaults', '--datadir=./', '--tmpdir=./', ...INSTALL_OPTIONS];
-    await execa(findInstaller(), options, { cwd: first, env: { PATH: process.env['PATH'] }, extendEnv: false, stdin: 'ignore' });
+    if (original !== null) await execa('cp', ['-Rp', `${original}/.`, first]);
+    else await execa(findInstaller(), options, { cwd: first, env: { PATH: process.env['PATH'] }, extendEnv: false, stdin: 'ignore' });
     await Promise.all(others.map((draft) => execa('cp', ['-Rp', first, draft])));
   } catch (cause) {
     const message = `expected to create the data of ${nodes.map(({ id }) => id).join(', ')}, but ${(cause as Error).message.trim()}`;

@@ -6,9 +6,11 @@
  * its own deadline and leaves the connection to the server. And a commit whose wait was cancelled reports success with a warning, although
  * the quorum was not met: so warnings are read.
  */
+
 import { type Client, DatabaseError } from 'pg';
 import { sleep, tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import type { Advice } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type BlockingSession, describeBlockedReplay } from '../blocked-replay.ts';
@@ -35,8 +37,10 @@ import {
   type WriteOutcome,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
+import { byReseeding } from '../stuck-replica.ts';
 import { managedClient } from './client.ts';
 import { FENCED } from './fence.ts';
+import { describeLowLimit, LIMITS_QUERY, type LimitsRow } from './limits.ts';
 import { BLOCKING_SESSIONS } from './locks.ts';
 import { compareWal } from './wal.ts';
 
@@ -323,23 +327,26 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
     await this.#query(primary, FLUSH);
   }
 
-  /**
-   * The primary removes log that a replica has not received, if that was away for long (wal_keep_size). The replica asks for it
-   * forever.
-   */
-  async whyReplicaIsStuck(node: number, behind: number, primary: number): Promise<string | null> {
-    if (behind < MIN_KEPT_BYTES) return null;
+  async whyReplicaIsStuck(node: number, behind: number, primary: number): Promise<Advice | null> {
+    if (behind <= 0) return null;
+    const id = `n${node + 1}`;
+    const error = describeLowLimit((await this.#query<LimitsRow>(node, LIMITS_QUERY))[0] as LimitsRow);
+    if (error !== null) return { finding: `${id} has paused its replay (${error})`, next: [[{ kind: 'restart', nodes: [id] }]] };
+    if (behind < MIN_KEPT_BYTES || !(await this.#needsRemovedLog(node, primary))) return null;
+    return { finding: `n${primary + 1} has removed the log that ${id} lacks`, next: byReseeding(node) };
+  }
+
+  /** The primary keeps only `wal_keep_size` of its log. A replica that was away for longer asks for the rest forever. */
+  async #needsRemovedLog(node: number, primary: number): Promise<boolean> {
     const received = `select pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0')::float8 as position`;
     // Null until it has read all the log that it has itself.
     const [replica] = await this.#query<{ position: number | null }>(node, received);
-    if (replica === undefined || replica.position === null) return null;
+    if (replica === undefined || replica.position === null) return false;
     const [oldest] = await this.#query<{ name: string; size: number }>(primary, OLDEST_LOG);
-    if (oldest === undefined) return null;
+    if (oldest === undefined) return false;
     const { name, size } = oldest;
     const oldestLsn = Number.parseInt(name.slice(0, 8), 16) * 2 ** 32 + Number.parseInt(name.slice(8), 16) * size;
-    const id = `n${node + 1}`;
-    if (replica.position >= oldestLsn) return null;
-    return `n${primary + 1} has removed the log that ${id} lacks: ${suggest(`restart ${id} --purge`)} gives it a new copy of the data`;
+    return replica.position < oldestLsn;
   }
 
   #standbyNames(quorum: number, primary: number): string {

@@ -28,6 +28,7 @@ import { moveAside, notKeptMessage } from '../replaced-data.ts';
 import type { PrepareOptions, Server, ServerNode } from '../server.ts';
 import { isControlFileWhole, isShutDown } from './control-file.ts';
 import { fenceNextStart } from './fence.ts';
+import { raiseLimits } from './limits.ts';
 import { removeSegment } from './shared-memory.ts';
 import { containsWalOf, hasRemovedWalOf, newestTimelineOf } from './wal-files.ts';
 
@@ -53,6 +54,7 @@ const POSTGRES_DATA = '/var/lib/postgresql/data';
  *
  * `theirs` is the timeline of the primary, and `ours` that of this node. `od -j40 -N8` reads the redo LSN of the last checkpoint,
  * which is at byte 40 of pg_control (control-file.ts). The query `log` checks that the primary still has the WAL segment of that LSN.
+ * The last loop raises the limits (limits.ts) that the command line does not set.
  */
 const START_POSTGRES = `
 export PGPASSWORD="$CLUSTER_TOKEN" POSTGRES_PASSWORD="$CLUSTER_TOKEN"
@@ -68,8 +70,10 @@ if [ -n "$theirs" ]; then
   if [ "$ours" != "$theirs" ] || [ "$(psql "$PRIMARY" -Atc "$log")" = 0 ]; then
     until copy; do again || exit; done
     if [ -e "$PGDATA" ]; then
-      rm -rf "$PGDATA.replaced" && mv "$PGDATA" "$PGDATA.replaced" || exit
-      echo "the earlier data of this node are kept in $PGDATA.replaced until its next copy replaces them, as after any promotion that retires it: move them elsewhere to keep them"
+      number=1
+      while [ -e "$PGDATA.replaced.$number" ]; do number=$((number + 1)); done
+      mv "$PGDATA" "$PGDATA.replaced.$number" || exit
+      echo "the earlier data of this node are kept in $PGDATA.replaced.$number"
     fi
     mv "$PGDATA.draft" "$PGDATA" || exit
   fi
@@ -78,11 +82,16 @@ elif [ "$ROLE" = follower ] && [ ! -e "$PGDATA" ]; then
   echo 'expected a primary that runs, because this node needs a copy of its data'
   exit 1
 fi
+[ -e "$PGDATA/standby.signal" ] && for limit in max_worker_processes max_prepared_transactions max_locks_per_transaction; do
+  needed=$(LC_ALL=C pg_controldata | sed -n "s/^\${limit/transaction/xact} setting: *//p")
+  [ "$needed" -gt "$(postgres -C $limit)" ] && echo "$limit = $needed" >>"$PGDATA/postgresql.auto.conf"
+done
 exec docker-entrypoint.sh postgres "$@"`;
 
 export const postgresServer: Server = {
   prepare: async (nodes, primary, options) => {
     await preparePostgres(nodes, primary, options);
+    for (const node of nodes) raiseLimits(dataDirOf(node), dataDirOf(primary));
     if (nodes.some(({ id }) => id === primary.id)) fenceNextStart(dataDirOf(primary));
   },
   commandOf: (node) => {

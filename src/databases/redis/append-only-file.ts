@@ -34,6 +34,7 @@ export interface AppendOnlyFile {
 }
 
 export const LOG_FILES = /^appendonlydir\/appendonly\./;
+export const MANIFEST = 'appendonlydir/appendonly.aof.manifest';
 /** How far the time of a file can be behind the clock. */
 const FILE_CLOCK_MS = 10;
 const [ASTERISK, RETURN, ZERO] = [0x2a, 0x0d, 0x30];
@@ -49,7 +50,7 @@ export function markText({ epoch, serial }: Omit<Section, 'writes'>): string {
 export async function readAppendOnlyFile(dataDir: string, writes: ReadonlySet<string>): Promise<AppendOnlyFile | null> {
   if (!existsSync(dataDir)) return null;
   const directory = join(dataDir, 'appendonlydir');
-  const manifest = await readFile(join(directory, 'appendonly.aof.manifest'), 'utf8');
+  const manifest = await readFile(join(dataDir, MANIFEST), 'utf8');
   const sections: Section[] = [];
   let bytes = 0;
   for (const [, name = ''] of manifest.matchAll(/^file (\S+) seq \d+ type i/gm)) {

@@ -5,10 +5,13 @@
  * The script that writes a key also stores its sequence number in the hash VERSIONS, so that replicas can be compared write by write.
  * Clients can delete these keys, so no decision rests on them: a position is the replication id and offset (logs.ts).
  */
+
 import { join } from 'node:path';
 import { ErrorReply } from '@redis/client';
+import { readText } from '../../io/read-text.ts';
 import { tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import type { Advice } from '../../lib/next-step.ts';
 import { compareKeys } from '../../store/node/store/key-order.ts';
 import {
   asJson,
@@ -36,7 +39,7 @@ import {
 import { Connections } from '../gateway/connections.ts';
 import { ReplacedData } from '../replaced-data.ts';
 import { shareSettings } from './accounts.ts';
-import { type AppendOnlyFile, compareFiles, LOG_FILES, MARK, markText, readAppendOnlyFile } from './append-only-file.ts';
+import { type AppendOnlyFile, compareFiles, LOG_FILES, MANIFEST, MARK, markText, readAppendOnlyFile } from './append-only-file.ts';
 import { type Client, clientOf, infoOf, versionIn, writeCommandsOf } from './client.ts';
 import { foreignValueFunctions, rethrowScriptError } from './foreign-values.ts';
 import { Logs } from './logs.ts';
@@ -69,8 +72,6 @@ interface Report {
   readonly previous: Pick<Report, 'log' | 'offset'>;
   /** Changes when the server starts, and when it joins another log. */
   readonly session: string;
-  /** Changes when the server begins a new append-only file, and when its snapshot is complete. */
-  readonly file: string;
   /** True while its files lack a part of what it has in memory, or the other way round. */
   readonly isWriting: boolean;
 }
@@ -133,9 +134,11 @@ export class RedisEngine implements Engine {
   readonly #masters = new Map<number, Report>();
   /** The nodes that were not fenced since they began to lead. A write to another one could block its control connection. */
   readonly #writable = new Set<number>();
+  /** By node: why the data of this incarnation could not be set aside at the last attempt. */
+  readonly #notKept = new Map<number, { readonly incarnation: string; readonly finding: string }>();
   #lastSerial = 0;
   /** By node: the file that has a mark, and the offset at which the node has the first mark of its session. */
-  readonly #marked = new Map<number, Pick<Report, 'session' | 'file' | 'offset'>>();
+  readonly #marked = new Map<number, Pick<Report, 'session' | 'offset'> & { readonly file: string }>();
 
   constructor(options: EngineOptions) {
     this.#options = options;
@@ -158,12 +161,13 @@ export class RedisEngine implements Engine {
       const { log } = report;
       if (this.#logs.find(log)?.epoch !== epoch) this.#logs.begin(log, epoch);
       this.#masters.set(node, report);
+      const file = this.#manifestOf(node);
       const seq = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
       const renumber = ['SET', COUNTER, `${(epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE)}`];
       // These are sent together, so that no write of a client comes between them.
       await Promise.all([UNFENCE, UNPAUSE, this.#nextMark(epoch), renumber].map((command) => client.sendCommand(command)));
       this.#writable.add(node);
-      this.#marked.set(node, report);
+      this.#marked.set(node, { ...report, file });
     });
   }
 
@@ -324,8 +328,13 @@ export class RedisEngine implements Engine {
 
   async #keepData(node: number, source: number): Promise<void> {
     if (!this.#replaced.isKept(node)) return;
-    if ((await this.#compareLog(node, source)) === 'contained') this.#replaced.forgetRefusal(node);
-    else await this.#replaced.keep(node);
+    const incarnation = await this.#connections.incarnationOf(node);
+    if ((await this.#compareLog(node, source)) !== 'contained')
+      await this.#replaced.keep(node).catch((error: Error) => {
+        this.#notKept.set(node, { incarnation, finding: error.message });
+        throw error;
+      });
+    this.#notKept.delete(node);
   }
 
   #report(node: number): Promise<Report> {
@@ -338,8 +347,15 @@ export class RedisEngine implements Engine {
     return readAppendOnlyFile(join(dataRoot, `n${node + 1}`), await this.#connections.withControl(node, writeCommandsOf));
   }
 
+  /** It changes with each new append-only file. The server's counters do not, when Valkey keeps a snapshot that it has received. */
+  #manifestOf(node: number): string {
+    const { dataRoot } = this.#options;
+    return dataRoot === undefined ? '' : readText(join(dataRoot, `n${node + 1}`, MANIFEST));
+  }
+
   /** Sends a mark through the log if the node's append-only file has none (append-only-file.ts). */
-  async #markNewFile(node: number, { session, file, log }: Report, { source, epoch }: Roles): Promise<void> {
+  async #markNewFile(node: number, { session, log }: Report, { source, epoch }: Roles): Promise<void> {
+    const file = this.#manifestOf(node);
     const isMarked = (): boolean => this.#marked.get(node)?.session === session && this.#marked.get(node)?.file === file;
     if (isMarked()) return;
     await this.#connections.withControl(source, async (client) => {
@@ -364,8 +380,9 @@ export class RedisEngine implements Engine {
   }
 
   /** A replica that lags too far is not stuck, because it does a full resynchronization. */
-  async whyReplicaIsStuck(node: number): Promise<string | null> {
-    return this.#replaced.refusalOf(node);
+  async whyReplicaIsStuck(node: number): Promise<Advice | null> {
+    const failure = this.#notKept.get(node);
+    return failure?.incarnation === (await this.#connections.incarnationOf(node)) ? { finding: failure.finding, next: [] } : null;
   }
 
   close(): void {
@@ -404,7 +421,6 @@ async function reportOf(client: Client): Promise<Report> {
     offset: Number(field('master_repl_offset')),
     previous: { log: field('master_replid2'), offset: Number(field('second_repl_offset')) - 1 },
     session: isMaster ? field('run_id') : `${field('run_id')} ${field('master_replid')}`,
-    file: `${field('aof_rewrites')} ${field('aof_rewrite_in_progress')}`,
     isWriting: ['loading', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled', 'aof_buffer_length'].some((name) => Number(field(name)) > 0),
   };
 }

@@ -122,7 +122,7 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
     if (warning !== null) warn(warning);
   };
   const id = nodesOf(action);
-  if (action.kind === 'quorum') return changeQuorum(await atLeader(), action.quorum).then(printWarning);
+  if (action.kind === 'quorum') return void (await changeQuorum(await atLeader(), action.quorum));
   if (action.kind === 'network') {
     const selected = id === null ? '*' : at(id).node.id;
     return changeNetwork(await atLeader(), { nodes: linkChanges(action.change, [selected]) }).then(printWarning);

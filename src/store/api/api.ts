@@ -67,6 +67,18 @@ export const healthResponse = z.object({
   epoch: z.int(),
 });
 
+/** The ids become part of commands that users paste into a shell. */
+const encodedStep = z.object({
+  action: z.string(),
+  nodes: z.readonly(z.array(z.string().check(z.regex(/^[A-Za-z0-9][\w.-]{0,63}$/)))),
+  quorum: z.optional(z.int().check(z.minimum(0))),
+  force: z.optional(z.boolean()),
+  gather: z.optional(z.literal('none')),
+});
+
+/** Why a database's replica will never catch up by itself, and what repairs it. */
+const stuckReport = z.object({ finding: z.string(), next: z.array(z.array(encodedStep)) });
+
 /** The leader's replication state for a follower; see core/link.ts. */
 export const linkState = z.enum(['probe', 'install', 'catch-up', 'stream']);
 
@@ -88,6 +100,7 @@ export const replicaStatus = z.object({
   lag_records: z.nullable(z.int()),
   /** Present for a database that lacks a part of the log with an unknown number of writes, for example those of other clients. */
   is_behind: z.optional(z.literal(true)),
+  stuck: z.optional(stuckReport),
   /** The age of the oldest write that the follower lacks. */
   lag_ms: z.number(),
   /** Number of requests without a response yet. */
@@ -134,6 +147,7 @@ export const nodeStatus = z.object({
   waiting_for: z.nullable(z.string()),
   /** Present if a session on a database's replica blocks its replay. `waiting_for` names the session. */
   is_blocked: z.optional(z.literal(true)),
+  stuck: z.optional(stuckReport),
   /** `waiting_for` without its advice. Absent if the node does not wait, or runs an older kvctl. */
   waiting_finding: z.optional(z.string()),
   /** The variable HOSTNAME, which identifies the container of the node. */
@@ -400,15 +414,6 @@ export interface DumpedRow {
   readonly value: string | null;
   readonly version: { readonly epoch: number; readonly seq: number };
 }
-
-/** The ids become part of commands that users paste into a shell. */
-const encodedStep = z.object({
-  action: z.string(),
-  nodes: z.array(z.string().check(z.regex(/^[A-Za-z0-9][\w.-]{0,63}$/))),
-  quorum: z.optional(z.int().check(z.minimum(0))),
-  force: z.optional(z.boolean()),
-  gather: z.optional(z.literal('none')),
-});
 
 export const errorBody = z.object({
   error: z.string(),

@@ -2,15 +2,18 @@
  * Real databases in containers. The official images are not to be had everywhere, so where one is missing,
  * Debian's packages stand in for it under its name.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
+import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { DATABASES } from '../../../src/databases/databases.ts';
 import { ENGINES } from '../../../src/store/api/store.ts';
 import { succeed } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { sendPast } from '../../databases/other-client.ts';
 import { belongingsOf, docker, whyNoDocker } from '../../support/docker.ts';
 import { requireOrSkip } from '../../support/require.ts';
 import { CLIENTS, catchUp } from '../databases/application-clients.ts';
@@ -92,6 +95,21 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
     await primary.add('Ä');
     expect([(await catchUp(KVCTL_URL)).status, await replica.has('Ä'), (await replica.lower?.('Ä')) ?? 'ä']).toEqual([200, true, 'ä']);
   }
+  if (engine === 'redis') expect((await home.kvctl(['promote', '-n', engine, 'n2'])).stderr).toContain('kvctl makes no copy');
+  const onNode = (node: number, statement: string) =>
+    sendPast(engine, Number(port) + 2 + node, loadState(engine, home.path).token, statement);
+  if (engine === 'postgres') {
+    await onNode(1, 'alter system set max_prepared_transactions = 5');
+    await run('restart', 'n2', '--wait-timeout', '100s');
+  }
+  if (engine === 'mariadb') for (const node of [0, 1]) await onNode(node, 'create table app.twice (id int)');
+  if (engine === 'postgres' || engine === 'mariadb') {
+    await expect.poll(() => run('status')).toMatch(/n1 +follower +stuck/);
+    await run('restart', 'n1', '--wait-timeout', '100s');
+    await run('parity', '--wait', '30s');
+  }
+  if (engine === 'mariadb')
+    expect(readdirSync(JSON.parse(await run('status', '-o', 'json')).copies[0].directory)).toContain('binlog.index');
   await run('down', '--purge');
   expect(belongingsOf(clusterPaths(engine, home.path).project)).toEqual([]);
 });

@@ -138,7 +138,7 @@ describe.each(STORES)('%s', (store) => {
     expect((await cluster.run('parity')).exitCode).toBe(3);
     await cluster.must('down');
     await cluster.run('up', '--wait-timeout', '10s');
-    await expect.poll(async () => (await cluster.run('parity')).marked).toContain(`discards the later writes of ${leader}`);
+    await expect.poll(async () => (await cluster.run('parity')).marked).toContain(`promote ${first} --force --gather none`);
     expect((await cluster.run('promote', second)).marked).toContain('have diverged');
     await cluster.must('promote', first, '--force', '--gather', 'none');
     await cluster.expectAllWrites();

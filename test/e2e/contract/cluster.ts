@@ -1,4 +1,5 @@
 /** A cluster of any store with its application. Everything that is done to it is a command of kvctl, or a copy of a directory. */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -7,6 +8,8 @@ import type { NodeRow } from '../../../src/cluster/inspect/status.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { DATABASES } from '../../../src/databases/databases.ts';
+import { decodePlans } from '../../../src/lib/next-step.ts';
+import { commandsOf } from '../../../src/lib/next-step-text.ts';
 import { type NodeStatus, nodeStatus } from '../../../src/store/api/api.ts';
 import { DIALECT_HEADER, NATIVE } from '../../../src/store/api/dialect-header.ts';
 import { type RanHere, runHere } from '../../cli/here.ts';
@@ -151,6 +154,15 @@ export class Cluster {
     await this.must('parity', '--wait', '60s');
     // A replica of Redis that has just received a copy has no position in its files until it streams.
     await until('all followers stream', () => this.#areAllStreaming());
+  }
+
+  /** Runs the commands that the status has for each replica that is stuck. Returns the findings. */
+  async repairStuck(): Promise<string[]> {
+    const { replicas } = await this.statusOf(this.leader);
+    const reports = replicas.flatMap(({ stuck }) => stuck ?? []);
+    for (const line of reports.flatMap(({ next }) => decodePlans(next)[0] ?? []).flatMap(commandsOf))
+      await this.must(...line.split(' '), ...PATIENT);
+    return reports.map(({ finding }) => finding);
   }
 
   async kill(...ids: string[]): Promise<void> {

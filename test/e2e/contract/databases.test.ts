@@ -1,5 +1,5 @@
 /** The safety contract of docs/engines.md, in states that only a database has. The cases of a database share a cluster with two replicas. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
@@ -43,32 +43,27 @@ async function readCopy(database: Database, directory: string): Promise<string> 
 }
 
 function testReplacedData(database: Database): void {
-  test('the writes that a forced promotion gives up can be read from a copy, until --purge', async () => {
+  test('the writes that a forced promotion gives up can be read from a copy, which outlasts later copies and --purge', async () => {
     await cluster.reset(0);
-    await cluster.must('partition', 'followers');
-    const statements = ['create table orders (id text)', `insert into orders values ('order-17')`];
-    await cluster.execute(leader, ...(database === 'redis' ? ['sadd orders order-17'] : statements));
-    await cluster.kill(leader);
-    await cluster.must('heal');
-    await cluster.must('promote', first, '--force');
-    const copy = `${cluster.dataDirOf(leader)}.replaced`;
-    expect((await cluster.run('restart', leader, ...PATIENT)).marked).toMatch(
-      /its earlier data are kept in \S+ until its next copy replaces them/,
-    );
-    expect(await cluster.rowOf(leader)).toMatchObject({ replaced_data: copy });
-    const remaining = database === 'redis' ? 'keys orders' : `select 1 from information_schema.tables where table_name = 'orders'`;
-    expect(await cluster.execute(leader, remaining)).toEqual([]);
-
-    await cluster.must('promote', leader);
-    await cluster.mend();
-    const { marked } = await cluster.run('promote', first);
-    expect(marked).toContain(`${first} leads now`);
-    // PostgreSQL may log a record of its own before it stops, and is then set aside although no write was lost.
-    if (database === 'postgres') expect(marked).toMatch(/that restart may replace the earlier data in \S+\.replaced/);
-    else await cluster.mend();
-    expect(await readCopy(database, copy)).toContain('order-17');
+    const copies: string[] = [];
+    for (const order of ['order-17', 'order-18']) {
+      await cluster.must('promote', leader);
+      await cluster.mend();
+      await cluster.must('partition', 'followers');
+      const statements = ['create table orders (id text)', `insert into orders values ('${order}')`];
+      await cluster.execute(leader, ...(database === 'redis' ? [`sadd orders ${order}`] : statements));
+      await cluster.kill(leader);
+      await cluster.must('heal');
+      await cluster.must('promote', first, '--force');
+      expect((await cluster.run('restart', leader, ...PATIENT)).marked).toMatch(/its earlier data are kept in \S+ until you delete them/);
+      copies.push(`${(await cluster.rowOf(leader))?.replaced_data}`);
+      const remaining = database === 'redis' ? 'keys orders' : `select 1 from information_schema.tables where table_name = 'orders'`;
+      expect(await cluster.execute(leader, remaining)).toEqual([]);
+    }
     await cluster.must('restart', leader, '--purge', ...PATIENT);
-    expect(existsSync(copy)).toBe(false);
+    expect(copies).toEqual([1, 2].map((number) => `${cluster.dataDirOf(leader)}.replaced.${number}`));
+    expect((await cluster.run('status')).marked).toMatch(/replaced\.1 \([\d.]+ [kM]B\) \S+replaced\.2 \([\d.]+ [kM]B\)/);
+    for (const [index, copy] of copies.entries()) expect(await readCopy(database, copy)).toContain(`order-${17 + index}`);
   });
 }
 
@@ -103,6 +98,32 @@ describe('postgres', () => {
   useCluster('postgres');
   testReplacedData('postgres');
   testBlockedReplay('select pg_backend_pid() as id');
+
+  test('a replica with writes that were given up is stuck, and its repair keeps them', async () => {
+    await cluster.must('partition', second);
+    await cluster.execute(leader, `create table orders as select 'order-19' as id`);
+    await expect.poll(() => cluster.execute(first, 'select from orders')).toHaveLength(1);
+    await cluster.kill(leader);
+    await cluster.must('promote', second, '--force', '--gather', 'none');
+    await cluster.must('heal');
+    await expect.poll(async () => (await cluster.run('status')).marked).toContain(`${first} follower stuck`);
+    expect(JSON.parse(await cluster.must('up', '-o', 'json', ...PATIENT)).restarted).toEqual([leader]);
+    expect(await cluster.repairStuck()).toEqual([`${first} has writes that the promotion of ${second} gave up`]);
+    expect(await readCopy('postgres', `${(await cluster.rowOf(first))?.replaced_data}`)).toContain('order-19');
+  });
+
+  test('replicas name a limit that only the primary has raised, and get it when they start', async () => {
+    await cluster.administer(leader, 'alter system set max_locks_per_transaction = 256');
+    await cluster.must('restart', leader, ...PATIENT);
+    const error = 'max_locks_per_transaction = 64 is a lower setting than on the primary server, where its value was 256';
+    await expect.poll(async () => (await cluster.rowOf(first))?.stuck?.finding).toContain(error);
+    await expect.poll(() => cluster.must('logs', first)).toContain(error);
+    expect((await cluster.run('status')).marked).toContain(`kvctl restart ${first}`);
+    await cluster.must('restart', first, ...PATIENT);
+    await cluster.administer(leader, 'alter system reset max_locks_per_transaction');
+    await downAndUp();
+    await cluster.must('parity', '--wait', '60s');
+  });
 
   test('unlogged tables outlast down, and a restart while a replica is cut off', async () => {
     await cluster.execute(leader, 'create unlogged table drafts as select 7 as id');
@@ -142,7 +163,7 @@ describe('mariadb', () => {
     await cluster.must('heal');
     for (const id of [second, first]) expect((await cluster.run('promote', id)).marked).toContain(`${first} cannot apply the received log`);
     await cluster.must('restart', leader, ...PATIENT);
-    await cluster.must('restart', first, '--purge', ...PATIENT);
+    expect(await cluster.repairStuck()).toHaveLength(1);
     await cluster.expectAllWrites();
   });
 
@@ -151,9 +172,9 @@ describe('mariadb', () => {
     await cluster.mend();
     await cluster.kill(first);
     cluster.truncateLog(first, 0.5);
-    await cluster.startUnready(first);
-    expect((await cluster.run('status')).marked).toContain(`its own binary log has lost its end): \`kvctl restart ${first} --purge\``);
-    await cluster.must('restart', first, '--purge', ...PATIENT);
+    const { exitCode, marked } = await cluster.run('restart', first, '--wait-timeout', '1000s');
+    expect([exitCode, marked]).toEqual([4, expect.stringContaining('its own binary log has lost its end')]);
+    expect(await cluster.repairStuck()).toHaveLength(1);
   });
 
   test('a planned promotion ends the transactions on the old primary, and keeps its idle connections', async () => {
@@ -181,6 +202,31 @@ describe('mariadb', () => {
     );
     await cluster.app.write(3);
     await cluster.must('parity', '--wait', '20s');
+  });
+
+  test('after PURGE BINARY LOGS no node is emptied, and a stuck one gets the files of the primary', async () => {
+    await cluster.app.write(3);
+    await cluster.reset(0);
+    await cluster.must('partition', 'followers');
+    await cluster.execute(leader, `create table orders as select 'order-19' as id`);
+    await cluster.kill(leader);
+    await cluster.must('heal');
+    await cluster.must('promote', first, '--force');
+    // The server keeps a file until a checkpoint in a later one has replaced it.
+    const [{ File: newest }] = (await cluster.administer(first, 'flush binary logs', 'show master status')) as [{ File: string }];
+    await expect
+      .poll(() => cluster.administer(first, `show binlog events in '${newest}'`))
+      .toContainEqual(expect.objectContaining({ Event_type: 'Binlog_checkpoint', Info: newest }));
+    await cluster.must('restart', second, ...PATIENT);
+    await cluster.administer(first, `purge binary logs to '${newest}'`);
+
+    expect((await cluster.run('restart', second, '--purge')).marked).toContain('nothing was deleted');
+    expect((await cluster.run('restart', leader, ...PATIENT)).marked).toContain(`${leader} cannot receive the log (Got fatal error 1236`);
+    expect(await cluster.execute(leader, 'select id from orders')).toEqual([{ id: 'order-19' }]);
+    expect(await cluster.repairStuck()).toHaveLength(1);
+    expect(await readCopy('mariadb', `${(await cluster.rowOf(leader))?.replaced_data}`)).toContain('order-19');
+    await cluster.must('promote', leader);
+    await cluster.expectAllWrites();
   });
 });
 

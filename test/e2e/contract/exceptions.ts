@@ -25,10 +25,11 @@ const EXCEPTIONS = {
     mariadb: 'A replica whose applier has failed goes on receiving. A replica of the others ends, or has no separate applier.',
   },
   'has tables ahead of a truncated log': {
-    mariadb: 'Its tables do not recover from the binary log, so such a node may fail, and then needs the --purge that it names.',
+    mariadb: 'Its tables do not recover from the binary log, so such a node may fail, and then needs the restart that it names.',
   },
   'fails after a crash within DDL': {
-    mariadb: 'The recovery of such a replica logs the statement with a GTID of its own, so the suite kills no replica at that moment.',
+    mariadb:
+      'The recovery of such a replica logs the statement with a GTID of its own, so it gets stuck, and needs the restart that it names.',
   },
   'has no connections to a role': {
     kvctl: 'Its clients send single HTTP requests, and choose the node themselves.',

@@ -26,6 +26,7 @@ const FAULTS = [
   'truncated leader',
   'truncated follower',
   'failed applier',
+  'kill within DDL',
 ] as const;
 type Fault = (typeof FAULTS)[number];
 
@@ -43,6 +44,7 @@ const REDIS_CLIENTS = {
 
 function isPossible(store: Store, fault: Fault): boolean {
   if (fault === 'failed applier') return has(store, 'acknowledges without applying');
+  if (fault === 'kill within DDL') return has(store, 'fails after a crash within DDL');
   return !fault.startsWith('truncated') || !has(store, 'has no statements');
 }
 
@@ -92,11 +94,11 @@ class Round {
         cluster.steps.push('the application deletes all data');
         load = app.startLoad();
       }
-      if (this.#reader !== null && this.#prng.next() < 0.5) await this.#changeSchema(others.change, cutOff);
+      if (this.#reader !== null && this.#prng.next() < 0.5) await cluster.execute(leader, ...others.change);
       await load.advance(5 + this.#prng.int(20));
       await this.#inject(fault, followers, restore);
       this.#reader?.close();
-      if (this.#mayNeedPurge(fault)) await this.#purgeIfAdvised(fault === 'truncated leader' ? leader : victim);
+      if (this.#mayGetStuck) await this.#repairStuck();
       await cluster.mend();
       await load.advance(5);
     } finally {
@@ -119,11 +121,14 @@ class Round {
         await cluster.must('down');
         await cluster.must('up', ...PATIENT);
         return;
+      case 'kill within DDL':
+        await cluster.run('heal');
+        return this.#killWithinDdl(victim);
       case 'failed applier':
         await cluster.kill(leader);
         await cluster.run('heal');
         await this.#promoteOrReturn(followers.slice(1), [leader]);
-        await cluster.must('restart', victim, '--purge', '--force', ...PATIENT);
+        await cluster.must('restart', victim, ...PATIENT);
         return;
       case 'switch over':
         await cluster.run('heal');
@@ -157,7 +162,7 @@ class Round {
         await damage(victim);
         await cluster.run('heal');
         await cluster.startUnready(victim);
-        if (losesLeader) await this.#promoteOrReturn(this.#mayNeedPurge(fault) ? followers.slice(1) : followers, [leader]);
+        if (losesLeader) await this.#promoteOrReturn(this.#mayFailToReplay(fault) ? followers.slice(1) : followers, [leader]);
       }
     }
   }
@@ -191,31 +196,44 @@ class Round {
     return promotion;
   }
 
-  async #changeSchema(statements: readonly string[], cutOff: readonly string[]): Promise<void> {
+  /** The replica applies little else than DDL meanwhile, so its end probably interrupts such a statement. */
+  async #killWithinDdl(victim: string): Promise<void> {
     const cluster = this.#cluster;
-    await cluster.execute(cluster.leader, ...statements);
-    if (!has(cluster.store, 'fails after a crash within DDL')) return;
-    const [{ gtid }] = (await cluster.execute(cluster.leader, 'select @@gtid_binlog_pos as gtid')) as [{ gtid: string }];
-    for (const id of cluster.followers.filter((each) => !cutOff.includes(each))) {
-      await until(`${id} has applied the change, or says why not`, async () => {
-        const [{ result }] = (await cluster.execute(id, `select master_gtid_wait('${gtid}', 0.2) as result`)) as [{ result: number }];
-        return result === 0 || (await cluster.statusOf(id)).waiting_for !== null;
-      });
-    }
+    this.#reader?.close();
+    const statements = ['create table churn (id int)', 'alter table churn add note text', 'drop table churn'];
+    let isKilled = false;
+    const churn = async (): Promise<void> => {
+      while (!isKilled) await cluster.app.run(statements, cluster.addressOf(cluster.leader));
+    };
+    const kill = async (): Promise<void> => {
+      await until(
+        'the DDL arrives',
+        async () => ((await cluster.app.run([`show tables like 'churn'`], cluster.addressOf(victim))) as unknown[]).length > 0,
+      );
+      await cluster.kill(victim);
+    };
+    await Promise.all([churn(), kill().finally(() => (isKilled = true))]);
   }
 
-  #mayNeedPurge(fault: Fault): boolean {
+  get #mayGetStuck(): boolean {
+    return has(this.#cluster.store, 'fails after a crash within DDL');
+  }
+
+  #mayFailToReplay(fault: Fault): boolean {
     return fault.startsWith('truncated') && has(this.#cluster.store, 'has tables ahead of a truncated log');
   }
 
-  async #purgeIfAdvised(id: string): Promise<void> {
-    await this.#cluster.must('restart', ...PATIENT);
-    const { marked } = await this.#cluster.run('parity', '--wait', '60s');
-    if (marked.includes(`restart ${id} --purge`)) await this.#cluster.must('restart', id, '--purge', ...PATIENT);
+  async #repairStuck(): Promise<void> {
+    await this.#cluster.run('heal');
+    await this.#start([]);
+    await this.#cluster.run('parity', '--wait', '60s');
+    for (const finding of await this.#cluster.repairStuck()) console.info(`repaired: ${finding}`);
   }
 
+  /** Without ids, it starts all nodes that are down. */
   async #start(ids: readonly string[]): Promise<void> {
-    await this.#cluster.must('restart', ids.join(), ...PATIENT);
+    const { exitCode, marked } = await this.#cluster.run('restart', ...ids, ...PATIENT);
+    expect(exitCode === 0 || (this.#mayGetStuck && marked.includes('cannot apply the log')), this.#cluster.steps.join('\n')).toBe(true);
   }
 
   /** A leader that has lost writes does not open, and another node has to take over. */

@@ -160,7 +160,7 @@ test('a disk that is really full, with the logs on it: every write is answered, 
   expectOk(await put(port, '/kv/after', JSON.stringify({ value: 1 })));
 });
 
-test('a node of a database keeps its data and names --purge while there is no room to set them aside', async (context) => {
+test('a node of a database keeps its data while there is no room to set them aside', async (context) => {
   requireNamespaces(context);
   requireEngine(context, 'redis');
   const home = new Home();
@@ -177,10 +177,10 @@ test('a node of a database keeps its data and names --purge while there is no ro
   await must(`${kvctl} up --engine redis --followers 1 --quorum 0 --delay 0 --port ${await freePorts(12)}`);
   await must(`eval "$(${kvctl} env)" && ${kvctl} partition n2 && head -c 5000000 /dev/zero | ${onN1} -x set large`);
   await must(`${kvctl} promote n2 --force && ${kvctl} heal`);
-  await expect.poll(() => must(`${kvctl} status`)).toMatch(/the disk is too full.*`kvctl restart n1 --purge`/);
+  await expect.poll(() => must(`${kvctl} status`)).toMatch(/the disk is too full.*make room/);
   expect(await must(`${onN1} strlen large`)).toBe('5000000\n');
 
   await must('rm "$KVCTL_HOME/ballast"');
-  await expect.poll(() => must(`${kvctl} status`)).toContain('its earlier data are kept');
+  await expect.poll(() => must(`${kvctl} status`)).toContain('n1.replaced.1 (5.0 MB)');
   await must(`${kvctl} parity --wait 30s`);
 });

@@ -1,9 +1,13 @@
 /** One life cycle on each database that `.ci/install-newest` has put into the directory KVCTL_TEST_NEWEST. */
+
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, type TestContext, test } from 'vitest';
+import { loadState } from '../../../src/cluster/state/state-file.ts';
+import { readAppendOnlyFile } from '../../../src/databases/redis/append-only-file.ts';
 import { KVCTL, NODE } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { sendPast } from '../../databases/other-client.ts';
 import { requireEngine, requireOrSkip } from '../../support/require.ts';
 import { home, homePerTest } from '../home-per-test.ts';
 
@@ -56,4 +60,21 @@ test('a cluster of PostgreSQL keeps its version when a newer one comes first in 
   const started = await home.kvctl(['up', '--engine', 'postgres', '--followers', '1', '--port', `${await freePorts(8)}`, ...patient]);
   expect(started).toMatchObject({ exitCode: 0 });
   expect(await home.kvctl(['restart', 'n2', ...patient], { env })).toMatchObject({ exitCode: 0 });
+});
+
+test('Valkey gets a mark in the file that a full resynchronization begins, so an outdated primary can be detected', async (ctx) => {
+  const env = pathWithNewest(ctx, 'redis');
+  const port = await freePorts(8);
+  const run = async (line: string): Promise<void> => expect(await home.kvctl(line.split(' '), { env })).toMatchObject({ exitCode: 0 });
+  await run(`up --engine redis --followers 1 --delay 0 --port ${port} --wait-timeout 100s`);
+  const { token, nodes } = loadState('default', home.path);
+  const readLog = () => readAppendOnlyFile(`${nodes[1]?.data_dir}`, new Set());
+  const before = await readLog();
+  await run('pause n2');
+  const overflow = Array.from({ length: 3 }, () => `set large ${'x'.repeat(100_000)}`);
+  for (const command of ['config set repl-backlog-size 16384', 'client kill type replica', ...overflow])
+    await sendPast('redis', port + 2, token, command);
+  await run('resume n2');
+  await expect.poll(async () => (await readLog())?.snapshotAt).toBeGreaterThan(before?.snapshotAt ?? 0);
+  await expect.poll(async () => (await readLog())?.sections.length).toBeGreaterThan(0);
 });

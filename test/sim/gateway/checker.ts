@@ -8,6 +8,8 @@ import type { LogRecord, ModelServer } from './model-server.ts';
 export const RULES = {
   'one primary': 'at most one primary takes writes',
   'no loss': 'no acknowledged write is lost without force',
+  'on disk': 'each acknowledged write is in some node or copy, unless a fault has destroyed it',
+  diagnosis: 'a write succeeds if the diagnosis finds nothing',
   'settings stay': 'an acknowledged setting stays',
   'in force': 'what the API reports is in force',
   refusal: 'a refused request changes nothing',
@@ -53,7 +55,11 @@ export class Checker {
   readonly #undetectable = new Set<LogRecord>();
   /** The nodes to which the gateway has sent a fence, and no order to lead since. */
   readonly #fenced = new Set<number>();
+  /** Records whose last copy a fault has removed. */
+  readonly #destroyed = new Set<LogRecord>();
   #epoch = 1;
+  /** For a gateway that writes the term before its last promotion back. */
+  #undoPromotion = (): void => undefined;
 
   constructor(cluster: ModelCluster, quorum: number) {
     this.#cluster = cluster;
@@ -111,8 +117,15 @@ export class Checker {
     const { term, primary } = this.#cluster;
     const request = this.#current.getStore();
     if (term.epoch === this.#epoch || request === undefined) return;
+    const isUndone = term.epoch < this.#epoch;
     this.#epoch = term.epoch;
-    request.promoted = { epoch: term.epoch, log: [...primary.log] };
+    if (isUndone) return this.#undoPromotion();
+    const removed = new Set(this.#removed[primary.node]);
+    this.#undoPromotion = () => {
+      delete request.promoted;
+      this.#removed[primary.node] = removed;
+    };
+    request.promoted = { epoch: term.epoch, log: primary.log.slice(0, primary.isStuck ? primary.applied : undefined) };
     // A candidate that is down has had no chance to show what it lacks.
     if (primary.state !== 'down') this.#removed[primary.node]?.clear();
   }
@@ -124,6 +137,20 @@ export class Checker {
 
   restored(server: ModelServer, before: readonly LogRecord[]): void {
     for (const record of before) if (!server.has(record)) this.#removed[server.node]?.add(record);
+  }
+
+  /** Call it after a fault, with the log that the server had. */
+  damaged(before: readonly LogRecord[]): void {
+    for (const record of before) if (!this.#isOnDisk(record)) this.#destroyed.add(record);
+  }
+
+  checkDisks(): void {
+    for (const record of this.acknowledged)
+      this.must(this.#isOnDisk(record) || this.#destroyed.has(record), 'on disk', `no node or copy has ${record.key}`);
+  }
+
+  #isOnDisk(record: LogRecord): boolean {
+    return this.#cluster.servers.some((server) => server.hasOnDisk(record));
   }
 
   /** A primary with an older copy is compared only with the replicas that respond (docs/leader-change.md). */
@@ -163,14 +190,17 @@ export class Checker {
 
   /** Checks the servers and links that have had no fault and no request since a time. */
   checkAtRest(since: Ms): void {
-    const { servers, links, primary } = this.#cluster;
+    const { servers, links, primary, raft } = this.#cluster;
+    // An election may be under way.
+    if (raft !== null && !(raft.hasLeader && servers.every(({ disturbedAt }) => disturbedAt <= since))) return;
     for (const server of servers.filter((each) => each !== primary && each.isHealthySince(since))) {
       const { id, node } = server;
       this.must(!server.isWritable, 'one primary', `${id} takes writes beside ${primary.id}`);
       const [link, setting] = [links[node], this.network.links[node]];
       const isCut = this.network.cuts.has(pairOf(node, primary.node));
       this.must(link?.isCut === isCut && link.loss === setting?.loss, 'in force', `the link of ${id} lacks its cut or its loss`);
-      if (link?.source !== primary || isCut || link.loss > 0 || !primary.isHealthySince(since) || !primary.isWritable) continue;
+      if (server.isStuck || link?.source !== primary || isCut || link.loss > 0 || !primary.isHealthySince(since) || !primary.isWritable)
+        continue;
       const delay = `${link.isDelaySkipped ? 0 : link.delayMs}`;
       this.must(delay === setting?.delay, 'in force', `the link of ${id} has the delay ${delay}, instead of ${setting?.delay}`);
       const isHeld = this.#cluster.flavor === 'redis' ? link.isHeld : server.isHeld;
@@ -183,7 +213,7 @@ export class Checker {
     this.must(leader === primary.id && epoch === term.epoch, 'in force', `the term of ${leader} is not in the file`);
     this.must(this.#possibleQuorums.has(quorum), 'settings stay', `the quorum is ${quorum}, instead of ${[...this.#possibleQuorums]}`);
     if (phase === 'looking') this.must(!primary.isWritable, 'in force', `${primary.id} is outdated, and takes writes`);
-    if (phase !== 'open') return;
+    if (phase !== 'open' || this.#cluster.raft?.hasLeader === false) return;
     this.must(primary.isWritable, 'in force', `${primary.id} is open, and takes no writes`);
     this.must(flavor === 'redis' || primary.quorum === quorum, 'in force', `the server has quorum ${primary.quorum}, and not ${quorum}`);
     this.#checkLog(primary);

@@ -9,7 +9,7 @@ import type { ModelServer } from './model-server.ts';
 const NEVER_ABORTED = new AbortController().signal;
 
 export class Client {
-  lastError = '';
+  lastError: KvctlError | null = null;
   readonly #cluster: ModelCluster;
   readonly #checker: Checker;
   readonly #log: (line: string) => void;
@@ -24,7 +24,7 @@ export class Client {
   }
 
   async write(): Promise<boolean> {
-    const [key, node] = [`k${++this.#writes}`, this.#cluster.term.primary];
+    const [key, node] = [`k${++this.#writes}`, this.#cluster.primary.node];
     const write = { key, value: '1', quorum: null, timeoutMs: null, ifVersion: null };
     const result = await this.#send({ name: `put ${key}`, key }, node, (gateway) => gateway.write(node, write));
     if (result !== null) this.#checker.writeAcknowledged(key, result.quorum);
@@ -34,7 +34,7 @@ export class Client {
   /** Writes to a server itself, through the leader's port. */
   async writeAsApplication(): Promise<void> {
     const { gateway, primary, flavor } = this.#cluster;
-    if (gateway === null) return;
+    if (gateway === null || flavor === 'etcd') return;
     if (this.#session?.gateway !== gateway || this.#session.starts !== this.#session.server.starts) {
       if (!(await gateway.admitsClient(primary.node))) return;
       this.#session = { server: primary, starts: primary.starts, gateway };
@@ -54,7 +54,7 @@ export class Client {
   }
 
   async setQuorum(quorum: number): Promise<void> {
-    await this.#send({ name: `quorum ${quorum}`, quorum }, this.#cluster.term.primary, (gateway) => gateway.setQuorum(quorum));
+    await this.#send({ name: `quorum ${quorum}`, quorum }, this.#cluster.primary.node, (gateway) => gateway.setQuorum(quorum));
   }
 
   async promote(node: number, body: PromoteRequest): Promise<boolean> {
@@ -104,8 +104,8 @@ export class Client {
       this.#log(`${request.name}: ok`);
       return result;
     } catch (thrown) {
-      const { code, message, definite }: KvctlError = gateway.servers.translateError(node, thrown);
-      this.lastError = message;
+      this.lastError = gateway.servers.translateError(node, thrown);
+      const { code, message, definite } = this.lastError;
       this.#checker.end(request, definite ? 'refused' : 'unknown');
       this.#checker.must(code !== 'internal', 'response', `${request.name}: ${code === 'internal' && (thrown as Error).stack}`);
       this.#log(`${request.name}: ${code}: ${message}`);

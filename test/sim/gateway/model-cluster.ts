@@ -1,4 +1,5 @@
 /** Model servers with the real gateway in front of them, and what the cluster's driver does to both. */
+
 import { Gateway } from '../../../src/databases/gateway/gateway.ts';
 import type { Records } from '../../../src/databases/gateway/records.ts';
 import type { Term } from '../../../src/databases/gateway/term.ts';
@@ -6,6 +7,7 @@ import type { Stored } from '../../../src/databases/record-file.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import { ModelEngine } from './model-engine.ts';
 import { ModelLink } from './model-link.ts';
+import { ModelRaft } from './model-raft.ts';
 import { type Flavor, type LogRecord, ModelServer } from './model-server.ts';
 import { VirtualTime } from './virtual-time.ts';
 
@@ -13,7 +15,11 @@ import { VirtualTime } from './virtual-time.ts';
 export interface Observer {
   /** The gateway has sent a call that changes a server, or has changed the node's link. */
   sent?(call: string, node: number): void;
+  /** Called before and after a file is replaced. An error of either makes the save fail. */
+  saving?(file: keyof Records): void;
   saved?(file: keyof Records): void;
+  /** The gateway ends its own process. */
+  halted?(): void;
   opened?(server: ModelServer): void;
 }
 
@@ -21,6 +27,8 @@ export class ModelCluster {
   readonly flavor: Flavor;
   readonly time = new VirtualTime();
   readonly servers: readonly ModelServer[];
+  /** Null unless the servers elect their primary. */
+  readonly raft: ModelRaft | null;
   links: readonly ModelLink[] = [];
   observer: Observer = {};
   /** Null while its process is down. */
@@ -36,6 +44,7 @@ export class ModelCluster {
     this.flavor = flavor;
     this.servers = Array.from({ length: nodes }, (_, node) => new ModelServer(node, flavor, this.time, random.fork(`n${node}`)));
     for (const server of this.servers) server.onChange = () => this.#advanceSoon();
+    this.raft = flavor === 'etcd' ? new ModelRaft(this) : null;
   }
 
   /** As the gateway's file has it. */
@@ -43,8 +52,9 @@ export class ModelCluster {
     return this.#files.get('term') as Term;
   }
 
+  /** The gateway does not store the result of an election. */
   get primary(): ModelServer {
-    return this.server(this.term.primary);
+    return this.server(((this.raft && this.gateway?.roles) ?? this.term).primary);
   }
 
   server(node: number): ModelServer {
@@ -55,19 +65,22 @@ export class ModelCluster {
     return ++this.#openings;
   }
 
-  /** Redis takes the quorum from the write, and PostgreSQL lets a write skip the server's. */
-  commit(server: ModelServer, key: string, quorum: number): Promise<LogRecord | null> {
+  /** Redis takes the quorum from the write, and PostgreSQL lets a write skip the server's. etcd forwards it to its leader. */
+  commit(asked: ModelServer, key: string, quorum: number): Promise<LogRecord | null> {
+    const server = asked.isWritable || !this.raft?.hasLeader ? asked : this.raft.leader;
     const committed = server.commit(key, this.flavor === 'redis' || (this.flavor === 'postgres' && quorum === 0) ? quorum : null);
     this.records.set(key, server.log.at(-1) as LogRecord);
     return committed;
   }
 
-  /** An old primary of PostgreSQL needs a copy, like a node that is purged. Without a primary to copy from, it stays down. */
-  start(server: ModelServer, isPurged = false): void {
+  /** An old primary of PostgreSQL needs a copy, like a node that was emptied. Without a primary to copy from, it stays down. */
+  start(server: ModelServer, isEmptied = false): void {
     if (server.state !== 'down') return;
     const { primary, flavor } = this;
-    if (server !== primary && (isPurged || (flavor === 'postgres' && server.role === 'primary'))) {
+    if (server !== primary && (isEmptied || (flavor === 'postgres' && server.role === 'primary'))) {
       if (primary.state !== 'running') return;
+      if (!isEmptied) server.setAside();
+      server.isStuck = false;
       server.replaceLog(flavor === 'postgres' ? primary.log : []);
       server.role = 'replica';
     }
@@ -75,11 +88,12 @@ export class ModelCluster {
     server.start();
   }
 
+  /** @param quorum that with which the cluster was created */
   startGateway(quorum: number): Gateway {
     let isAlive = true;
     const time = this.time.whileAlive(() => isAlive);
     const engine = new ModelEngine(this, time);
-    const source = (): ModelServer => this.server(gateway.roles.source);
+    const source = (): ModelServer => this.raft?.leader ?? this.server(gateway.roles.source);
     this.links = this.servers.map((replica) => new ModelLink({ replica, source }, this.flavor, time));
     const file = <T>(name: keyof Records, initial: T): Stored<T> => {
       const files = this.#files;
@@ -89,6 +103,7 @@ export class ModelCluster {
         },
         save: (value) => {
           if (!isAlive) return;
+          this.observer.saving?.(name);
           files.set(name, value);
           this.observer.saved?.(name);
         },
@@ -105,7 +120,11 @@ export class ModelCluster {
     const config = { engine: this.flavor, members, quorum, lineage: 'model', quorumTimeoutMs: 2_000, delay: '0', seed: 1 };
     const processes = { pidOf: () => null, isRunning: (node: number) => this.server(node).state === 'running' };
     const links = this.links.map((link, node) => this.#watched(link, node));
-    const gateway = new Gateway(config, { engine, links, time, records, processes });
+    const halt = (error: Error): never => {
+      this.observer.halted?.();
+      throw error;
+    };
+    const gateway = new Gateway(config, { engine, links, time, records, processes, halt });
     this.gateway = gateway;
     this.#endProcess = () => {
       isAlive = false;

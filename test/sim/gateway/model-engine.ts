@@ -1,4 +1,5 @@
 /** The interface of an engine, on model servers. It has no rows, because the checker reads the logs. */
+
 import {
   type Engine,
   type EngineStatus,
@@ -13,7 +14,9 @@ import {
   unknownOutcome,
   type WriteOutcome,
 } from '../../../src/databases/engine.ts';
+import { byReseeding } from '../../../src/databases/stuck-replica.ts';
 import { type Time, within } from '../../../src/io/wait.ts';
+import type { Advice } from '../../../src/lib/next-step.ts';
 import type { ModelCluster } from './model-cluster.ts';
 import { type LogRecord, ModelError, type ModelServer } from './model-server.ts';
 
@@ -26,7 +29,7 @@ export class ModelEngine implements Engine {
   readonly rollsBack: boolean;
   readonly appliesLogOnPromotion: boolean;
   readonly setQuorum?: (node: number, quorum: number) => Promise<void>;
-  readonly control: PrimaryControl;
+  readonly control: PrimaryControl | null = null;
   readonly #cluster: ModelCluster;
   readonly #time: Time;
   /** By node: the start to which the control connection is open. */
@@ -39,6 +42,7 @@ export class ModelEngine implements Engine {
     const { flavor } = cluster;
     this.rollsBack = flavor !== 'postgres';
     this.appliesLogOnPromotion = flavor === 'postgres';
+    if (flavor === 'etcd') return;
     if (flavor !== 'redis') this.setQuorum = (node, quorum) => this.#change('quorum', node, (server) => Object.assign(server, { quorum }));
     this.control = {
       pausesReplay: flavor !== 'redis',
@@ -48,6 +52,8 @@ export class ModelEngine implements Engine {
       maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
       whyReplayIsBlocked: (node) => this.#call(node, ({ isBlocked }) => (isBlocked ? 'a session blocks its replay' : null)),
       setHeld: (node, isHeld) => this.#change('hold', node, (server) => Object.assign(server, { isHeld })),
+      ...(flavor === 'mariadb' && { keepUnapplied: (node) => this.#call(node, (server) => server.setAside()) }),
+      ...(flavor === 'redis' && { keepData: (node, source) => this.#keepData(node, source) }),
       ...(flavor === 'postgres' && { retire: (node) => this.#change('retire', node, (server) => server.kill()) }),
     };
   }
@@ -56,12 +62,14 @@ export class ModelEngine implements Engine {
     await this.#call(node, () => undefined);
     throwIfSuperseded();
     await this.#change('lead', node, (server) => {
+      if (this.#cluster.raft !== null) return this.#cluster.raft.handOver(server);
+      if (server.hasReplayFailed) server.replaceLog(server.log.slice(0, server.applied));
       if (server.isBlocked && server.applied < server.log.length) throw new Error('it has not applied its log');
       const { flavor } = this.#cluster;
       const last = (server.log.at(-1)?.position ?? 0) % EPOCH_SIZE;
       const offset = flavor === 'postgres' ? last + 1 : GAP * this.#cluster.countOpening();
       if (!server.isWritable || server.epoch !== epoch) server.append(null, epoch, (epoch - 1) * EPOCH_SIZE + offset);
-      Object.assign(server, { role: 'primary', isFenced: false, isHeld: false, rejectedIn: 0, quorum });
+      Object.assign(server, { role: 'primary', isFenced: false, isHeld: false, isStuck: false, rejectedIn: 0, quorum });
       this.#cluster.observer.opened?.(server);
     });
   }
@@ -77,13 +85,26 @@ export class ModelEngine implements Engine {
   }
 
   status(node: number): Promise<EngineStatus> {
-    return this.#call(node, ({ log, applied, role, hasConnected }) => ({
+    const { raft } = this.#cluster;
+    if (raft !== null)
+      return this.#call(node, (member) => {
+        const head = raft.revisionAt(member);
+        return { head, position: head, received: head, isStreaming: raft.hasLeader, ...(member.isWritable && { electedIn: member.epoch }) };
+      });
+    return this.#call(node, ({ log, applied, role, hasConnected, hasReplayFailed }) => ({
+      hasReplayFailed,
       head: seqOf(log[applied - 1]),
       position: log[applied - 1]?.position ?? 0,
       received: log.at(-1)?.position ?? 0,
       isStreaming: this.#cluster.links[node]?.source != null,
-      mayHaveLostWrites: this.#cluster.flavor === 'mariadb' && role === 'replica' && !hasConnected,
+      mayHaveLostWrites: hasReplayFailed || (this.#cluster.flavor === 'mariadb' && role === 'replica' && !hasConnected),
     }));
+  }
+
+  whyReplicaIsStuck(node: number, _behind: number, primary: number): Promise<Advice | null> {
+    return this.#call(node, ({ id, isStuck }) =>
+      isStuck && node !== primary ? { finding: `${id} is stuck`, next: byReseeding(node) } : null,
+    );
   }
 
   isServerError(error: unknown): boolean {
@@ -98,7 +119,6 @@ export class ModelEngine implements Engine {
   readonly version = async (): Promise<string> => 'model';
   readonly settings = (): Record<string, string> => ({});
   readonly whyQuorumUnsupported = (): null => null;
-  readonly whyReplicaIsStuck = async (): Promise<null> => null;
   readonly read = hasNoRows;
   readonly scan = hasNoRows;
   readonly list = hasNoRows;
@@ -114,9 +134,16 @@ export class ModelEngine implements Engine {
     await this.#change('role', node, (server) => {
       if (flavor === 'postgres') return server.kill();
       server.endCommits();
-      if (rejectedIn > epoch) server.replaceLog([]);
+      if (rejectedIn > epoch) {
+        server.setAside();
+        server.replaceLog([]);
+      }
       Object.assign(server, { role: wanted, isFenced: true, rejectedIn: 0, hasConnected: role === 'replica' && rejectedIn <= epoch });
     });
+  }
+
+  async #keepData(node: number, source: number): Promise<void> {
+    if ((await this.#compareLog(node, source)) !== 'contained') this.#cluster.server(node).setAside();
   }
 
   async #incarnationOf(node: number): Promise<string> {

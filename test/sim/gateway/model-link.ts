@@ -62,7 +62,8 @@ export class ModelLink implements Link {
   /** Does what has become possible. */
   advance(): void {
     const { replica } = this.#ends;
-    const wantsLog = replica.state !== 'down' && replica.role === 'replica' && replica.rejectedIn === 0;
+    const isServed = !(replica.isStuck && this.#flavor === 'postgres');
+    const wantsLog = isServed && replica.state !== 'down' && replica.role === 'replica' && replica.rejectedIn === 0;
     if (this.#stream !== null && !(wantsLog && this.#serves(this.#stream.source))) this.reset();
     const stream = this.#stream;
     if (replica.state !== 'running') return;
@@ -77,8 +78,13 @@ export class ModelLink implements Link {
     this.#deliver(stream);
   }
 
+  /** True if only a primary serves its log, which replaces a differing one. */
+  get #overwrites(): boolean {
+    return this.#flavor === 'redis' || this.#flavor === 'etcd';
+  }
+
   #serves({ state, role }: ModelServer): boolean {
-    return state !== 'down' && (this.#flavor !== 'redis' || role === 'primary');
+    return state !== 'down' && (!this.#overwrites || role === 'primary');
   }
 
   async #connect(): Promise<void> {
@@ -111,9 +117,9 @@ export class ModelLink implements Link {
     const { replica } = this.#ends;
     replica.hasConnected = true;
     if (source.has(replica.log.at(-1))) return true;
-    if (this.#flavor === 'redis') replica.replaceLog(source.log);
+    if (this.#overwrites) replica.replaceLog(source.log);
     if (this.#flavor === 'mariadb') replica.rejectedIn = source.epoch;
-    return this.#flavor === 'redis';
+    return this.#overwrites;
   }
 
   #deliver({ source, queue, sent }: Stream): void {

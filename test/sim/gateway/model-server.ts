@@ -6,7 +6,7 @@ import type { Time } from '../../../src/io/wait.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { Ms } from '../../../src/lib/units.ts';
 
-export const FLAVORS = ['postgres', 'mariadb', 'redis'] as const;
+export const FLAVORS = ['postgres', 'mariadb', 'redis', 'etcd'] as const;
 export type Flavor = (typeof FLAVORS)[number];
 
 /** Logs share the objects of their records, so two logs that have the same record are equal up to it. */
@@ -47,6 +47,10 @@ export class ModelServer {
   state: 'running' | 'paused' | 'down' = 'running';
   /** A session holds a lock that the replay needs. */
   isBlocked = false;
+  /** It cannot catch up until it gets new data. MariaDB's applier has failed, and PostgreSQL's primary has removed the log that it lacks. */
+  isStuck = false;
+  /** The logs that were set aside. */
+  readonly copies: (readonly LogRecord[])[] = [];
   /** The longest extra time of a call, and the probability that its connection breaks. */
   trouble = { slowMs: 0, failure: 0 };
   /** When it last had a fault, or will end a slow call. */
@@ -84,6 +88,18 @@ export class ModelServer {
 
   has(record: LogRecord | undefined): boolean {
     return record === undefined || this.log[record.index] === record;
+  }
+
+  get hasReplayFailed(): boolean {
+    return this.isStuck && this.#flavor === 'mariadb' && this.applied < this.log.length;
+  }
+
+  hasOnDisk(record: LogRecord): boolean {
+    return [this.log, ...this.copies].some((log) => log[record.index] === record);
+  }
+
+  setAside(): void {
+    this.copies.push([...this.log]);
   }
 
   hasEverHad(record: LogRecord): boolean {
@@ -149,7 +165,7 @@ export class ModelServer {
   /** Applies and acknowledges what is due. */
   advance(): void {
     if (this.state === 'running') {
-      if (this.#flavor === 'redis' || !(this.isHeld || this.isBlocked)) this.applied = this.log.length;
+      if (this.#flavor === 'redis' || !(this.isHeld || this.isBlocked || this.hasReplayFailed)) this.applied = this.log.length;
       this.#commits = this.#commits.filter(({ record, quorum, end }) => {
         const isMet = [...this.acks.values()].filter((count) => count > record.index).length >= (quorum ?? this.quorum);
         if (isMet) end(true);
@@ -165,7 +181,7 @@ export class ModelServer {
     this.applied = log.length;
   }
 
-  disturb(fault: Partial<Pick<ModelServer, 'state' | 'isBlocked' | 'trouble'>>): void {
+  disturb(fault: Partial<Pick<ModelServer, 'state' | 'isBlocked' | 'isStuck' | 'trouble'>>): void {
     Object.assign(this, fault);
     this.disturbedAt = Math.max(this.disturbedAt, this.#time.now());
     if (this.state === 'running') for (const arrive of this.#whenResumed.splice(0)) arrive();

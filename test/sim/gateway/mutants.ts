@@ -1,11 +1,36 @@
 /** Gateways with one mistake each in a rule of safety, and the first seed that shows it. */
+
 import { Leadership } from '../../../src/databases/gateway/leadership.ts';
 import { EarlierQuorums } from '../../../src/databases/gateway/quorum.ts';
 import { RefillWatch } from '../../../src/databases/gateway/refill-watch.ts';
 import { Replicas } from '../../../src/databases/gateway/replicas.ts';
+import { Servers } from '../../../src/databases/gateway/servers.ts';
+import { TermStore } from '../../../src/databases/gateway/term-store.ts';
 import { type Mutant, mutant } from '../checks/mutants.ts';
 
 export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
+  { seed: 1, ...mutant('the quorum is not stored', TermStore.prototype, 'save', (right, { quorum, ...term }) => right(term)) },
+  { seed: 1, ...mutant('a failed save is not undone', TermStore.prototype, 'restore', () => undefined) },
+  {
+    seed: 1,
+    ...mutant(
+      'only an open primary gives way to an election',
+      Leadership.prototype,
+      'elected',
+      (right, seen, ...others) => seen.name === 'open' && right(seen, ...others),
+    ),
+  },
+  { seed: 1, ...mutant('a stuck replica seems to catch up', Servers.prototype, 'whyReplicaIsStuck', async () => null) },
+  {
+    seed: 1,
+    ...mutant(
+      'the advice purges an excluded replica',
+      Replicas.prototype,
+      'whyExcluded',
+      (right, node, ...others) =>
+        right(node, ...others) && { finding: '', next: [[{ kind: 'purge', nodes: [`n${node + 1}`], isForced: false }]] },
+    ),
+  },
   { seed: 194, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
   {
     seed: 39,

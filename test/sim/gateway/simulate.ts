@@ -1,20 +1,25 @@
 /** Runs the real gateway through the steps of a seed. Then the faults end, and an operator follows the gateway's advice. */
+
 import { until } from '../../../src/io/wait.ts';
+import { decodePlans } from '../../../src/lib/next-step.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { Ms } from '../../../src/lib/units.ts';
 import { Checker, type Violation } from './checker.ts';
 import { Client } from './client.ts';
 import { ModelCluster } from './model-cluster.ts';
 import type { ModelServer } from './model-server.ts';
+import { Operator } from './operator.ts';
 import { type Action, drawSchedule, type Schedule, type Step } from './steps.ts';
 
 /** Longer than any timeout of a request. */
 const RESPONSE_MS: Ms = 45_000;
 /** The time in which the gateway has to bring healthy servers to the state that it reports. */
 const REST_MS: Ms = 5_000;
+/** The same for etcd, which may have to elect a leader first. */
+const ELECTING_REST_MS: Ms = 12_000;
 const LOAD_WRITES = 12;
 const RETRY_MS: Ms = 40;
-const MAX_ADVICE = 5;
+const MAX_ADVICE = 8;
 const NO_TROUBLE = { slowMs: 0, failure: 0 };
 
 export interface Result {
@@ -36,11 +41,16 @@ class Simulation {
   readonly #cluster: ModelCluster;
   readonly #checker: Checker;
   readonly #client: Client;
+  readonly #operator: Operator;
+  readonly #firstQuorum: number;
   readonly #history: string[] = [];
   readonly #copies = new Map<ModelServer, Pick<ModelServer, 'log' | 'role'>>();
   /** Ends of faults that are still due. */
   readonly #repairs = new Set<() => void>();
   #crashAtSave: Ms | null = null;
+  #failingSaves: Extract<Action, { do: 'fail saves' }> | null = null;
+  /** True once only the operator starts nodes. */
+  #isRecovering = false;
   #hasRestored = false;
   #isResting = false;
 
@@ -48,6 +58,8 @@ class Simulation {
     this.#cluster = new ModelCluster(flavor, nodes, random);
     this.#checker = new Checker(this.#cluster, quorum);
     this.#client = new Client(this.#cluster, this.#checker, (line) => this.#log(line));
+    this.#operator = new Operator(this.#cluster, this.#client, (line) => this.#log(line));
+    this.#firstQuorum = quorum;
     this.#log(`${flavor}, ${nodes} nodes, quorum ${quorum}`);
     this.#cluster.observer = {
       sent: (call, node) => this.#checker.sent(call, node),
@@ -55,9 +67,12 @@ class Simulation {
         this.#log(`${server.id} takes writes in epoch ${server.epoch}`);
         this.#checker.opened(server);
       },
+      halted: () => this.#crashGateway(RETRY_MS),
+      saving: (file) => this.#failSave(file, 'before'),
       saved: (file) => {
         this.#checker.saved(file);
         if (this.#crashAtSave !== null) this.#crashGateway(this.#crashAtSave);
+        else this.#failSave(file, 'after');
       },
     };
   }
@@ -113,9 +128,13 @@ class Simulation {
         return this.#copies.set(server, { log: server.log.slice(0, server.applied), role: server.role });
       case 'kill':
       case 'restore':
-        server.kill();
-        if (step.do === 'restore') this.#restore(server);
-        return this.#repairAfter(step.forMs, () => this.#cluster.start(server));
+        this.#kill(server, step.do === 'restore');
+        return this.#repairAfter(step.forMs, () => this.#isRecovering || this.#cluster.start(server));
+      case 'get stuck':
+        return server.disturb({ isStuck: server.isStuck || this.#mayGetStuck(server) });
+      case 'fail saves':
+        this.#failingSaves = step;
+        return undefined;
       case 'pause':
         if (server.state === 'running') server.disturb({ state: 'paused' });
         return this.#repairAfter(step.forMs, () => server.state === 'paused' && server.disturb({ state: 'running' }));
@@ -146,6 +165,25 @@ class Simulation {
     }
   }
 
+  #mayGetStuck(server: ModelServer): boolean {
+    return server !== this.#cluster.primary && server.role === 'replica';
+  }
+
+  #failSave(file: string, moment: 'before' | 'after'): void {
+    const failing = this.#failingSaves;
+    if (failing?.moments[0] !== moment || ![file, 'any'].includes(failing.file)) return;
+    this.#failingSaves = { ...failing, moments: failing.moments.slice(1) };
+    this.#log(`the save of ${file} fails ${moment} the rename`);
+    throw new Error('EIO');
+  }
+
+  #kill(server: ModelServer, isRestored: boolean): void {
+    const before = server.log;
+    server.kill();
+    if (isRestored) this.#restore(server);
+    this.#checker.damaged(before);
+  }
+
   #restore(server: ModelServer): void {
     const [before, copy] = [server.log, this.#copies.get(server)];
     if (copy === undefined) return;
@@ -168,24 +206,24 @@ class Simulation {
     this.#repairAfter(forMs, () => this.#startGateway());
   }
 
-  /** The gateway stores neither the quorum nor the network, so the command line gives them to a new one. */
+  /** A new gateway has only its files. The simulated network is not among them, so the command line sends that again. */
   #startGateway(): void {
     if (this.#cluster.gateway !== null) return;
-    const { quorum, network } = this.#checker;
-    const gateway = this.#cluster.startGateway(quorum);
+    const { network } = this.#checker;
+    const gateway = this.#cluster.startGateway(this.#firstQuorum);
     for (const [node, link] of network.links.entries()) gateway.changeNetwork(node === 0 ? 1 : 0, { nodes: { [`n${node + 1}`]: link } });
     for (const [a = 0, b = 0] of [...network.cuts].map((pair) => pair.split(' ').map(Number)))
       gateway.changeNetwork(a, { nodes: { [`n${b + 1}`]: { is_partitioned: true } } });
   }
 
-  /** Ends all faults. The delays stay. */
+  /** Ends all faults. The delays stay, and so do replicas that are stuck. */
   #heal(): void {
     this.#crashAtSave = null;
     for (const repair of this.#repairs) repair();
     this.#repairs.clear();
     const { servers } = this.#cluster;
     for (const server of servers) {
-      this.#cluster.start(server);
+      if (!this.#isRecovering) this.#cluster.start(server);
       this.#client.changeNetwork(server.node, { nodes: { '*': { is_partitioned: false, loss: 0 } } });
     }
   }
@@ -194,13 +232,15 @@ class Simulation {
   async #rest(): Promise<void> {
     const [checker, { time }] = [this.#checker, this.#cluster];
     this.#crashAtSave = null;
+    this.#failingSaves = null;
     this.#isResting = true;
     const isIdle = () => checker.openRequests.length === 0 && this.#cluster.gateway !== null;
     await until(isIdle, { withinMs: RESPONSE_MS, everyMs: 100, time });
     checker.must(isIdle(), 'response', `${checker.openRequests[0]?.name} got no response`);
     const since = time.now();
-    await time.delay(REST_MS);
+    await time.delay(this.#cluster.raft === null ? REST_MS : ELECTING_REST_MS);
     this.#isResting = false;
+    checker.checkDisks();
     checker.checkAtRest(since);
     const { primary } = this.#cluster;
     const status = await this.#client.status(primary.node);
@@ -209,40 +249,31 @@ class Simulation {
   }
 
   async #recover(): Promise<void> {
+    this.#isRecovering = true;
+    this.#log('> all faults end');
     for (let round = 0; round < MAX_ADVICE && this.#checker.violation === null; round += 1) {
-      this.#log('> all faults end');
       this.#heal();
       const since = this.#cluster.time.now();
       await this.#rest();
-      if ((await this.#followAdvice()) && this.#cluster.servers.every((server) => server.isHealthySince(since))) return;
+      if (this.#cluster.servers.every(({ disturbedAt }) => disturbedAt <= since) && (await this.#followAdvice())) return;
     }
     this.#checker.must(false, 'recovery', `the cluster is not healthy after ${MAX_ADVICE} rounds of advice`);
   }
 
-  /** Returns true if there is none, all replicas stream, and a write succeeds. */
+  /** Gets writes to succeed first, and then repairs the other nodes. Returns true if nothing is left to do. */
   async #followAdvice(): Promise<boolean> {
-    const [client, { servers, primary }] = [this.#client, this.#cluster];
+    const [client, checker, operator, { servers, primary, flavor }] = [this.#client, this.#checker, this.#operator, this.#cluster];
     const status = await client.status(primary.node);
     this.#log(`${primary.id}: ${status?.phase} ${status?.waiting_for} ${status?.replicas.map(({ link }) => link)}`);
-    if (status?.is_outdated) {
-      this.#checker.must(this.#hasRestored, 'recovery', `${primary.id} is outdated, although no data were damaged`);
-      const promote = async (advice: string, words: string): Promise<boolean> => {
-        const node = servers.find(({ id }) => advice.includes(`${words} ${id}`))?.node;
-        return node !== undefined && ((await client.promote(node, {})) || client.promote(node, { force: true }));
-      };
-      if (!(await promote(`${status.waiting_for}`, 'are on'))) await promote(client.lastError, 'promote');
-      return false;
-    }
-    for (const server of servers) {
-      if (!(await client.status(server.node))?.waiting_for?.includes(`kvctl restart ${server.id} --purge`)) continue;
-      this.#log(`> restart ${server.id} --purge`);
-      server.kill();
-      this.#cluster.start(server, true);
-    }
-    if (status?.phase !== 'open' || !status.replicas.every(({ is_up, link }) => is_up && link === 'stream')) return false;
+    checker.must(!status?.is_outdated || this.#hasRestored, 'recovery', `${primary.id} is outdated, although no data were damaged`);
+    const plans = await operator.diagnose(status);
+    if (plans !== null || status === null) return operator.follow(plans ?? []).then(() => false);
     // A held replica of Redis acknowledges nothing.
-    if (this.#cluster.flavor === 'redis') await client.setQuorum(0);
-    return client.write();
+    if (flavor === 'redis' && this.#cluster.links.some(({ isHeld }) => isHeld)) await client.setQuorum(0);
+    checker.must(await client.write(), 'diagnosis', 'it failed');
+    for (const { stuck } of status.replicas) await operator.follow(decodePlans(stuck?.next ?? []));
+    for (const server of servers) this.#cluster.start(server);
+    return status.replicas.every(({ is_up, link }) => is_up && link === 'stream');
   }
 
   #log(line: string): void {

@@ -5,7 +5,9 @@ import type { NetworkRequest, PromoteRequest } from '../../../src/store/api/api.
 import { FLAVORS, type Flavor } from './model-server.ts';
 
 export type Action =
-  | { readonly do: 'write' | 'application write' | 'status' | 'hold' | 'catch-up' | 'rest' | 'heal' | 'copy' }
+  | { readonly do: 'write' | 'application write' | 'status' | 'hold' | 'catch-up' | 'rest' | 'heal' | 'copy' | 'get stuck' }
+  /** The next saves of this file fail, each before or after the file is replaced. */
+  | { readonly do: 'fail saves'; readonly file: 'term' | 'any'; readonly moments: readonly ('before' | 'after')[] }
   | { readonly do: 'load' | 'kill' | 'pause' | 'block' | 'restore' | 'crash gateway' | 'crash at next save'; readonly forMs: Ms }
   | { readonly do: 'trouble'; readonly slowMs: Ms; readonly failure: number; readonly forMs: Ms }
   | { readonly do: 'quorum'; readonly quorum: number }
@@ -23,12 +25,18 @@ export interface Schedule {
 
 export const STEPS = 50;
 
+/** Raft assumes that disks keep their data, and applications do not connect to etcd. */
+const IMPOSSIBLE: Partial<Record<Flavor, readonly Action['do'][]>> = {
+  redis: ['get stuck'],
+  etcd: ['get stuck', 'restore', 'block', 'hold', 'application write'],
+};
+
 /** Each seed leaves out some kinds of actions and favours others, so that these meet more often. */
 export function drawSchedule(random: Prng): Schedule {
   const pick = <T>(...choices: readonly T[]): T => choices[random.int(choices.length)] as T;
   const sometimes = <T>(share: number, members: T): T | false => random.next() < share && members;
-  const [flavor, nodes] = [pick(...FLAVORS), pick(2, 3, 3, 3, 4)];
-  const quorum = (): number => pick(1, random.int(flavor === 'mariadb' ? 2 : nodes));
+  const [flavor, nodes] = [pick(...FLAVORS, ...FLAVORS.filter((each) => each !== 'etcd')), pick(2, 3, 3, 3, 4)];
+  const quorum = (): number => (flavor === 'etcd' ? Math.floor(nodes / 2) : pick(1, random.int(flavor === 'mariadb' ? 2 : nodes)));
   const forMs = (): Ms => pick(100, 500, 1_500, 4_000, 30_000);
   const linkChange = () => ({
     [`n${1 + random.int(nodes + Number(random.next() < 0.2))}`]: pick<NonNullable<NetworkRequest['nodes']>[string]>(
@@ -59,6 +67,15 @@ export function drawSchedule(random: Prng): Schedule {
     [1, () => ({ do: 'block', forMs: forMs() })],
     [2, () => ({ do: 'trouble', slowMs: pick(0, 100, 600, 3_000), failure: pick(0, 0, 0.3), forMs: forMs() })],
     [3, () => pick<Action>({ do: 'copy' }, { do: 'restore', forMs: forMs() })],
+    [1, () => ({ do: 'get stuck' })],
+    [
+      2,
+      () => ({
+        do: 'fail saves',
+        file: pick('term', 'any'),
+        moments: Array.from({ length: pick(1, 1, 2, 5) }, () => pick('before', 'after')),
+      }),
+    ],
     [1, () => ({ do: pick('hold', 'catch-up') })],
     [1, () => ({ do: pick('crash gateway', 'crash at next save'), forMs: pick(100, 1_000) })],
   ];
@@ -94,5 +111,5 @@ export function drawSchedule(random: Prng): Schedule {
   const steps: Step[] = [];
   const outageShare = pick(0, 0.1, 0.5);
   while (steps.length < STEPS) steps.push(...(random.next() < outageShare ? outage() : [stepOf(pick(...kinds)(), longestPauseMs)]));
-  return { flavor, nodes, quorum: quorum(), steps: steps.slice(0, STEPS) };
+  return { flavor, nodes, quorum: quorum(), steps: steps.slice(0, STEPS).filter((step) => !IMPOSSIBLE[flavor]?.includes(step.do)) };
 }

@@ -10,7 +10,7 @@ import { DATABASES } from '../../../databases/databases.ts';
 import { EXEC_VARIABLE } from '../../../databases/exec.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
 import { findProgram } from '../../../databases/programs.ts';
-import { removeReplaced } from '../../../databases/replaced-data.ts';
+import { moveAside } from '../../../databases/replaced-data.ts';
 import type { Server } from '../../../databases/server.ts';
 import { findChildren, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
@@ -21,7 +21,7 @@ import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { identitiesOf, localDriver } from '../process/driver.ts';
 import { endProcesses, untilGone } from '../process/spawn.ts';
 import { endGateway, startGateway, untilListening } from './gateway-process.ts';
-import { primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
+import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 
 /** How long the processes that a server has started may outlive it, in ms. */
 const CHILDREN_MS = 1_000;
@@ -37,6 +37,7 @@ export function engineDriver(engine: EngineName): Driver {
       DATABASES[engine].server.requireProgram?.(state.nodes);
     },
     requireRefill,
+    findStuck,
     start,
     stop: async (living, graceMs, isPurged = false) => {
       const { end, shutdown } = DATABASES[engine].server;
@@ -65,7 +66,10 @@ export function engineDriver(engine: EngineName): Driver {
     removeData: async (state, ids) => {
       removeLeftovers(engine, state, ids);
       await localDriver.removeData(state, ids);
-      for (const { id, data_dir } of state.nodes) if (ids.includes(id) && data_dir !== null) removeReplaced(data_dir);
+    },
+    setDataAside: async (state, { dataRoot }, ids) => {
+      removeLeftovers(engine, state, ids);
+      for (const id of ids) moveAside(join(dataRoot, id));
     },
     release: async (state, _paths, isPurged) => {
       await endGateway(state);

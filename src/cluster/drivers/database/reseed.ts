@@ -7,20 +7,22 @@
 
 import { join } from 'node:path';
 import { DATABASES } from '../../../databases/databases.ts';
+import type { EngineOptions } from '../../../databases/engine.ts';
 import type { EtcdEngine } from '../../../databases/etcd/engine.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
 import { readTerm, type Term } from '../../../databases/gateway/term.ts';
 import { traitsOf } from '../../../databases/traits.ts';
-import { retryUntilSuccess, until } from '../../../io/wait.ts';
+import { retryUntilSuccess, tryWithin, until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import type { EngineName } from '../../../store/api/store.ts';
+import { KvClient } from '../../../store/client/kv-client.ts';
 import { nameOption } from '../../spec/names.ts';
 import type { NodePlan } from '../../spec/node-plan.ts';
 import { planOf } from '../../spec/node-plan.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
-import type { ClusterState } from '../../state/state-file.ts';
+import type { ClusterState, ObservedNode } from '../../state/state-file.ts';
 import type { StartedNode, StartOptions } from '../driver.ts';
 
 /** How long a member may take to tell whether a majority answers it, in ms. It has to ask the leader, through the simulated delays. */
@@ -62,7 +64,48 @@ export async function requireRefill(state: ClusterState, paths: ClusterPaths, id
   // Without any data the cluster begins again.
   if (ids.length === state.nodes.length) return;
   if (traitsOf(state.spec.store).successor === 'elected') await findMajority(state, paths, ids, 0);
-  else requireOtherPrimary(state, paths, ids);
+  else {
+    requireOtherPrimary(state, paths, ids);
+    await requireWholeLog(state, paths, ids);
+  }
+}
+
+/** See `Driver.findStuck`. */
+export async function findStuck(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[]): Promise<string[]> {
+  const [primary, client] = [primaryOf(state, paths), new KvClient({ timeoutMs: ANSWER_MS })];
+  const isRestarted = (id: string): boolean => restarted.some(({ node }) => node.id === id);
+  const replicas = restarted.filter((each) => each.state === 'running' && each.node.id !== primary.id);
+  const statuses = await Promise.all(replicas.map(({ node }) => client.status(node.url).catch(() => null)));
+  const ids = statuses.flatMap((status) =>
+    status?.stuck?.next.flat().some(({ action, nodes }) => action === 'reseed' && nodes.every(isRestarted)) ? status.node : [],
+  );
+  if (ids.length === 0 || (await client.status(primary.url).catch(() => null))?.phase !== 'open') return [];
+  if (!isRestarted(primary.id)) await requireWholeLog(state, paths, ids);
+  return ids;
+}
+
+/** Accepts a primary that does not respond, because only a forced purge gets here without a leader. */
+async function requireWholeLog(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void> {
+  const engine = new (await DATABASES[state.spec.store as EngineName].engine())(engineOptions(state, paths));
+  const asked = engine.control?.canRefill?.(requireTerm(state, paths).primary);
+  const canRefill = asked && (await tryWithin(ANSWER_MS, asked));
+  engine.close();
+  if (canRefill !== false) return;
+  const { id } = primaryOf(state, paths);
+  const names = ids.join(', ');
+  const restart = suggest(`restart ${[id, ...ids].join()}`, nameOption(state.name));
+  const remedy =
+    state.target === 'local' ? `: ${restart} copies the files of ${id} to a replica that is stuck or has no data directory` : '';
+  throw new KvctlError('node_failed', `nothing was deleted, because ${id} has purged the log that would fill ${names} again${remedy}`, {
+    nodes: ids,
+  });
+}
+
+function engineOptions(state: ClusterState, paths: ClusterPaths): EngineOptions {
+  const { nodes } = planOf(state, paths);
+  const portsOf = (name: string): number[] => nodes.map(({ environment }) => Number(environment[name]));
+  const [ports, owns] = [portsOf('PORT'), ownersIn(paths.stateFile)];
+  return { ports, linkPorts: portsOf('LINK_PORT'), password: state.token, isManagedServer: (node) => owns(node, ports[node] as number) };
 }
 
 /**
@@ -127,17 +170,8 @@ async function findMajority(
   timeoutMs: number,
 ): Promise<{ readonly etcd: EtcdEngine; readonly asked: number }> {
   const { EtcdEngine } = await import('../../../databases/etcd/engine.ts');
-  const { nodes } = planOf(state, paths);
-  const portsOf = (name: string) => nodes.map(({ environment }) => Number(environment[name]));
-  const owns = ownersIn(paths.stateFile);
-  const isManagedServer = (node: number) => owns(node, portsOf('PORT')[node] as number);
-  const etcd = new EtcdEngine({
-    ports: portsOf('PORT'),
-    linkPorts: portsOf('LINK_PORT'),
-    password: state.token,
-    isManagedServer,
-  });
-  const majority = majorityOf(nodes.length);
+  const etcd = new EtcdEngine(engineOptions(state, paths));
+  const majority = majorityOf(state.nodes.length);
   const others = state.nodes.flatMap(({ id }, index) => (ids.includes(id) ? [] : index));
   let silent: readonly number[] = others;
   const findOne = async () => {

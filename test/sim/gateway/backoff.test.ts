@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { Prng } from '../../../src/lib/prng.ts';
+import { ModelCluster } from './model-cluster.ts';
+
+test('a replica rarely connects while the primary is down, and streams at once when that returns', async () => {
+  const cluster = new ModelCluster('postgres', 2, new Prng(1));
+  const { time, primary } = cluster;
+  cluster.startGateway(1);
+  const link = cluster.links[1] ?? expect.fail('n2 has a link');
+  await time.run(time.delay(1_000));
+  const { admits } = link;
+  let connections = 0;
+  link.admits = () => {
+    connections += 1;
+    return admits();
+  };
+  primary.kill();
+  await time.run(time.delay(600_000));
+  expect(connections).toBeLessThan(25);
+  cluster.start(primary);
+  await time.run(time.delay(500));
+  expect(link.source).toBe(primary);
+});
