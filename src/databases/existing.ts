@@ -107,6 +107,8 @@ export interface ExternalDatabase {
   /** The ways to commit with the present settings of the server, like the levels of `synchronous_commit`; may be empty. */
   readonly levels: readonly string[];
   writerAt?(level: string): LoadClient;
+  /** Returns why an application's commits at this level would take another time than those of `writerAt`, as a clause. */
+  whyLevelIsUntimed?(level: string): string | undefined;
   /** The times until each replica had received and replayed writes, by its id. Absent where the server does not report them. */
   readonly stages?: ReadonlyMap<string, { readonly written: readonly Ms[]; readonly replayed: readonly Ms[] }>;
   /** Gives the replicas `HANG_MS` to apply the writes, unless the signal has aborted. */

@@ -32,7 +32,7 @@ export function addSweepTradeoffs(sweep: BenchResult, samples: Samples, database
   const source = database !== undefined && database.forecast.length > 0 ? 'forecast' : 'measured';
   const answer = computeTradeoffs({ source, store, followers, placement, costs });
   if (answer === null) return sweep;
-  return { ...sweep, answer: database === undefined ? withObservedOutages(answer, sweep) : answer };
+  return { ...sweep, answer: database?.topology === undefined ? withObservedOutages(answer, sweep) : answer };
 }
 
 /** Subtracts the followers that were unreachable from those that may be down, as the rows do. */

@@ -80,10 +80,12 @@ export function existingLatency(
   { results }: BenchResult,
 ): Latency {
   const present = topology?.present;
-  const measured = (row: { readonly avg_latency_ms: number | null } | undefined): ReturnType<Latency> => ({
+  const measured = (
+    row: Pick<DatabaseResult['commit_levels'][number], 'avg_latency_ms' | 'unknown_because'> | undefined,
+  ): ReturnType<Latency> => ({
     ms: row?.avg_latency_ms ?? null,
     is_estimated: false,
-    ...(row?.avg_latency_ms == null ? { unknown_because: 'no commit with this setting was completed' } : {}),
+    ...(row?.avg_latency_ms == null ? { unknown_because: row?.unknown_because ?? 'no commit with this setting was completed' } : {}),
   });
   return (setting) => {
     const row = results.find(({ quorum }) => quorum === awaitedCount(setting));

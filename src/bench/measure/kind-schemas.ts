@@ -150,6 +150,8 @@ export const databaseSchema = z.object({
   commit_levels: z.array(
     z.object({
       level: z.string(),
+      /** Why the times of successful commits are null, as a clause. */
+      unknown_because: z.string().optional(),
       requests: count,
       successes: count,
       avg_latency_ms: numberOrNull,

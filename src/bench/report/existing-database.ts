@@ -127,7 +127,9 @@ export function databaseHeadline(
       'Repair the replicas that they wait for, or choose a setting without them, which gives up their copies.',
     ]);
   const took = advice?.present ? null : existingLatency(database, sweep)(setting).ms;
-  return headlineFrom([...risks, ...(took === null ? [] : [`Now a write of this user takes ${ms(took)}.`]), ...described]);
+  const isBusy = sweep.results.some(({ caveats }) => caveats.some(({ code }) => code === 'machine_busy'));
+  const busy = isBusy ? ['This machine was busy, so these times may be too high.'] : [];
+  return headlineFrom([...risks, ...(took === null ? [] : [`Now a write of this user takes ${ms(took)}.`]), ...described, ...busy]);
 }
 
 export function databaseTitle({ version, replicas }: DatabaseResult): string {

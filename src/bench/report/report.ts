@@ -50,7 +50,9 @@ export function withHeadline(result: RunResult): RunResult {
   const sweeps = result.sweeps.map((sweep) => {
     const { answer, results } = sweep;
     if (answer?.recommended == null) return sweep;
-    return { ...sweep, answer: { ...answer, recommendation: explainRecommendation(answer, results).text } };
+    const recommendation =
+      result.database === undefined ? explainRecommendation(answer, results).text : 'kvctl recommends no setting for an existing database.';
+    return { ...sweep, answer: { ...answer, recommendation } };
   });
   return { ...result, sweeps, answer: { sentence, reason } };
 }

@@ -4,7 +4,7 @@ import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import { describeDatabase, isOneByOne, planDatabase, spaceProblem, subjectsOf } from '../../bench/testbeds/database/plan.ts';
 import { DatabaseTestbed } from '../../bench/testbeds/database/testbed.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
-import { type Address, parseAddress } from '../../databases/address.ts';
+import { parseAddress } from '../../databases/address.ts';
 import { openExisting } from '../../databases/databases.ts';
 import { type ExternalDatabase, type FoundDatabase, requireWritable } from '../../databases/existing.ts';
 import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
@@ -67,10 +67,25 @@ function prepare({ remote }: Context, options: BenchOptions): DatabaseRequest {
 
 /** Throws `usage`, `unreachable` and `not_ready`. */
 async function run(context: Context, options: DatabaseRequest): Promise<number> {
-  const { load, seed, runs, isForecast, out, openReport } = options;
   const address = orUsage(parseAddress(options.database), '--database: ');
-  orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
-  const { found, levels } = await inspect(address);
+  orUsage(checkLoad(options.load, (field) => `--${field.replace('_', '-')}`));
+  const database = await openExisting(address);
+  // The first run takes this connection over, so that it has the distance which the plan has shown.
+  const unused = [database];
+  try {
+    return await planAndRun(context, options, database, async () => unused.pop() ?? openExisting(address));
+  } finally {
+    await unused.pop()?.close();
+  }
+}
+
+async function planAndRun(
+  context: Context,
+  options: DatabaseRequest,
+  { found, levels }: ExternalDatabase,
+  connect: () => Promise<ExternalDatabase>,
+): Promise<number> {
+  const { load, seed, runs, isForecast, out, openReport } = options;
   if (!isForecast) requireWritable(found);
   const planned = planDatabase({ found, load, seed, rows: rowsOf(found, options), levels, initialWarmUp: options.initialWarmUp });
   const limited = withLimits(planned, options.failOn, (threshold) => subjectsOf(found, planned, threshold, options.quorums ?? []));
@@ -78,7 +93,8 @@ async function run(context: Context, options: DatabaseRequest): Promise<number> 
   // Zones of hidden replicas cannot be checked. The output names what hides them, and has no setting.
   const zones = found.hidesReplicas ? undefined : options.zones;
   const plan = withZones(limited, zones, [{ id: 'n1' }, ...found.replicas, ...unmeasured]);
-  const description = [...describeDatabase(found, plan), ...afterwards({ out, openReport })];
+  // The result of a run begins with the risk.
+  const description = [...describeDatabase(isForecast ? found : { ...found, risk: null }, plan), ...afterwards({ out, openReport })];
   const problem = spaceProblem(found, plan);
   if (isForecast) {
     const lines = problem === null ? description : [...description, `problem   ${problem}`];
@@ -91,15 +107,9 @@ async function run(context: Context, options: DatabaseRequest): Promise<number> 
     description,
     out,
     openReport,
-    openTestbed: async (repeated) => new DatabaseTestbed({ ...plan, seed: repeated.seed }, await openExisting(address)),
+    openTestbed: async (repeated) => new DatabaseTestbed({ ...plan, seed: repeated.seed }, await connect()),
   };
   return runs === 1 ? runAndPrint(context, experiment) : runRepeatedly(context, experiment, runs);
-}
-
-async function inspect(address: Address): Promise<Pick<ExternalDatabase, 'found' | 'levels'>> {
-  const database = await openExisting(address);
-  await database.close();
-  return database;
 }
 
 type DatabaseRow = Parameters<typeof planDatabase>[0]['rows'][number];

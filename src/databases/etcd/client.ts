@@ -66,14 +66,13 @@ export class EtcdClient {
     return (parseJson(answer) as { etcdserver?: string } | null)?.etcdserver ?? null;
   }
 
-  /** Returns a metric; null if this member does not report it. */
-  async metric(name: string): Promise<number | null> {
+  /** Returns the metrics by their names, which include the labels; none if this member does not report them. */
+  async metrics(): Promise<ReadonlyMap<string, number>> {
     const text = await this.#pool
       .request({ path: '/metrics', method: 'GET' })
       .then(({ body }) => body.text())
       .catch(() => '');
-    const line = text.split('\n').find((each) => each.startsWith(`${name} `));
-    return line === undefined ? null : Number(line.slice(name.length));
+    return new Map(text.matchAll(/^(etcd_\S+) (\S+)$/gm).map(([, name = '', value]) => [name, Number(value)]));
   }
 
   async close(): Promise<void> {

@@ -48,6 +48,12 @@ interface MemberStatus {
   readonly hidesLeader?: boolean;
 }
 
+interface Membership extends Pick<MemberStatus, 'header'> {
+  readonly quota: number;
+  /** In the order of `FoundDatabase.replicas`. */
+  readonly followers: readonly Member[];
+}
+
 /** The codes DEADLINE_EXCEEDED and UNAVAILABLE: no majority took the write in time, and it may still be committed. */
 const NO_MAJORITY = [4, 14];
 
@@ -60,10 +66,12 @@ export class EtcdDatabase implements ExternalDatabase {
   /** Negative without a limit. */
   readonly #quotaBytes: number;
   readonly #header: MemberStatus['header'];
+  readonly #followers: readonly Member[];
   #lease: string | null = null;
   #keepAliveTimer: NodeJS.Timeout | undefined;
 
-  private constructor(server: EtcdClient, found: FoundDatabase, quota: number, header: MemberStatus['header']) {
+  private constructor(server: EtcdClient, found: FoundDatabase, { quota, header, followers }: Membership) {
+    this.#followers = followers;
     this.#header = header;
     this.#client = server;
     this.found = found;
@@ -75,7 +83,7 @@ export class EtcdDatabase implements ExternalDatabase {
     const server = createClient(address);
     try {
       await server.signIn();
-      const { members, header } = await server.call<Pick<MemberStatus, 'header'> & { members: readonly Member[] }>('cluster/member/list');
+      const { members, header } = await listMembers(server, address);
       const status = await fetchStatus(server, header);
       const leader = members.find(({ ID }) => ID === status.leader);
       if (leader === undefined && status.hidesLeader !== true)
@@ -86,26 +94,32 @@ export class EtcdDatabase implements ExternalDatabase {
           `${address.shown} takes no writes, because its space quota is used up: ${spaceRecoveryHint(status)}`,
         );
       if (status.errors?.length) throw new KvctlError('not_ready', `${address.shown} reports a problem: ${status.errors.join('; ')}`);
-      const quota = Number(status.dbSizeQuota ?? 0) || (await server.metric('etcd_server_quota_backend_bytes')) || DEFAULT_QUOTA_BYTES;
+      const metrics = await server.metrics();
+      const quota = Number(status.dbSizeQuota ?? 0) || metrics.get('etcd_server_quota_backend_bytes') || DEFAULT_QUOTA_BYTES;
       // A negative quota turns the limit off.
       const freeBytes = quota < 0 ? null : Math.max(0, quota - Number(status.dbSize ?? 0));
       const voters = members.filter((member) => !member.isLearner);
       const learners = members.filter((member) => member.isLearner);
       const self = members.find(({ ID }) => ID === header.member_id);
+      const followers = voters.filter((member) => member !== (leader ?? self));
+      const away = followers.filter((member) => isUnreachable(member, header, metrics));
       const found: FoundDatabase = {
         engine: 'etcd',
         version: `etcd ${status.version}`,
         address: address.shown,
-        replicas: voters
-          .filter((member) => member !== (leader ?? self))
-          .map((member, index) => ({ id: `n${index + 2}`, name: nameOf(member), state: 'member' })),
+        replicas: followers.map((member, index) => ({
+          id: `n${index + 2}`,
+          name: nameOf(member),
+          state: away.includes(member) ? 'unreachable' : 'member',
+        })),
         hidesReplicas: false,
         settings: { members: `${voters.length}: a write waits for a majority of them` },
         limits: [
+          away.length > 0 && `fewer members may fail now, because this one does not reach ${away.map(nameOf).join(', ')}`,
           leader === undefined && 'this user may not see which member leads; any other adds a round trip to each write',
           leader !== undefined &&
             leader !== self &&
-            `${address.shown} is not the leader, which adds a round trip to each write: ` +
+            `the member at ${address.shown} is not the leader, which adds a round trip to each write: ` +
               `${leader.clientURLs?.join(', ') ?? nameOf(leader)} is`,
           voters.length % 2 === 0 && `${voters.length} members survive no more failures than ${voters.length - 1}: add or remove one`,
           learners.length > 0 && `not counted, because learners do not vote: ${learners.map(nameOf).join(', ')}`,
@@ -116,7 +130,7 @@ export class EtcdDatabase implements ExternalDatabase {
         risk: null,
         space: freeBytes === null ? null : { freeBytes, keepsHistory: true },
       };
-      return new EtcdDatabase(server, found, quota, header);
+      return new EtcdDatabase(server, found, { quota, header, followers });
     } catch (error) {
       await server.close();
       if (error instanceof KvctlError) throw error;
@@ -173,7 +187,9 @@ export class EtcdDatabase implements ExternalDatabase {
     const { leader, hidesLeader, errors = [] } = await fetchStatus(this.#client, this.#header);
     const problems = errors.length === 0 && leader === undefined && !hidesLeader ? ['no leader'] : errors;
     const repair = '`etcdctl endpoint status --cluster` shows which member to repair';
-    return { stopped: problems.map((problem) => ({ text: `the cluster reports "${problem.trim()}": ${repair}` })) };
+    const metrics = await this.#client.metrics();
+    const notStoring = this.#followers.flatMap((member, index) => (isUnreachable(member, this.#header, metrics) ? `n${index + 2}` : []));
+    return { notStoring, stopped: problems.map((problem) => ({ text: `the cluster reports "${problem.trim()}": ${repair}` })) };
   }
 
   async status(): Promise<ServerStatus> {
@@ -193,18 +209,33 @@ export class EtcdDatabase implements ExternalDatabase {
 /** PERMISSION_DENIED, and INVALID_ARGUMENT for a request without a user: etcd 3.6.0 to 3.6.11 returns the status only to root. */
 const NOT_ALLOWED = [3, 7];
 
+/** etcd 3.5.28 returns them only to root. */
+async function listMembers(server: EtcdClient, { shown }: Address): Promise<Pick<MemberStatus, 'header'> & { members: readonly Member[] }> {
+  try {
+    return await server.call('cluster/member/list');
+  } catch (error) {
+    if (!(error instanceof EtcdError) || !NOT_ALLOWED.includes(error.code)) throw error;
+    const message = `${shown} does not list its members for this user (${error.message}): name one with the role root in ETCDCTL_USER`;
+    throw new KvctlError('unreachable', message, {}, error);
+  }
+}
+
+/** Returns false if the metrics name no peer. They lack a peer that this member has not reached since its start. */
+function isUnreachable({ ID }: Member, self: MemberStatus['header'], metrics: ReadonlyMap<string, number>): boolean {
+  const peers = [...metrics].filter(([name]) => name.startsWith('etcd_network_active_peers{'));
+  if (ID === self.member_id || peers.length === 0) return false;
+  return !peers.some(([name, isActive]) => isActive === 1 && name.includes(`Remote="${BigInt(ID).toString(16)}"`));
+}
+
 /** Returns the status of this member; if this user may not read it, the part that the public metrics contain. */
 async function fetchStatus(server: EtcdClient, header: MemberStatus['header']): Promise<MemberStatus> {
   try {
     return await server.call<MemberStatus>('maintenance/status');
   } catch (error) {
     if (!(error instanceof EtcdError) || !NOT_ALLOWED.includes(error.code)) throw error;
-    const [version, isLeader, hasLeader, size] = await Promise.all([
-      server.version(),
-      server.metric('etcd_server_is_leader'),
-      server.metric('etcd_server_has_leader'),
-      server.metric('etcd_mvcc_db_total_size_in_bytes'),
-    ]);
+    const [version, metrics] = await Promise.all([server.version(), server.metrics()]);
+    const [isLeader, hasLeader] = [metrics.get('etcd_server_is_leader'), metrics.get('etcd_server_has_leader')];
+    const size = metrics.get('etcd_mvcc_db_total_size_in_bytes');
     const leadership = isLeader === 1 ? { leader: header.member_id } : { hidesLeader: hasLeader === 1 };
     return { version: version ?? '', header, dbSize: `${size ?? 0}`, ...leadership };
   }

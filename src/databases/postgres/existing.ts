@@ -5,10 +5,12 @@
  * but needs no table, and logical subscribers get no row. The commit waits for no standby. `pg_stat_replication` reports how long
  * each standby took to flush it, which is the delay that a synchronous commit adds.
  */
+
 import type { Client } from 'pg';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Address } from '../address.ts';
+import { LOCAL_LEVELS } from '../advice/evaluate.ts';
 import {
   ConnectFailure,
   type ExistingReplica,
@@ -89,6 +91,7 @@ interface WalSender {
   readonly syncState: string;
   /** False for logical subscribers, WAL receivers and base backups: none of them can be promoted. */
   readonly isStandby: boolean;
+  readonly isLogical: boolean;
   /** True until it reports a stored write, which `pg_receivewal` without `--synchronous` rarely does. */
   readonly isSilent: boolean;
 }
@@ -96,7 +99,7 @@ interface WalSender {
 /** A physical standby is recognised by two signs: it reports `replay_lsn`, and its WAL sender is connected to no database. */
 const SENDERS_QUERY = `
 select r.pid, r.application_name as name, coalesce(host(r.client_addr), 'this machine') as host, r.state, r.sync_state as "syncState",
-  r.replay_lsn is not null and a.datid is null as "isStandby", r.flush_lsn is null as "isSilent"
+  r.replay_lsn is not null and a.datid is null as "isStandby", a.datid is not null as "isLogical", r.flush_lsn is null as "isSilent"
 from pg_stat_replication r join pg_stat_activity a using (pid) order by 2, 3, 1`;
 
 interface Standby extends ExistingReplica {
@@ -133,6 +136,7 @@ export class PostgresDatabase implements ExternalDatabase {
   readonly stages = new Map<string, { written: number[]; replayed: number[] }>();
   readonly #address: Address;
   readonly #maySeeStandbys: boolean;
+  readonly #awaitsSubscriber: boolean;
   #standbys: readonly Standby[];
   /** Resolves to the connection for everything but the writes when its queued queries have ended (`#query`). Null after it broke. */
   #control: Promise<Client> | null;
@@ -150,6 +154,7 @@ export class PostgresDatabase implements ExternalDatabase {
     this.#address = address;
     this.#control = Promise.resolve(control);
     this.#maySeeStandbys = snapshot.maySeeStandbys;
+    this.#awaitsSubscriber = senders.some(({ isLogical, syncState }) => isLogical && (syncState === 'sync' || syncState === 'quorum'));
     this.#standbys = senders
       .filter(isStreamingStandby)
       .map(({ pid, name, host, syncState }, index) => ({ id: `n${index + 2}`, pid, name, host, state: `${syncState}, at ${host}` }));
@@ -198,6 +203,11 @@ export class PostgresDatabase implements ExternalDatabase {
     const writer = new PostgresWriter(this.#address, level, this.refusal, (pid) => this.#cancelCommit(pid));
     this.#writers.add(writer);
     return writer;
+  }
+
+  whyLevelIsUntimed(level: string): string | undefined {
+    if (!this.#awaitsSubscriber || LOCAL_LEVELS.includes(level)) return undefined;
+    return "a logical subscriber acknowledges kvctl's messages at once, and real rows only after storing them";
   }
 
   lags(signal: AbortSignal, count?: number): Promise<Lags> {

@@ -6,7 +6,7 @@ import { MariadbEngine } from '../../../src/databases/mariadb/engine.ts';
 import { runHere } from '../../cli/here.ts';
 import { MEASURED } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
-import { hasMysql, type OwnMariadb, startMariadb } from '../../databases/existing-mariadb.ts';
+import { adminOf, hasMysql, type OwnMariadb, startMariadb } from '../../databases/existing-mariadb.ts';
 import { PASSWORD } from '../../databases/existing-redis.ts';
 import { interrupt, SEEDS, type Subject } from '../../databases/interruptions.ts';
 import { printedRows } from '../../databases/printed-settings.ts';
@@ -40,6 +40,18 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     if (isAfter) await expect.poll(() => tablesOf(port)).toBe(0);
     return server.query(`show global variables where variable_name not rlike '^gtid_|read_only'`, port);
   }
+
+  test('a replica that a backup keeps from applying is named, and gets no estimate', async () => {
+    const backup = await adminOf(server.standbyPorts[0] as number);
+    await backup.query('flush tables with read lock');
+    const ran = await bench(urlOf()).finally(() => backup.close());
+    await server.settle();
+    expect(MEASURED, ran.stderr).toContain(ran.exitCode);
+    const { estimates = [], topology } = resultOf().database ?? {};
+    expect(topology?.replicas.map(({ condition }) => condition)).toEqual(['not applying', 'streaming']);
+    expect(resultOf().sweeps[0]?.results[1]).toMatchObject({ quorum: 1, avg_latency_ms: null });
+    expect(estimates.filter(({ quorum, replicas, ms }) => quorum > 0 && replicas.includes('n2') && ms !== null)).toEqual([]);
+  });
 
   test.each([0, 1])('measures every quorum of a server that waits for %d, changes nothing, and keeps no password', async (waitsFor) => {
     await server.set('enabled', waitsFor);

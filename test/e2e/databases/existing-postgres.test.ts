@@ -90,7 +90,20 @@ test('a subscription to a publication for all tables goes on, and its connection
     expect(resultOf().database?.replicas.map(({ name }) => name)).toEqual(['far', 'near']);
     await server.query('insert into t values (2)');
     await until('the subscriber has the second row', () => hasRow(2));
+
+    await server.query(`alter system set synchronous_standby_names = 'cdc'`);
+    await server.query('select pg_reload_conf()');
+    await expect.poll(() => server.query(`select from pg_stat_replication where sync_state = 'sync'`)).toHaveLength(1);
+    const awaiting = await bench(urlOf(), '--writes', '5', '--expect', 'p(95)<100000');
+    expect(awaiting).toMatchObject({
+      exitCode: 99,
+      stdout: expect.stringMatching(/Now a write waits until cdc.*logical\ssubscriber\sacknowledges/s),
+    });
+    const timed = resultOf().database?.commit_levels.filter(({ avg_latency_ms: mean }) => mean !== null);
+    expect(timed?.map(({ level }) => level)).toEqual(['off', 'local']);
   } finally {
+    await server.query('alter system reset synchronous_standby_names');
+    await server.query('select pg_reload_conf()');
     await onSubscriber('drop subscription cdc');
     await server.query('drop publication everything');
     await server.query('drop table t');

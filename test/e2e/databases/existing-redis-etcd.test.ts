@@ -96,3 +96,18 @@ test('a run that could use up the space of etcd does not start, and a longer one
   expect(await server.ask('lease/leases', {})).not.toHaveProperty('leases');
   expect(await server.ask('kv/put', { key: 'AA==' })).not.toHaveProperty('error');
 });
+
+test('a member of etcd that is down is named, and is no spare', async (ctx) => {
+  requireEngine(ctx, 'etcd');
+  const server = await startEtcd();
+  onTestFinished(() => server.stop());
+  const { leader, header } = await server.ask<{ leader: string; header: { member_id: string } }>('maintenance/status', {}, 1);
+  const [member, name] = leader === header.member_id ? [2, 'rome'] : [1, 'paris'];
+  const bench = async (...more: string[]) =>
+    (await home.kvctl(['bench', '--database', `http://127.0.0.1:${server.ports[0]}`, ...more])).stdout;
+  await server.kill(member);
+  await expect.poll(() => bench('--dry-run')).toContain(`does not reach ${name}\n`);
+  const json = await bench('--writes', '5', '-o', 'json');
+  expect(new Set(json.match(/(?<="may_be_away": ?)\d/g))).toEqual(new Set(['0']));
+  expect(json).not.toContain('Recommended');
+});

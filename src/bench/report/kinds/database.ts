@@ -29,7 +29,7 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
   const advice = sweep && existingAdvice(database, sweep);
   const headline =
     sweep === undefined
-      ? headlineFrom(database.outage === undefined ? [] : [database.outage])
+      ? headlineFrom([database.outage, database.risk].filter((alarm) => alarm !== undefined))
       : databaseHeadline(database, sweep, advice, concludeSweep(result, sweep));
   return { headline, body: (input) => bodyOf(input, database, advice) };
 }

@@ -45,9 +45,9 @@ export function estimate({ database, writes: all, isConcurrent }: Observation, {
     const shortestMs = lags.reduce((a, b) => Math.min(a, b));
     const stalls = lags.filter((ms) => ms > shortestMs + STALL.ms).length;
     // A stall holds up all writes behind it, so its share of a mean depends on how many there are.
-    if (stalls >= Math.max(STALL.writes, STALL.share * lags.length))
-      return `${id} stalled at times, so the mean depends on the pace of the writes`;
-    return database.doubtAbout?.(id, shortestMs, isConcurrent);
+    const hasStalled = stalls >= Math.max(STALL.writes, STALL.share * lags.length);
+    const stalling = hasStalled ? `${id} stalled at times, so the mean depends on the pace of the writes` : undefined;
+    return database.doubtAbout?.(id, shortestMs, isConcurrent) ?? stalling;
   });
   const ms = meanAmong(replicas);
   const doubt = doubts.find((each) => each !== undefined);

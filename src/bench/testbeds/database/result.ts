@@ -23,12 +23,15 @@ export type Level = DatabaseResult['commit_levels'][number];
 /** Enough for the mean of the model with row locks. */
 const LOCKED_WRITES = 2_000;
 
-export function levelOf(level: string, samples: readonly Sample[]): Level {
-  const latency = summarise(samples.filter(({ ok }) => ok).map(latencyOf));
+/** @param untimed why the times of these commits are left out */
+export function levelOf(level: string, samples: readonly Sample[], untimed?: string): Level {
+  const successes = samples.filter(({ ok }) => ok);
+  const latency = summarise(untimed === undefined ? successes.map(latencyOf) : []);
   return {
     level,
     requests: samples.length,
-    successes: latency?.n ?? 0,
+    successes: successes.length,
+    ...(untimed !== undefined && { unknown_because: untimed }),
     avg_latency_ms: latency?.mean ?? null,
     ci95_ms: latency?.ci95 === undefined || latency.ci95 === null ? null : [...latency.ci95],
     median_latency_ms: latency?.median ?? null,
@@ -51,7 +54,7 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, findings: Fi
   const { rows, levels, review, storing } = findings;
   const database = databaseResult(plan, findings);
   const candidates = storing ?? database.replicas.map(({ id }) => id);
-  const spares = candidates.filter((id) => !review.stopped.some((each) => each.id === id)).length;
+  const spares = candidates.filter((id) => !review.stopped.some((each) => each.id === id) && !review.notStoring?.includes(id)).length;
   const revised = (row: QuorumResult): QuorumResult => ({
     ...(rows.get(row.quorum)?.ms === null ? withoutTimes(row) : row),
     may_be_away: Math.max(0, spares - row.quorum),

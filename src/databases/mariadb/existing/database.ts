@@ -136,13 +136,21 @@ export class MariadbDatabase implements ExternalDatabase {
     const isQueued = engine === 'mariadb' && settings['rpl_semi_sync_master_wait_point'] === 'AFTER_SYNC';
     if (isQueued && (isConcurrent || this.#interleaved >= INTERLEAVED))
       return 'several clients write, and with AFTER_SYNC a commit also waits for those before it';
+    if (!isConcurrent && this.#hasNotApplied(id)) return `${id} did not apply the writes of the run, without which kvctl cannot time it`;
     const ownMs = this.#survey.replicas.find((each) => each.id === id)?.replica.roundTripMs ?? 0;
     if (shortestLagMs - ownMs > Math.max(DETOUR.ms, DETOUR.share * ownMs))
       return `kvctl reaches ${id} faster than the commits do, so it cannot time the way back to the primary`;
     return isConcurrent ? 'polling the replicas cannot time several writes at once' : undefined;
   }
 
+  /** A poll that overtakes a commit costs a second round trip. Only the wait for the applied commit hides that (replica.ts). */
+  #hasNotApplied(id: string): boolean {
+    const { written = [], replayed = [] } = this.stages.get(id) ?? {};
+    return replayed.length < Math.floor(written.length / 2);
+  }
+
   async review(signal: AbortSignal): Promise<Review> {
+    const notApplying: string[] = [];
     const reviews = this.#survey.reached.map(async ({ name, replica, channels, condition }): Promise<Review['stopped']> => {
       const id = this.#survey.replicas.find((each) => each.replica === replica)?.id;
       const gone = id === undefined ? {} : { id };
@@ -153,14 +161,15 @@ export class MariadbDatabase implements ExternalDatabase {
         return signal.aborted || isLate || stoppedThread(channels, now) !== null || !now.some((channel) => unappliedBytes(channel) > 0);
       };
       try {
-        await until(isDecided, { withinMs: HANG_MS, everyMs: REST_MS });
+        const isBehind = (await until(isDecided, { withinMs: HANG_MS, everyMs: REST_MS })) === null;
+        if (isBehind && id !== undefined && this.#hasNotApplied(id)) notApplying.push(id);
       } catch (error) {
         return [{ ...gone, text: `the replica ${name} no longer responds (${reasonOf(error)}): start it if it is down` }];
       }
       const stop = stoppedThread(channels, now);
       return stop === null ? [] : [{ ...(stop.thread === 'io' ? gone : {}), text: `the replica ${name} ${stop.text}` }];
     });
-    return { stopped: (await Promise.all(reviews)).flat() };
+    return { stopped: (await Promise.all(reviews)).flat(), notApplying };
   }
 
   async status(): Promise<ServerStatus> {

@@ -1,0 +1,124 @@
+import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import type { ExternalDatabase, FoundDatabase } from '../../../databases/existing.ts';
+import { formatDelays } from '../../../lib/delay-plan.ts';
+import type { Distribution } from '../../../lib/distribution.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
+import type { ClusterFacts } from '../../execute/recorder.ts';
+import { reliabilityOf } from '../../measure/caveats.ts';
+import { forecast, type ObservedWrite, traceFromLag, waitFor } from '../../measure/forecast-from-lag.ts';
+import type { QuorumResult } from '../../measure/result-schema.ts';
+import { summarizeRow } from '../../measure/summarize-row.ts';
+import { mean, summarise } from '../../stats/statistics.ts';
+import type { LoadOutcome } from '../../workload/load-generator.ts';
+import { type DatabaseParity, parityAfterLoad, parityOfLastWrite } from './parity.ts';
+import type { DatabaseStep } from './plan.ts';
+
+/** The database may run on this machine, and then counts among the other programs. So only a machine with little idle time is busy. */
+const BUSY_SHARE = 0.8;
+/** A busy machine hardly changes a latency of which this share is the wait for replicas. */
+const WAITING_SHARE = 0.8;
+
+export interface RowData {
+  readonly samples: readonly Sample[];
+  readonly trace: readonly WriteTrace[];
+  readonly parity: DatabaseParity;
+  readonly load: Pick<LoadOutcome, 'busy' | 'longestStallMs' | 'elapsedMs' | 'offeredMs' | 'dropped'>;
+}
+
+export interface Circumstances {
+  readonly database: ExternalDatabase;
+  readonly observed: readonly ObservedWrite[];
+  readonly beganMs: Ms;
+  /** The share of the processors that other programs have used during the run; null if it is not known. */
+  readonly othersBusy: number | null;
+}
+
+/** Returns the observed writes as they would have ended if each had waited for this quorum. */
+export function forecastRow(found: FoundDatabase, observed: readonly ObservedWrite[], quorum: number): RowData {
+  const isTimed = found.untimed === undefined;
+  const samples = forecast(isTimed ? observed : observed.map(withoutLagTimes), quorum);
+  const row = { samples, trace: traceFromLag(timedWrites(found, observed)), load: sequentialLoad(samples) };
+  if (isTimed) return { ...row, parity: parityOfLastWrite(found.replicas, observed, quorum) };
+  const lags = observed.at(-1)?.lags;
+  const waitedMs = Math.max(0, ...[...(lags?.values() ?? [])].map(Number));
+  return { ...row, parity: parityAfterLoad(found.replicas, { quorum: samples.at(-1)?.ok ? quorum : 0, acks: null, lags, waitedMs }) };
+}
+
+export function summarize(step: DatabaseStep, { samples, trace, parity, load }: RowData, circumstances: Circumstances): QuorumResult {
+  const { database, observed, beganMs, othersBusy } = circumstances;
+  const row = summarizeRow({
+    ...load,
+    samples,
+    trace,
+    beganMs,
+    row: step.step,
+    quorum: step.quorum,
+    delay: clusterFacts(database.found, observed).delay,
+    // The delays of real replicas have no distribution that is known beforehand.
+    distributions: [],
+    followersUp: database.found.replicas.map(({ id }) => id),
+    isSteady: true,
+    isBeyondModel: false,
+    parityAtLastAck: parity.totals,
+    parityMethod: parity.method,
+    settleMs: parity.settleMs,
+    generatorBusy: load.busy,
+    leaderBusy: null,
+    othersBusy,
+  });
+  const waitMs = meanReplicaWaitMs(circumstances, step.quorum);
+  const isInflated = (othersBusy ?? 0) > BUSY_SHARE && (waitMs ?? 0) < WAITING_SHARE * (row.avg_latency_ms ?? 0);
+  return { ...row, model_ms: waitMs, ...(isInflated && row.verdict === 'ok' && reliabilityOf([{ code: 'machine_busy' }])) };
+}
+
+/**
+ * Mean time that the replicas of this quorum took. Null if the server does not report it, and for Redis, where the polling
+ * interval is longer than a write takes.
+ */
+function meanReplicaWaitMs({ database, observed }: Circumstances, quorum: number): Ms | null {
+  if (database.stages === undefined) return null;
+  if (quorum === 0) return 0;
+  const waits = timedWrites(database.found, observed)
+    .map((write) => waitFor(write, quorum))
+    .filter((ms) => ms !== null);
+  return waits.length === 0 ? null : mean(waits);
+}
+
+export function clusterFacts(found: FoundDatabase, observed: readonly ObservedWrite[]): ClusterFacts {
+  const { address, engine: store, version, settings, replicas } = found;
+  const medians = replicas.flatMap(({ id }) => {
+    const median = summarise(timedWrites(found, observed).flatMap(({ lags }) => lags.get(id) ?? []))?.median;
+    return median === undefined ? [] : [[id, { kind: 'constant', value: Number(median.toFixed(1)) } satisfies Distribution] as const];
+  });
+  return {
+    name: address,
+    followers: replicas.length,
+    store,
+    engine: { version, settings },
+    delay: medians.length === 0 ? '0' : formatDelays({ all: null, perNode: new Map(medians) }),
+    loss: 0,
+    nodes: [{ id: 'n1', url: address }, ...replicas.map(({ id, name }) => ({ id, url: name }))],
+    leader: 'n1',
+    leaderUrl: address,
+  };
+}
+
+/** Returns none if the lags show only whether a replica has a write, and not when. */
+function timedWrites({ untimed }: FoundDatabase, observed: readonly ObservedWrite[]): readonly ObservedWrite[] {
+  return untimed === undefined ? observed : [];
+}
+
+function withoutLagTimes({ sample, lags }: ObservedWrite): ObservedWrite {
+  return { sample, lags: new Map([...lags].map(([id, ms]) => [id, ms === null ? null : 0])) };
+}
+
+export function sequentialLoad(samples: readonly Sample[]): RowData['load'] {
+  return { busy: 0, longestStallMs: 0, elapsedMs: (samples.at(-1)?.endMs ?? 0) - (samples[0]?.startMs ?? 0), offeredMs: null, dropped: 0 };
+}
+
+export function writeLatencies(samples: readonly Sample[]): readonly Ms[] {
+  return measured(samples, 'put')
+    .filter(({ ok }) => ok)
+    .map(latencyOf);
+}
