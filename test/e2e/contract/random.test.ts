@@ -98,7 +98,12 @@ class Round {
       await load.advance(5 + this.#prng.int(20));
       await this.#inject(fault, followers, restore);
       this.#reader?.close();
-      if (this.#mayGetStuck) await this.#repairStuck();
+      if (this.#mayGetStuck && (await this.#hasStuckReplica())) {
+        // The replica replays the writes of all earlier rounds, and would hardly catch up with the load on a busy machine.
+        await load.stop();
+        for (const finding of await cluster.repairStuck()) console.info(`repaired: ${finding}`);
+        load = app.startLoad();
+      }
       await cluster.mend();
       await load.advance(5);
     } finally {
@@ -223,11 +228,12 @@ class Round {
     return fault.startsWith('truncated') && has(this.#cluster.store, 'has tables ahead of a truncated log');
   }
 
-  async #repairStuck(): Promise<void> {
+  /** Ends the faults, and waits until each replica has applied the log or failed. */
+  async #hasStuckReplica(): Promise<boolean> {
     await this.#cluster.run('heal');
     await this.#start([]);
     await this.#cluster.run('parity', '--wait', '60s');
-    for (const finding of await this.#cluster.repairStuck()) console.info(`repaired: ${finding}`);
+    return (await this.#cluster.statusOf(this.#cluster.leader)).replicas.some(({ stuck }) => stuck !== undefined);
   }
 
   /** Without ids, it starts all nodes that are down. */

@@ -49,7 +49,7 @@ export const DATABASE_SERVER: readonly Mask[] = [
 export const GATEWAY: readonly Mask[] = [
   ['number', /(?<="2\.|"blocked":)\d+/g],
   ['time', /(?<="lag_ms":)[\d.e-]+/g],
-  ['text', /(?<=it does not \(|apply the log \()(?!nothing came).*(?=\): )|(?<=WRONGTYPE)[^"]*/g],
+  ['text', /(?<=it does not \(|apply the log \()(?!nothing came).*(?=\)[:;] )|(?<=WRONGTYPE)[^"]*/g],
 ];
 
 const COLOURS = { '1m': '‹bold ', '31m': '‹red ', '32m': '‹green ', '33m': '‹yellow ', '22m': '›', '39m': '›', '2J': '‹clear›', H: '' };
