@@ -6,7 +6,6 @@ why: >-
 cluster:
   followers: 3
   quorum: 2
-  store: sqlite
   network: { delay: 5-20 }
 steps:
   - sweep: { failover: [500ms, 1s, 2s, 4s] }

@@ -6,7 +6,6 @@ why: >-
 cluster:
   followers: 5
   quorum: 1
-  store: sqlite
   failover: 1s
   network: { delay: 5-20 }
 steps:

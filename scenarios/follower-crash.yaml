@@ -6,7 +6,6 @@ why: >-
 cluster:
   followers: 5
   quorum: 3
-  store: sqlite
   network: { delay: 20-100 }
 steps:
   - name: crash

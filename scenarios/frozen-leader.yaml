@@ -7,7 +7,6 @@ shows: A leader that was paused for longer than the failover timeout is replaced
 cluster:
   followers: 3
   quorum: 2
-  store: sqlite
   failover: 1s
   network: { delay: 5 }
 steps:

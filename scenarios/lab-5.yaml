@@ -7,7 +7,6 @@ why: >-
 cluster:
   followers: 5
   quorum: 3
-  store: sqlite
   network: { delay: 0 }
 steps:
   - sweep: { quorum: [1, 3, 5] }

@@ -6,7 +6,6 @@ why: >-
 cluster:
   followers: 5
   quorum: 1
-  store: sqlite
   network: { delay: 10-60 }
 steps:
   - name: all-up

@@ -8,7 +8,6 @@ shows: >-
 cluster:
   followers: 4
   quorum: 2
-  store: sqlite
   network: { delay: 5 }
 steps:
   - put: { key: owner, value: none }

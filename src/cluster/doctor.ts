@@ -3,11 +3,12 @@
  * changed; the file written to test the disk is removed.
  */
 
-import { closeSync, fsyncSync, mkdirSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { versionOf } from '../databases/programs.ts';
 import { adviceOn } from '../io/file-error.ts';
+import { FSYNC_BYTES, measureFsyncMs, SLOW_FSYNC_MS } from '../io/fsync-time.ts';
 import { FEATURE_USES, hasFeature } from '../io/host/features.ts';
 import { host } from '../io/host/host.ts';
 import { oldestNode } from '../io/installation.ts';
@@ -43,11 +44,6 @@ export interface DoctorCheck {
 }
 
 const NODES = DEFAULT_FOLLOWERS + 1;
-/** Bytes per test write, about what one commit of several writes takes. A durable write cannot be faster than this write and its fsync. */
-const FSYNC_BYTES = 4096;
-const FSYNC_ROUNDS = 50;
-/** Above this median, in ms, a durable write costs more than the shortest delays that the labs simulate. */
-const SLOW_FSYNC_MS = 10;
 /** As many as the requests in flight of a benchmark's open loop, with some for everything else. */
 const MIN_OPEN_FILES = 4_096;
 /** Roughly how many files a benchmark has open besides its connections. */
@@ -134,7 +130,7 @@ function checkDirectory(home: string): DoctorCheck {
 
 function checkDisk(home: string): DoctorCheck {
   try {
-    return judgeDisk(home, measureFsyncMs(join(home, `.doctor-${process.pid}`)));
+    return judgeDisk(home, measureFsyncMs(home));
   } catch (error) {
     return unwritable('disk', home, error);
   }
@@ -143,7 +139,7 @@ function checkDisk(home: string): DoctorCheck {
 export function judgeDisk(home: string, medianMs: number): DoctorCheck {
   const isSlow = medianMs > SLOW_FSYNC_MS;
   const advice = isSlow
-    ? `durable writes cannot be quicker: set KVCTL_HOME to a faster disk than that of ${home}, or use --store memory`
+    ? `the disk slows the writes of a cluster that keeps data: ${suggest('bench', ' -n temporary')} measures without fsync, or set KVCTL_HOME to a faster disk than that of ${home}`
     : null;
   return check(
     'disk',
@@ -152,23 +148,6 @@ export function judgeDisk(home: string, medianMs: number): DoctorCheck {
     advice,
     medianMs,
   );
-}
-
-function measureFsyncMs(path: string): number {
-  const file = openSync(path, 'w', 0o600);
-  try {
-    const block = Buffer.alloc(FSYNC_BYTES, 1);
-    const times = Array.from({ length: FSYNC_ROUNDS }, () => {
-      const start = performance.now();
-      writeSync(file, block);
-      fsyncSync(file);
-      return performance.now() - start;
-    });
-    return percentile(Float64Array.from(times).sort(), 50);
-  } finally {
-    closeSync(file);
-    rmSync(path, { force: true });
-  }
 }
 
 async function checkTimers(): Promise<DoctorCheck> {

@@ -28,6 +28,8 @@ export const caveatSchema = z.discriminatedUnion('code', [
   z.object({ code: z.enum(['followers_returned', 'followers_left', 'leader_changed']), nodes }),
   /** `processors` is the CPU limit of the container. */
   z.object({ code: z.literal('throttled'), processors: z.number() }),
+  /** `command` measures the same cluster without syncs; absent for a database. */
+  z.object({ code: z.literal('slow_disk'), command: z.string().optional() }),
   /** A fault began `late_ms` after the last response. */
   z.object({ code: z.literal('late_fault'), action: z.string(), late_ms: z.number() }),
   /** A reason that an older version stored without a code, and on which no decision depends. */
@@ -105,6 +107,8 @@ function describeCaveat(caveat: Caveat): string {
       return `another node took over meanwhile: ${caveat.nodes.join(', ')}`;
     case 'throttled':
       return `this container may use ${caveat.processors} of a CPU core, and often had to wait for more: raise its CPU limit, or use longer delays`;
+    case 'slow_disk':
+      return `the disk is slow, and every write waits for its fsync: ${caveat.command === undefined ? 'use longer delays, or set KVCTL_HOME to a faster disk' : `measure without it with \`${caveat.command}\``}`;
     case 'late_fault':
       return `the load had ended ${formatMs(caveat.late_ms)} before "${caveat.action}", so it does not show the effect: use a longer load`;
     case 'recorded':

@@ -36,8 +36,8 @@ type JudgedRow = Pick<
   | 'still_ms'
 >;
 
-/** `changes` are caveats from outside the row. */
-export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = []): Reliability {
+/** `changes` are caveats from outside the row. `slowDisk` is set if the disk is slow, and then explains a high overhead. */
+export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDisk: Caveat | null = null): Reliability {
   // That every write fails is a clear result. Whether it should be so is a question of the scenario (run-verdict.ts).
   if (row.requests > 0 && row.successes === 0) return reliabilityOf(changes);
   const { quorum, requests, successes, fails, dropped, model_ms, overhead_ms, row_locks_ms = 0, generator_busy, leader_busy } = row;
@@ -55,7 +55,7 @@ export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = []): Relia
     [dropped > 0, { code: 'dropped_requests' }],
     [isStill, { code: 'generator_stalled' }],
     [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), { code: 'machine_busy' }],
-    [isOwn && isSlow, { code: 'short_delays' }],
+    [isSlow && (isOwn || slowDisk !== null), slowDisk ?? { code: 'short_delays' }],
     [isOwn && isGeneratorBusy, { code: 'generator_busy' }],
     [isOwn && isLeaderBusy, { code: 'leader_busy' }],
   ];

@@ -57,6 +57,8 @@ interface RowInput {
   readonly leaderBusy: number | null;
   /** Share of this machine's processors that other programs took; null if it is not known. */
   readonly othersBusy: number | null;
+  /** See `judgeRow`. */
+  readonly slowDisk?: Caveat | null;
   /** The longest time in which the load generator did not run at all. */
   readonly longestStallMs: Ms;
   /** Time from the first intended start to the last answer, without the warm-up. */
@@ -105,7 +107,7 @@ export function summarizeRow(run: RowInput): QuorumResult {
     began_ms: run.beganMs,
     ended_ms: run.beganMs + run.elapsedMs,
     ...figures,
-    ...judgeRow(figures, run.changes),
+    ...judgeRow(figures, run.changes, run.slowDisk),
     ...latencyFields(latency),
     ci95_ms: latency?.ci95 ?? null,
     max_latency_ms: latency?.max ?? null,

@@ -243,6 +243,8 @@ export const sweepSchema = z.object({
     name: z.string(),
     followers: count,
     store: z.enum(MEASURED_STORES),
+    /** Present if the nodes did not sync their files. */
+    fsync: z.literal(false).optional(),
     /** The real database that kept the data, as it was set at the first row; absent for kvctl's own store. */
     engine: z.object({ version: z.string(), settings: z.record(z.string(), z.string()) }).optional(),
     /** As in `--delay`. */

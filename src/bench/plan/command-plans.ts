@@ -7,9 +7,10 @@ import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
 import {
   type ClusterSpec,
   type ClusterSpecInput,
+  describeStore,
   nodeIds,
-  parseSpec,
   parseStore,
+  parseTemporarySpec,
   specDelays,
   specFailoverMs,
 } from '../../cluster/spec/spec.ts';
@@ -228,7 +229,7 @@ export function describeDurability({ testbed: cluster, steps, expectedMs }: Clus
   const rows = steps.filter((step) => step.kind === 'durability');
   const [first] = rows;
   if (cluster.kind !== 'temporary' || first === undefined) return [];
-  const { followers, store, seed } = cluster.spec;
+  const { followers, seed } = cluster.spec;
   const delays = delaysOf(first.delay, nodeIds(followers).slice(1));
   const trials = first.trials.length / PROMOTION_MODES.length;
   const expected = rows.map(({ quorum }) => {
@@ -236,7 +237,7 @@ export function describeDurability({ testbed: cluster, steps, expectedMs }: Clus
     return `${quorum} (${formatMs(expectedKth(delays, quorum))}, ${loss} %)`;
   });
   return [
-    `cluster   temporary, removed after the run: 1 leader, ${followers} followers, ${store}, delay ${formatDelays(first.delay)} ms, seed ${seed}`,
+    `cluster   temporary, removed after the run: 1 leader, ${followers} followers, ${describeStore(cluster.spec)}, delay ${formatDelays(first.delay)} ms, seed ${seed}`,
     'trial     one write; its leader dies at the acknowledgement; a follower drawn at random is promoted; is the write there?',
     `promoted  ${count(trials, 'time')} per quorum alone (force, own data only), ${count(trials, 'time')} safely (gathering from all that answer)`,
     `quorums   ${expected.join('  ')}  (in brackets: the estimated latency, and the percentage lost in an unsafe promotion)`,
@@ -268,7 +269,11 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
   // By default the quorum can be met even while the largest possible number of nodes is down.
   const quorum = cluster.quorum ?? Math.min(quorumLimit(store, followers).most, Math.max(0, followers - maxNodesDown(followers + 1)));
   const isDatabase = isEngine(store);
-  const spec = parseSpec({ ...cluster, quorum, settings: { ...cluster.settings, ...(isDatabase ? {} : { FAULT_INJECTION: 'on' }) } });
+  const spec = parseTemporarySpec({
+    ...cluster,
+    quorum,
+    settings: { ...cluster.settings, ...(isDatabase ? {} : { FAULT_INJECTION: 'on' }) },
+  });
   const failoverMs = specFailoverMs(spec);
   // With automatic failover, the nodes elect the next leader, so chaos promotes none.
   const possible = (isDatabase ? ENGINE_FAULTS : FAULT_KINDS).filter((kind) => failoverMs === 0 || kind !== 'promote');

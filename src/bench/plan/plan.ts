@@ -5,7 +5,7 @@
  */
 
 import type { Action, NetworkChange } from '../../cluster/model/action.ts';
-import type { ClusterSpec } from '../../cluster/spec/spec.ts';
+import { type ClusterSpec, describeStore } from '../../cluster/spec/spec.ts';
 import { type DelayPlan, formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { count } from '../../lib/text.ts';
@@ -281,9 +281,9 @@ export interface Expectation {
 /** Returns one line about the cluster, and what the run does to it in the end. */
 export function describeCluster({ testbed: cluster, seed, delay: changed }: ClusterExperiment): string {
   if (cluster.kind === 'temporary') {
-    const { followers, store, delay, target, port } = cluster.spec;
+    const { followers, delay, target, port } = cluster.spec;
     const place = `${target === 'local' ? '' : `, in ${target}`}${port === null ? '' : `, from port ${port}`}`;
-    return `temporary, removed after the run: 1 leader, ${count(followers, 'follower')}, ${store}, delay ${delay} ms, seed ${seed}${place}`;
+    return `temporary, removed after the run: 1 leader, ${count(followers, 'follower')}, ${describeStore(cluster.spec)}, delay ${delay} ms, seed ${seed}${place}`;
   }
   const { view } = cluster;
   const what = changed === null ? 'quorum and seed' : 'quorum, delays and seed';

@@ -10,6 +10,7 @@ export function clusterMethod(result: RunResult): Terms {
   return {
     ...(sweeps.length === 0 ? {} : MEASURED),
     ...warmUpTerms(result),
+    ...(sweeps.some(({ cluster }) => cluster.fsync === false) && WITHOUT_FSYNC),
     ...engineTerms(sweeps),
     ...(expectations.length === 0 ? {} : EXPECTATION),
   };
@@ -61,6 +62,11 @@ const MEASURED: Terms = {
     'or the delays are too short: the expected wait for followers must be at least five times the cost of a request itself.',
 };
 
+const WITHOUT_FSYNC: Terms = {
+  Storage:
+    'each node committed every write to its SQLite file, but did not wait for the disk (fsync). ' +
+    'To include the disk, choose the store sqlite explicitly.',
+};
 const STALE: Terms = {
   'Stale read':
     'a read at a follower that misses a write although the client had its acknowledgement before it sent the read. ' +

@@ -4,6 +4,7 @@
  *
  * The values are unique: a second row with the value 5 is named `5 (2)`.
  */
+import { describeStore } from '../../cluster/spec/spec.ts';
 import { count, list } from '../../lib/text.ts';
 import type { BenchResult, Parameter, QuorumResult } from '../measure/result-schema.ts';
 import { quorums } from './format.ts';
@@ -121,7 +122,7 @@ export function workloadParts(sweep: BenchResult): string[] {
     parameter !== 'delay' && `delay ${cluster.delay} ms`,
     parameter !== 'loss' && cluster.loss > 0 && `${cluster.loss * 100} % lost`,
     // A real database is named with its version.
-    parameter !== 'store' && cluster.store !== 'lab' && (cluster.engine?.version ?? cluster.store),
+    parameter !== 'store' && cluster.store !== 'lab' && (cluster.engine?.version ?? describeStore(cluster)),
   ];
   return parts.filter((part) => part !== false);
 }

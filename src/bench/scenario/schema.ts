@@ -79,7 +79,7 @@ const nodes = z
   .describe('A name, several in a list or with commas, leader, followers or all.');
 const groups = z.union([selector, z.array(nodes).min(1)]).describe('Groups of nodes; one alone is cut from all the others.');
 const followers = z.int().min(0).max(31).describe('The number of followers (default 5).');
-const store = z.enum(STORES).describe(`What stores the data (default sqlite). ${list(ENGINES)} must be installed.`);
+const store = z.enum(STORES).describe(`What stores the data (default sqlite without fsync). ${list(ENGINES)} must be installed.`);
 const EXPECTED_SHARE = 'expected a share from 0 to 1, or a percentage like 10%';
 const percentage = z
   .string()

@@ -4,7 +4,7 @@
  */
 
 import { type Action, type NetworkChange, TRAITS } from '../../cluster/model/action.ts';
-import { type ClusterSpec, type ClusterSpecInput, parseSpec } from '../../cluster/spec/spec.ts';
+import { type ClusterSpec, type ClusterSpecInput, parseSpec, parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { expectedBy, type Path } from '../../io/yaml.ts';
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
@@ -82,7 +82,8 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
     settings: Object.fromEntries(Object.entries(all).map(([name, value]) => [name, `${value}`])),
   };
   try {
-    return parseSpec(input);
+    const comparesStores = scenario.steps.some((step) => 'sweep' in step && step.sweep?.store !== undefined);
+    return comparesStores ? parseSpec(input) : parseTemporarySpec(input);
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
     const { option = '', setting } = error.detail;

@@ -8,7 +8,7 @@ import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
-import { type ClusterSpecInput, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
+import { type ClusterSpecInput, parseDelayOption, parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { readState } from '../../cluster/state/state-file.ts';
 import { sameProcess } from '../../io/process.ts';
@@ -73,7 +73,7 @@ function temporaryCluster(context: Context, options: ClusterChoiceOptions): Chos
   if (/^\d+$/.test(name) && readState(clusterPaths(name)) === null)
     throw usage(`-n: expected the name of a cluster, got ${name}; the option for the number of writes is --writes ${name}`);
   if (name !== DEFAULT_NAME) context.out.note(`no cluster "${name}" runs: one is made for this run`);
-  const spec = parseSpec({ ...options, name: temporaryName('bench') });
+  const spec = parseTemporarySpec({ ...options, name: temporaryName('bench') });
   return { cluster: { kind: 'temporary', spec }, seed: spec.seed, delay: null };
 }
 

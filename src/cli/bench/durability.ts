@@ -1,6 +1,6 @@
 /** `kvctl bench --durability`: counts how many acknowledged writes are lost if the leader dies, at each write quorum. */
 import { describeDurability, planDurability } from '../../bench/plan/command-plans.ts';
-import { parseSpec } from '../../cluster/spec/spec.ts';
+import { parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import type { Context } from '../context.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
@@ -23,7 +23,7 @@ async function prepare(context: Context, given: BenchOptions): Promise<Experimen
   const { followers = [], engine: engines = [], quorums = null, trials = DEFAULT_TRIALS, delay = DURABILITY_DELAY } = options;
   if (followers.length > 1) throw usage(`--followers: expected one number with --durability, got ${followers}`);
   if (engines.length > 1) throw usage(`--engine: expected one engine with --durability, got ${engines}`);
-  const spec = parseSpec({ ...firstCluster(options), delay, name: temporaryName('durability') });
+  const spec = parseTemporarySpec({ ...firstCluster(options), delay, name: temporaryName('durability') });
   const { successor, title } = traitsOf(spec.store);
   if (successor === 'elected')
     throw usage(`--engine ${spec.store} cannot be used with --durability, because ${title} cannot promote a member that lacks writes`);

@@ -150,7 +150,7 @@ export function addBenchOptions(command: Command): void {
     )
     .option('--ping <file>', 'delays from the output of `ping`, one host per follower; - reads stdin')
     .option('--zones <list>', 'which nodes fail together, for example n1=a,n2=a,n3=b', parsedBy(parseZones))
-    .addOption(new Option('--store <kind>', 'store of the temporary cluster (default: sqlite)').choices(BUILTIN_STORES))
+    .addOption(new Option('--store <kind>', 'store of the temporary cluster (default: sqlite without fsync)').choices(BUILTIN_STORES))
     .option('--engine <list>', `store or database, or several: ${ENGINE_CHOICES.join(',')}`, parsedBy(parseEngines))
     .option('--port <port>', 'port of n1 of the temporary cluster', integer(0))
     .addOption(new Option('--target <kind>', 'where the temporary cluster runs (default: local)').choices(TARGETS))

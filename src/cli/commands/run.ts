@@ -91,6 +91,6 @@ function planOf(file: ScenarioFile, { target, port, seed }: RunOptions): Cluster
 /** Which ports are free is a matter of the machine and not of the scenario, so no file names them. Throws `usage`. */
 function atPort(plan: ClusterExperiment, port: number): ClusterExperiment {
   return plan.testbed.kind === 'temporary'
-    ? { ...plan, testbed: { ...plan.testbed, spec: parseSpec({ ...plan.testbed.spec, port }) } }
+    ? { ...plan, testbed: { ...plan.testbed, spec: { ...plan.testbed.spec, ...parseSpec({ ...plan.testbed.spec, port }) } } }
     : plan;
 }

@@ -11,7 +11,7 @@ import { runExperiment } from '../../bench/run-experiment.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { findRun } from '../../bench/run-folder/reader.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
-import { DEFAULT_DELAY, DEFAULT_SEED, parseSpec } from '../../cluster/spec/spec.ts';
+import { DEFAULT_DELAY, DEFAULT_SEED, parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { findComposeFile } from '../../labs/source-files.ts';
 import type { Context } from '../context.ts';
 import { orUsage, usage } from '../options/parsers.ts';
@@ -71,7 +71,7 @@ async function planOf(context: Context, root: string): Promise<{ readonly follow
 }
 
 function ownNodes(followers: number): ExperimentOptions {
-  const spec = parseSpec({ seed: DEFAULT_SEED, followers, delay: DEFAULT_DELAY, name: temporaryName('compare') });
+  const spec = parseTemporarySpec({ seed: DEFAULT_SEED, followers, delay: DEFAULT_DELAY, name: temporaryName('compare') });
   const plan = orUsage(
     planExperiment({ cluster: { kind: 'temporary', spec }, seed: DEFAULT_SEED, delay: null, quorums: null, load: LOAD }),
   );

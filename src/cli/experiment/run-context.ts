@@ -35,7 +35,7 @@ function settingsOfCluster(args: readonly string[], { testbed }: ExperimentPlan)
   return [
     ...unless(['--followers'], '--followers', `${nodes.length - 1}`),
     ...(delays.size === 0 ? [] : unless(['--delay', '--ping'], '--delay', formatDelayMap(delays))),
-    ...(store === 'sqlite' ? [] : unless(['--store', '--engine'], isEngine(store) ? '--engine' : '--store', store)),
+    ...unless(['--store', '--engine'], isEngine(store) ? '--engine' : '--store', store),
   ];
 }
 

@@ -74,6 +74,7 @@ export function planCluster(
       DELAY: spec.delay,
       SEED: `${spec.seed}`,
       STORE: store,
+      ...(spec.fsync === false && { UNSAFE_NO_FSYNC: 'on' }),
       ...(isLocal && node.data_dir !== null ? { DATA_DIR: node.data_dir } : {}),
       CLUSTER_TOKEN: token,
       ...spec.settings,

@@ -17,7 +17,7 @@ export type ClusterSpec = Readonly<ClusterState['spec']>;
 
 /** The options as the user gave them, not yet checked. */
 export type ClusterSpecInput = {
-  readonly [Option in keyof ClusterSpec]?: (Option extends 'store' | 'target' ? string : ClusterSpec[Option]) | undefined;
+  readonly [Option in Exclude<keyof ClusterSpec, 'fsync'>]?: (Option extends 'store' | 'target' ? string : ClusterSpec[Option]) | undefined;
 };
 
 export const DEFAULT_FOLLOWERS = 5;
@@ -77,6 +77,19 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
     target,
     settings,
   };
+}
+
+/**
+ * Like `parseSpec`, for a cluster that is deleted after its run, and so need not survive a power failure. Unless the user chose a store,
+ * its nodes do not sync their files: they share one disk, whose queue would hide the cost of the quorum.
+ */
+export function parseTemporarySpec(input: ClusterSpecInput): ClusterSpec {
+  return { ...parseSpec(input), ...(input.store === undefined && { fsync: false as const }) };
+}
+
+/** Returns for example `memory` or `sqlite without fsync`. */
+export function describeStore({ store, fsync }: { readonly store: string; readonly fsync?: false | undefined }): string {
+  return fsync === false ? `${store} without fsync` : store;
 }
 
 /**

@@ -70,6 +70,8 @@ const clusterState = z.object({
     delay: z.string(),
     /** The data are kept by kvctl's own nodes, on disk or in memory, or by a real database. */
     store: z.enum(STORES),
+    /** Present if the nodes do not sync their files; see `parseTemporarySpec`. */
+    fsync: z.optional(z.literal(false)),
     /** Port of n1; the other nodes have the next ones. null: 8000, or the next free block. */
     port: z.nullable(z.int()),
     /** Seed of the simulated network's random numbers. */

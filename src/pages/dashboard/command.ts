@@ -23,7 +23,7 @@ import { removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts'
 import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
-import { type ClusterSpecInput, parseSpec } from '../../cluster/spec/spec.ts';
+import { type ClusterSpecInput, parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { clusterPaths, requirePrivateHome, stateHome } from '../../cluster/state/paths.ts';
 import { readState } from '../../cluster/state/state-file.ts';
 import { traitsOf } from '../../databases/traits.ts';
@@ -219,7 +219,7 @@ async function chooseCluster(
   }
   // If a cluster of that name exists, use another name, because its owner may still need its data.
   const name = state === null ? clusterName : `dashboard-${process.pid}`;
-  const spec = parseSpec({ ...lesson?.spec, name, port, settings: failoverSetting(failoverMs) });
+  const spec = parseTemporarySpec({ ...lesson?.spec, name, port, settings: failoverSetting(failoverMs) });
   const start = () => up(spec, { isTemporary: true, signal, entry: nodeEntry() });
   const { isAlreadyRunning } = await out.step(`starting cluster "${name}"`, start).catch(async (error: unknown) => {
     if (signal.aborted) await removeTemporary(name);

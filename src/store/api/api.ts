@@ -152,6 +152,10 @@ export const nodeStatus = z.object({
   waiting_finding: z.optional(z.string()),
   /** The variable HOSTNAME, which identifies the container of the node. */
   hostname: z.optional(z.string()),
+  /** Present if the node does not sync its files. */
+  fsync: z.optional(z.literal(false)),
+  /** The shortest time that the node has needed to store writes; absent before the first. */
+  fastest_commit_ms: z.optional(z.number()),
   epoch: z.int(),
   /** The id of the cluster, which is chosen at its first start. */
   lineage: z.nullable(z.string()),

@@ -80,6 +80,8 @@ export interface NodeConfig {
   readonly diskFault: DiskFault | null;
   /** True if `POST /admin/faults` can shift the clock and let the disk fail. */
   readonly hasFaultInjection: boolean;
+  /** See store/fsync.ts. */
+  readonly skipsFsync: boolean;
   readonly requestTimeoutMs: Ms;
   /** The election timeout; 0 if automatic failover is off. */
   readonly failoverMs: Ms;
@@ -144,6 +146,7 @@ export function parseEnvironment(given: Environment): { readonly config: NodeCon
     token: reader.token(),
     logLevel: reader.oneOf('LOG_LEVEL', LOG_LEVELS, 'info') ?? 'info',
     ...reader.failpoint(store),
+    skipsFsync: reader.oneOf('UNSAFE_NO_FSYNC', ['on', 'off'], 'off') === 'on',
     hasFaultInjection: reader.faultInjection(),
     requestTimeoutMs: reader.setting('REQUEST_TIMEOUT') * 1000,
     maxValueBytes: reader.setting('MAX_VALUE_BYTES'),

@@ -8,6 +8,7 @@ import './wall-clock.ts';
 import { setInvocation } from '../../lib/suggested-command.ts';
 import { parseEnvironment } from './config.ts';
 import { startNode } from './node.ts';
+import { disableFsync } from './store/fsync.ts';
 import { damageOf } from './store/store-error.ts';
 
 // Koa asks whether each body is a `Response`, and Node would load all of fetch to answer. Defining the property instead would
@@ -23,6 +24,7 @@ async function main(): Promise<void> {
   }
   const cluster = parsed.config.managedCluster ?? 'default';
   if (cluster !== 'default') setInvocation({ clusterOptionFor: () => ` -n ${cluster}` });
+  if (parsed.config.skipsFsync) disableFsync();
   const { fatal, shutDown } = await startNode(parsed.config, process.exit);
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);

@@ -78,6 +78,8 @@ export class Runtime {
   readonly disk: SlowDisk;
   /** Reads that wait for a version. */
   readonly waitingReads: WaitingReads;
+  /** The duration of the fastest commit of records; null before the first. Unlike a mean, it hardly grows on a busy processor. */
+  fastestCommitMs: number | null = null;
   readonly #parts: RuntimeParts;
   // The callbacks of the requests that wait for the core, by request id.
   readonly #writes = new Numbered<(result: WriteResult) => void>();
@@ -311,7 +313,9 @@ export class Runtime {
         if (records.length > 0) failpoints.hit(phase === 'fencing' ? 'after-gather' : 'after-commit');
         if (isEpochStart) failpoints.hit('after-opening');
         if (replacements.length > 0) failpoints.hit('after-rollback');
-        this.#parts.metrics.committed(this.#parts.clock.now() - startedAt);
+        const commitMs = this.#parts.clock.now() - startedAt;
+        this.#parts.metrics.committed(commitMs);
+        if (records.length > 0) this.fastestCommitMs = Math.min(this.fastestCommitMs ?? commitMs, commitMs);
         this.drive({ t: 'persisted', token, previous });
       },
       (error: unknown) => this.#storeFailed(error),

@@ -29,12 +29,8 @@ const ANSWER_MS = 500;
 const MANY_THROTTLED = 0.05;
 const GENERATOR = 'load generator';
 
-/** Returns null if the nodes are elsewhere. */
-export async function readMachineTimes({
-  nodes,
-  hasLocalNodes,
-}: Pick<ExperimentCluster, 'nodes' | 'hasLocalNodes'>): Promise<MachineTimes | null> {
-  if (!hasLocalNodes) return null;
+/** `nodes` are kvctl's own nodes on this machine, which report their processor time. */
+export async function readMachineTimes(nodes: ExperimentCluster['nodes']): Promise<MachineTimes> {
   const client = new KvClient({ timeoutMs: ANSWER_MS });
   const ask = async ({ id, url }: ExperimentCluster['nodes'][number]) => {
     const loop = (await client.status(url).catch(() => null))?.loop;

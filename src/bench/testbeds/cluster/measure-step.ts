@@ -27,10 +27,11 @@ import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, partName, type TimedAction } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
 import { type LoadSegment, segmentsOf } from './load-segments.ts';
-import { busyBetween, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
+import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
 import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
+import { detectSlowDisk } from './slow-disk.ts';
 import { forcesQuorum, hasFault, type StepContext } from './step-context.ts';
 import { loadWith, type TimedLoad, warmUp } from './timed-load.ts';
 
@@ -53,7 +54,7 @@ interface RowData {
 interface StateBefore {
   readonly leader: NodeAddress;
   readonly network: NetworkResponse;
-  readonly machine: Awaited<ReturnType<typeof readMachineTimes>>;
+  readonly machine: MachineTimes | null;
   readonly status: NodeStatus;
 }
 
@@ -64,6 +65,7 @@ interface StateAfter {
   readonly partitioned: readonly string[];
   /** Has an entry if a CPU quota slowed the load. */
   readonly throttling: readonly Caveat[];
+  readonly slowDisk: Caveat | null;
   readonly readings: { readonly first: ReplicaReading; readonly final: FinalReading };
   /** The fractions of the time in which the leader's event loop, and other programs of the machine, were busy. */
   readonly busy: { readonly leaderBusy: number | null; readonly othersBusy: number | null };
@@ -230,6 +232,7 @@ class RowMeasurement {
       longestStallMs: load.longestStallMs,
       leaderBusy: after.busy.leaderBusy,
       othersBusy: after.busy.othersBusy,
+      slowDisk: after.slowDisk,
       ...rowLocking(this.#context, this.#step),
       parityAtLastAck: parity.totals,
       cutOff: parity.atLastAck.filter(({ node, status }) => status !== 'unreachable' && after.partitioned.includes(node)).length,
@@ -291,8 +294,12 @@ async function reseedAndReadState({ cluster, plan }: StepContext): Promise<State
   // Setting the seed makes write i of every row draw the same delays. The warm-up must come before, because the order of its writes
   // varies.
   const network = await client.setNetwork(leader.url, { seed: plan.seed });
-  const machine = await readMachineTimes(cluster);
+  const machine = await readTimesIfLocal(cluster);
   return { leader, network, machine, status: await client.status(leader.url) };
+}
+
+async function readTimesIfLocal({ place, store, nodes }: ExperimentCluster): Promise<MachineTimes | null> {
+  return place === 'unknown' || traitsOf(store).hasGateway ? null : readMachineTimes(nodes);
 }
 
 /** Compares the replicas at once, and again when they are in sync. */
@@ -317,11 +324,12 @@ async function readStateAfter(
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   await load.actions;
   const final = await readWhenInSync(context, settings.delays);
-  const machine = await readMachineTimes(cluster);
+  const machine = await readTimesIfLocal(cluster);
   return {
     changes,
     partitioned,
     throttling: throttlingBetween(before.machine, machine),
+    slowDisk: detectSlowDisk(cluster, status, settings.facts),
     readings: { first, final },
     busy: {
       leaderBusy: status === null ? null : busyBetween(before.status.loop, status.loop),

@@ -11,7 +11,7 @@ import type { ControlledCluster } from '../../../cluster/admin/controlled-cluste
 import { backUpSettings, dropSettingsBackup, type SettingsBefore, settingsBeforeKilled } from '../../../cluster/admin/settings-backup.ts';
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
-import { accessTo, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
+import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { findLeader, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
 import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
 import { type LaunchOptions, removeTemporary, up } from '../../../cluster/lifecycle/up-down-restart.ts';
@@ -33,8 +33,8 @@ const RESPONSE_TIMEOUT_MS = 5_000;
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
-  /** True if these are kvctl's own nodes, as processes of this machine. */
-  readonly hasLocalNodes: boolean;
+  /** How the nodes run on this machine; `unknown` for those of --leader. */
+  readonly place: 'processes' | 'containers' | 'unknown';
   /**
    * True if another node may lead at any time, because others use the cluster, too, or because its nodes replace a leader by themselves.
    */
@@ -84,7 +84,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     name: spec.name,
     access,
     store: spec.store,
-    hasLocalNodes: spec.target === 'local' && !traitsOf(spec.store).hasGateway,
+    place: placeOf(state),
     mayChangeLeader: failoverMsOf(state) > 0,
     entry,
     waitTimeoutMs,
@@ -113,7 +113,7 @@ export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCl
     name: cluster.name,
     access,
     store: storeOf(cluster),
-    hasLocalNodes: cluster.target === 'local' && !traitsOf(storeOf(cluster)).hasGateway,
+    place: placeOf(cluster),
     isRemote: cluster.target === 'remote',
     mayChangeLeader: true,
     client,
@@ -167,6 +167,11 @@ async function requireMajority(cluster: Cluster, client: KvClient, leader: NodeA
   const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${responding} answered`;
   const reason = 'with fewer than that a quorum that was raised cannot be lowered again';
   throw new KvctlError('node_failed', `${found}, and ${reason}: ${remedies.join(', or ')}`);
+}
+
+function placeOf(cluster: Cluster): ExperimentCluster['place'] {
+  if (cluster.target === 'local') return 'processes';
+  return areProcessesKnown(cluster) ? 'containers' : 'unknown';
 }
 
 /** Adds `followers`, which changes whenever another node becomes the leader. */

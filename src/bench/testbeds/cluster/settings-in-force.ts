@@ -1,7 +1,6 @@
 /** The settings that are in force while a row is measured, and what another user changes meanwhile. */
 import { isDeepStrictEqual } from 'node:util';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
@@ -24,8 +23,8 @@ export interface RowSettings {
  */
 export async function readRowSettings(cluster: ExperimentCluster, down: ReadonlySet<string> = new Set()): Promise<RowSettings> {
   const { client, leader } = cluster;
-  const [engine, network, { write_quorum: quorum }, { replicas }] = await Promise.all([
-    traitsOf(cluster.store).hasGateway ? client.status(leader.url).then((status) => status.engine) : undefined,
+  const [{ engine, fsync }, network, { write_quorum: quorum }, { replicas }] = await Promise.all([
+    client.status(leader.url),
     client.network(leader.url),
     client.quorum(leader.url),
     client.replicaStatus(leader.url),
@@ -41,6 +40,7 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
     followers: cluster.followers.length,
     store: cluster.store,
     ...(engine === undefined ? {} : { engine }),
+    ...(fsync === false && { fsync }),
     delay: formatDelayMap(delays),
     loss: Math.max(0, ...losses),
     nodes: cluster.nodes,

@@ -5,6 +5,7 @@
 
 import { ClusterControl } from '../../../cluster/faults/control.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
+import { isEngine } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import { type ExperimentPlan, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
@@ -133,7 +134,7 @@ export class ClusterTestbed implements Testbed {
 
   async #warmUp(cluster: ExperimentCluster, run: PlanRun): Promise<void> {
     // A node loads code at its first change of the network. An empty change lets a later partition begin at all nodes together.
-    if (cluster.hasLocalNodes && run.plan.steps.some(({ kind }) => kind === 'partition'))
+    if (!isEngine(cluster.store) && run.plan.steps.some(({ kind }) => kind === 'partition'))
       await Promise.allSettled(cluster.nodes.map(({ url }) => cluster.client.setNetwork(url, { nodes: {} })));
     const samples = await warmUpCluster(cluster, run);
     run.recorder.recordWarmUp(samples.length);

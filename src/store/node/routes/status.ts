@@ -1,4 +1,5 @@
 /** The calls that report on a node: health, readiness, status, metrics, and all of its data. */
+
 import { performance } from 'node:perf_hooks';
 import type Router from '@koa/router';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -11,6 +12,7 @@ import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import { METRICS_TYPE } from '../metrics.ts';
 import type { Runtime } from '../runtime.ts';
+import { isFsyncEnabled } from '../store/fsync.ts';
 import type { DumpView, Store } from '../store/store.ts';
 import { parseDumpOptions } from './parameters.ts';
 
@@ -131,6 +133,8 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
     waiting_for: status.waitingFor,
     ...(status.waitingFor !== null && { waiting_finding: replica.wait?.finding ?? status.waitingFor }),
     ...(config.hostname !== null && { hostname: config.hostname }),
+    ...(!isFsyncEnabled() && { fsync: false as const }),
+    ...(runtime.fastestCommitMs !== null && { fastest_commit_ms: runtime.fastestCommitMs }),
     epoch: status.epoch,
     lineage: status.lineage,
     incarnation,

@@ -6,12 +6,14 @@
  * Invariant: the mark never names a commit that was not durable. It may name an older one after a power failure, because it is synced
  * only at the start and when epoch or quorum change: a second fsync would double the cost of a commit. A damaged mark is ignored.
  */
+
 import { closeSync, constants, fdatasync, fdatasyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { hasSameEpochAndQuorums, type Position } from '../../core/record.ts';
 import { withNumber } from './checksum.ts';
 import { storageError } from './file-errors.ts';
+import { isFsyncEnabled } from './fsync.ts';
 
 export const COMMIT_MARK_FILE = 'commit-mark';
 
@@ -36,7 +38,7 @@ export class CommitMark {
       this.found = numberIn(readFileSync(this.#descriptor, 'latin1'));
       // A loss stays marked until the node has been filled again.
       writeSync(this.#descriptor, textOf(Math.max(this.found, changes)), 0);
-      fdatasyncSync(this.#descriptor);
+      if (isFsyncEnabled()) fdatasyncSync(this.#descriptor);
     } catch (error) {
       if (this.#descriptor !== null) closeSync(this.#descriptor);
       this.#fail(error);
@@ -52,7 +54,7 @@ export class CommitMark {
     } catch (error) {
       this.#fail(error);
     }
-    if (hasSameEpochAndQuorums(before, after)) return null;
+    if (hasSameEpochAndQuorums(before, after) || !isFsyncEnabled()) return null;
     const synced = syncData(this.#descriptor).catch((error: unknown) => this.#fail(error));
     this.#lastSync = synced.catch(() => {});
     return synced;

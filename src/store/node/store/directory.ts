@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type FileLock, notedPid, takeLock } from '../../../io/file-lock.ts';
 import { host } from '../../../io/host/host.ts';
 import { remedyFor } from './file-errors.ts';
+import { isFsyncEnabled, syncDirectory } from './fsync.ts';
 import { reasonOf, StoreError } from './store-error.ts';
 
 /** Name of the lock file in the data directory. */
@@ -42,9 +43,9 @@ export async function lockDirectory(dataDir: string): Promise<FileLock> {
  */
 export async function replaceFile(file: string, text: string): Promise<void> {
   const draft = `${file}.new`;
-  await writeFile(draft, text, { mode: 0o600, flush: true });
+  await writeFile(draft, text, { mode: 0o600, flush: isFsyncEnabled() });
   await rename(draft, file);
-  await host.syncDirectory(dirname(file));
+  await syncDirectory(dirname(file));
 }
 
 /** The system has no file descriptor left, or another program has locked the file. Clients that disconnect give theirs back. */
@@ -71,7 +72,7 @@ async function makeDirectory(dataDir: string): Promise<void> {
     if (firstMade === undefined) return;
     const stop = toNamespacedPath(dirname(resolve(firstMade)));
     for (let parent = dirname(resolve(dataDir)); ; parent = dirname(parent)) {
-      await host.syncDirectory(parent);
+      await syncDirectory(parent);
       if (toNamespacedPath(parent) === stop || parent === dirname(parent)) return;
     }
   } catch (error) {

@@ -9,13 +9,13 @@
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { host } from '../../../io/host/host.ts';
 import { LineSplitter } from '../../../lib/line-splitter.ts';
 import type { KvRecord, Replacement } from '../../core/record.ts';
 import { formatVersion, parseVersion } from '../../core/version.ts';
 import { withText } from './checksum.ts';
 import { untilFilesOpen } from './directory.ts';
 import { storageError } from './file-errors.ts';
+import { isFsyncEnabled, syncDirectory } from './fsync.ts';
 import { type RolledBack, withoutRepeats } from './store.ts';
 import { StoreError } from './store-error.ts';
 
@@ -45,11 +45,11 @@ export class RollbackFile {
       // A crash may have left an incomplete last line. The new lines must begin on a line of their own.
       const begin = (await endsWithinLine(handle)) ? '\n' : '';
       await handle.writeFile(`${begin}${replacements.map(lineOf).join('')}`);
-      await handle.sync();
+      if (isFsyncEnabled()) await handle.sync();
     } finally {
       await handle.close();
     }
-    await host.syncDirectory(this.#directory);
+    await syncDirectory(this.#directory);
   }
 
   /**

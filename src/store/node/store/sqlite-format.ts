@@ -10,12 +10,14 @@
  * An older kvctl ignores the columns of checksums (checksum.ts) and does not update them. So they are valid only if `checked_by`
  * names the last process that opened the file.
  */
+
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { Content, KvRecord, OpenedEpochs, Position, Progress, ProgressTable, QuorumSetting } from '../../core/record.ts';
 import { checksumOf, plus, withMemory, withNumber, withText } from './checksum.ts';
 import { EMPTY_CONTENT } from './digest.ts';
 import { Damage, nodeOf } from './file-errors.ts';
+import { isFsyncEnabled } from './fsync.ts';
 import { StoreError } from './store-error.ts';
 
 export const DATA_FILE = 'data.sqlite';
@@ -254,15 +256,19 @@ export function readNode(database: DatabaseSync, verifiesChecksum = true): Store
 }
 
 /**
- * Opens the connection that writes, and creates the file if necessary. Throws if the file is not kvctl's or has another format.
  * With synchronous=FULL, a commit returns when it is on disk; the faster NORMAL syncs only at checkpoints. Without fullfsync,
  * macOS may leave it in the cache of the drive; other systems ignore that setting.
  */
+function syncPragmas(): string {
+  return isFsyncEnabled() ? 'PRAGMA synchronous = FULL; PRAGMA fullfsync = ON' : 'PRAGMA synchronous = OFF';
+}
+
+/** Opens the connection that writes, and creates the file if necessary. Throws if the file is not kvctl's or has another format. */
 export function openWriter(file: string): DatabaseSync {
   const database = new DatabaseSync(file, { timeout: START_TIMEOUT_MS, returnArrays: true });
   try {
     if (isNew(database)) {
-      database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON');
+      database.exec(`${syncPragmas()}; PRAGMA journal_mode = WAL`);
       database.exec(`BEGIN IMMEDIATE; ${SCHEMA} ${ADD_QUORUM} ${ADD_CHECKSUMS} ${ADD_CERTAIN_FOR_QUORUM} COMMIT`);
     } else {
       refuseOtherFormats(database, file);
@@ -273,8 +279,7 @@ export function openWriter(file: string): DatabaseSync {
       if (lacksColumn('certain_for_quorum', 'history')) database.exec(ADD_CERTAIN_FOR_QUORUM);
     }
     database.exec(
-      'PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; ' +
-        `PRAGMA fullfsync = ON; PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`,
+      `PRAGMA journal_mode = WAL; ${syncPragmas()}; PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`,
     );
     return database;
   } catch (error) {
@@ -295,7 +300,7 @@ export function openReader(file: string): DatabaseSync {
 export function recordOpener(file: string, name: string | null): string {
   const database = new DatabaseSync(file, { timeout: START_TIMEOUT_MS, returnArrays: true });
   try {
-    database.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON');
+    database.exec(syncPragmas());
     const [before] = database.prepare('SELECT opening FROM node').get() as unknown as readonly [string];
     if (name !== null) database.prepare('UPDATE node SET opening = ?, checked_by = ?').run(name, name);
     return before;

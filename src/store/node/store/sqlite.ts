@@ -8,7 +8,6 @@
 
 import { join } from 'node:path';
 import type { FileLock } from '../../../io/file-lock.ts';
-import { host } from '../../../io/host/host.ts';
 import type { Commit, RecordPage, ScanRange } from '../../core/message.ts';
 import type { Content, KvRecord, OpenedEpochs, Position, ProgressTable } from '../../core/record.ts';
 import { maxVersion, type Version } from '../../core/version.ts';
@@ -16,6 +15,7 @@ import { CommitMark } from './commit-mark.ts';
 import { lockDirectory } from './directory.ts';
 import type { DiskFault } from './disk-fault.ts';
 import { storageError } from './file-errors.ts';
+import { syncDirectory } from './fsync.ts';
 import { RollbackFile } from './rollback-file.ts';
 import { SqliteCommits } from './sqlite-commits.ts';
 import { DATA_FILE, decodePosition, encodePosition, historyRows, peersText, recordOpener } from './sqlite-format.ts';
@@ -48,7 +48,7 @@ export async function openSqliteStore(options: SqliteOptions): Promise<SqliteSto
     commits = await SqliteCommits.open(file, options.hasWriterThread, options.fault ?? null);
     mark = new CommitMark(options.dataDir, decodePosition(commits.reader.nodeRow()));
     const unseen = await UnseenRollbacks.load(options.dataDir);
-    await host.syncDirectory(options.dataDir);
+    await syncDirectory(options.dataDir);
     return new SqliteStore(file, { lock, commits, mark, rollbacks: new RollbackFile(options.dataDir), unseen });
   } catch (error) {
     await commits?.close();

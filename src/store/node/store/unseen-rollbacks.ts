@@ -7,11 +7,11 @@
 
 import { appendFile, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { host } from '../../../io/host/host.ts';
 import type { Replacement } from '../../core/record.ts';
 import { formatVersion, parseVersion } from '../../core/version.ts';
 import { replaceFile, untilFilesOpen } from './directory.ts';
 import { storageError } from './file-errors.ts';
+import { isFsyncEnabled, syncDirectory } from './fsync.ts';
 
 const UNSEEN_FILE = 'rolled-back.unseen';
 
@@ -49,9 +49,9 @@ export class UnseenRollbacks {
     if (versions.length === 0) return;
     await this.#change(async () => {
       // This makes a line invalid that a crash has cut off.
-      await appendFile(this.#file, `-\n${linesOf(versions)}`, { mode: 0o600, flush: true });
+      await appendFile(this.#file, `-\n${linesOf(versions)}`, { mode: 0o600, flush: isFsyncEnabled() });
       for (const version of versions) this.#versions.add(version);
-      await host.syncDirectory(dirname(this.#file));
+      await syncDirectory(dirname(this.#file));
     });
   }
 
