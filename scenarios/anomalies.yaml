@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: anomalies
-why: >-
+description: >-
   What do clients see at a follower that lags behind? The scenario shows the three anomalies of asynchronous replication: a missing write of the
   client itself (read your writes), a value that is older than the one before (monotonic reads), and a reply without its question (consistent prefix reads).
 shows: >-

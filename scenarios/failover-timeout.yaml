@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: failover-timeout
-why: >-
+description: >-
   How long should a failover wait? The leader crashes under load, and no write succeeds until the other nodes have elected a new one. A short timeout makes this outage
   short, but on a busy machine it also replaces a leader that only pauses for a moment.
 cluster:

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: failover
-why: >-
+description: >-
   The leader crashes under load; a follower takes over. Automatic failover promotes no node if an acknowledged write could be lost. The quorum limits how many more nodes may
   fail: with a low quorum a failover needs responses from more followers, and with a high quorum every write does.
 cluster:

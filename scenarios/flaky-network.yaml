@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: flaky-network
-why: >-
+description: >-
   One record in five is lost. The leader sends it again 200 ms later, so no write is lost, and every replica catches up. Only the latency increases, and a low quorum
   limits the increase: one of five records nearly always arrives at once.
 cluster:

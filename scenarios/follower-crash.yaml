@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: follower-crash
-why: >-
+description: >-
   A follower crashes under load and restarts. At quorum 3 of 5, no write waits for it and no write fails. Afterwards it gets the writes that it
   missed, even if there is no new write.
 cluster:

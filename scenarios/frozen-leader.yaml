@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: frozen-leader
-why: >-
+description: >-
   What happens if the leader pauses and then continues? A long garbage collection can cause that. The others elect a new leader after one second. The old one
   does not know that. Its first write must not replace the data of the new leader.
 shows: A leader that was paused for longer than the failover timeout is replaced, and acknowledges no write when it continues.

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: lab-4
-why: >-
+description: >-
   Delays of 0.1 to 1.0 ms, and 10,000 writes per quorum. These delays are shorter than the cost of a request, so the curve is nearly flat and
   depends on the machine. The verdict reports this. kvctl does not round the delays to whole milliseconds.
 cluster:

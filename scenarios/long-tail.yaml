@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: long-tail
-why: >-
+description: >-
   Delays with a long tail (lognormal, median 30 ms). The mean says little about them. The quorum decides how much of the tail affects a write:
   at quorum 1 the fastest of five messages counts, and at quorum 5 the slowest one.
 cluster:

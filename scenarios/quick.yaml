@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: quick
-why: >-
+description: >-
   Three quorums, and a follower that crashes. It catches up after its restart, and the replicas are compared.
 cluster:
   followers: 3

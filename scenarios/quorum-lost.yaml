@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: quorum-lost
-why: >-
+description: >-
   Which quorums work while followers are down? With d of 5 followers down, a write succeeds if k is at most 5 - d. Otherwise it fails after a quarter of a second, because too
   few followers acked it. The scenario tests every k with all five followers, with one down, and with three down.
 cluster:

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: slow-disk
-why: >-
+description: >-
   A disk takes 300 ms longer for every write. If it belongs to a follower, only the quorum that needs this follower waits for it. If it belongs to the leader, every
   write waits for it, at any quorum: the leader acknowledges a write only after it has stored it.
 cluster:

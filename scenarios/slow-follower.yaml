@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: slow-follower
-why: >-
+description: >-
   One of five followers is slow. Only at quorum 5 do writes wait for it. It receives every write late, but loses none,
   and in the end it is in sync with the leader.
 cluster:

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: split-brain
-why: >-
+description: >-
   Can two leaders accept writes at the same time? A partition separates the leader and one follower from the other three nodes, which get a new leader. The old leader
   still leads on its side. With quorum 2 it reaches too few followers. With quorum 0 it acknowledges a write that is lost when the partition ends.
 shows: >-

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: stale-reads
-why: >-
+description: >-
   How often does a read at a follower miss a write? The scenario measures this by the time since the acknowledgement at quorum 1, 3 and 5, and compares it with a
   prediction from the sampled delays. Immediately after the acknowledgement, (N - k)/N of the followers lack the write: 80 %, 40 %, none.
 cluster:

@@ -2,7 +2,22 @@
  * Reads YAML that people write, and JSON, which is also YAML. Each mistake can be reported with its line. The callers interpret
  * the fields: scenario files and the mappings of `check`.
  */
-import { type Document, isAlias, isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseDocument, type Scalar, visit } from 'yaml';
+import {
+  type Alias,
+  type Document,
+  isAlias,
+  isCollection,
+  isMap,
+  isNode,
+  isPair,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  parseDocument,
+  type Scalar,
+  visit,
+} from 'yaml';
 import type { z } from 'zod';
 import { containsItself } from '../lib/cycle.ts';
 import { digitsOf } from '../lib/exact.ts';
@@ -52,14 +67,14 @@ export function readYaml(text: string, change: (document: Document) => Result<nu
     return 0;
   };
   const placeOf = (path: Path): string => (Number.isFinite(offsetOf(path)) ? `line ${lines.linePos(offsetOf(path)).line}` : '--set');
-  const respelledNumbers = (): RespelledNumber[] => respelledIn(document, document.contents, []);
+  const respelledNumbers = (): RespelledNumber[] => respelledIn(resolveAliases(document), document.contents, []);
   return ok({ data: document.toJS({ maxAliasCount: MAX_ALIASES }), placeOf, offsetOf, respelledNumbers });
 }
 
-function respelledIn(document: Document, node: unknown, path: Path): RespelledNumber[] {
-  if (isAlias(node)) return respelledIn(document, node.resolve(document), path);
-  if (isMap(node)) return node.items.flatMap(({ key, value }) => respelledIn(document, value, [...path, String(key)]));
-  if (isSeq(node)) return node.items.flatMap((item, index) => respelledIn(document, item, [...path, index]));
+function respelledIn(targets: AliasTargets, node: unknown, path: Path): RespelledNumber[] {
+  if (isAlias(node)) return respelledIn(targets, targets.get(node), path);
+  if (isMap(node)) return node.items.flatMap(({ key, value }) => respelledIn(targets, value, [...path, String(key)]));
+  if (isSeq(node)) return node.items.flatMap((item, index) => respelledIn(targets, item, [...path, index]));
   if (!isScalar(node) || typeof node.value !== 'number') return [];
   const { value, source = `${value}` } = node;
   return source === `${value}` ? [] : [{ path, source, value }];
@@ -79,6 +94,8 @@ export function formatPath(path: Path): string {
 const MAX_ALIASES = 100;
 /** The parser may search the whole document for each alias. */
 const MAX_WRITTEN_ALIASES = 1_000;
+/** The parser's own limit does not count aliases of empty collections. */
+const MAX_EXPANDED_NODES = 1_000_000;
 
 /**
  * Parses YAML, with the merge keys `<<` of YAML 1.1, which Compose files have. Warnings count as errors, because a value with an
@@ -125,18 +142,32 @@ export function parseYaml(text: string, lines = new LineCounter()): Result<Docum
 
 /** Returns what is wrong with the aliases of a document, before they are expanded; null if nothing is. */
 export function findAliasMistake(document: Document): string | null {
-  const anchors = new Set<string | undefined>();
-  let aliases = 0;
-  let mistake: string | null = null;
+  const targets = resolveAliases(document);
+  const [unknown] = [...targets].find(([, target]) => target === undefined) ?? [];
+  if (unknown !== undefined) return `the alias *${unknown.source} without its anchor &${unknown.source}`;
+  if (targets.size > MAX_WRITTEN_ALIASES) return `more than ${MAX_WRITTEN_ALIASES} aliases`;
+  const sizes = new Map<unknown, number>();
+  const expandedSize = (node: unknown): number => {
+    // An anchor precedes its aliases, so its size is known unless it contains the alias.
+    if (isAlias(node)) return sizes.get(targets.get(node)) ?? 1;
+    if (isPair(node)) return expandedSize(node.key) + expandedSize(node.value);
+    const size = isCollection(node) ? node.items.map(expandedSize).reduce((sum, each) => sum + each, 1) : 1;
+    sizes.set(node, size);
+    return size;
+  };
+  return expandedSize(document.contents) > MAX_EXPANDED_NODES ? `aliases that expand to more than ${MAX_EXPANDED_NODES} values` : null;
+}
+
+type AliasTargets = ReadonlyMap<Alias, Node | undefined>;
+
+function resolveAliases(document: Document): AliasTargets {
+  const anchors = new Map<string | undefined, Node>();
+  const targets = new Map<Alias, Node | undefined>();
   visit(document, {
-    Value: (_key, { anchor }) => void anchors.add(anchor),
-    Alias: (_key, { source }) => {
-      if (!anchors.has(source)) mistake = `the alias *${source} without its anchor &${source}`;
-      else if (++aliases > MAX_WRITTEN_ALIASES) mistake = `more than ${MAX_WRITTEN_ALIASES} aliases`;
-      return mistake === null ? undefined : visit.BREAK;
-    },
+    Value: (_key, node) => void anchors.set(node.anchor, node),
+    Alias: (_key, alias) => void targets.set(alias, anchors.get(alias.source)),
   });
-  return mistake;
+  return targets;
 }
 
 /** Returns a key that its mapping has already. */

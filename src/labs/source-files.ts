@@ -7,6 +7,7 @@
 import { type Dirent, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
+import { encodingOf } from '../lib/decode.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { advised } from './grading-error.ts';
 import type { SourceFile } from './submission/source-settings.ts';
@@ -134,7 +135,9 @@ function entriesOf(directory: string): Dirent[] {
 /** Returns null for a file that is large or cannot be read. */
 function sourceText(file: string): string | null {
   try {
-    return statSync(file).size > MAX_SOURCE_BYTES ? null : readFileSync(file, 'utf8');
+    if (statSync(file).size > MAX_SOURCE_BYTES) return null;
+    const bytes = readFileSync(file);
+    return new TextDecoder(encodingOf(bytes)).decode(bytes);
   } catch {
     return null;
   }

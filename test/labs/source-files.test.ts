@@ -1,5 +1,5 @@
 /** Directories as students hand them in, with what their containers left there. */
-import { chmodSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { profilesIn, readComposeFile } from '../../src/labs/compose/text.ts';
@@ -84,4 +84,10 @@ test('a Compose file with a name of its own is found if it is the only one', () 
   expect(() => findComposeFile(several)).toThrow(
     /got compose-lab\.yaml, docker-compose\.test\.yml: call the right one docker-compose\.yml$/,
   );
+});
+
+test.each(['utf8', 'utf16le'] as const)('a file in %s with a byte order mark is read as its text', (encoding) => {
+  const root = directoryWith({});
+  writeFileSync(join(root, 'app.py'), '\ufeffé', encoding);
+  expect(sourcesIn(root)).toEqual([{ name: 'app.py', text: 'é' }]);
 });

@@ -11,7 +11,6 @@ const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   delay: ['latency', 'min_delay', 'max_delay', 'min_delay_ms', 'max_delay_ms'],
   store: ['engine'],
   settings: ['set'],
-  why: ['description'],
   name: ['title'],
   wait: ['sleep'],
   kill: ['stop', 'crash', 'down'],

@@ -36,13 +36,19 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutExtensions(source.value.data)), WITH_FIELDS);
   const mistakes = [...explainAll(parsed.error?.issues ?? [], source.value, []), ...lostSelectors(source.value)];
   if (parsed.success && mistakes.length === 0) {
+    const { why, description } = parsed.data;
+    const isInFile = (field: string): boolean => Number.isFinite(source.value.offsetOf([field]));
+    if (why !== undefined && description !== '' && isInFile('why') === isInFile('description'))
+      return fail(`${where(['why'])}: expected either description or why, got both`);
+    // A value of --set replaces that of the file under either name.
+    const scenario = { ...parsed.data, description: why !== undefined && isInFile('description') ? why : description };
     const warnings = source.value
       .respelledNumbers()
       .filter(({ path }) => path[0] === 'steps' && path.includes('value'))
       .map(
         ({ path, source: text, value }) => `${where(path)}: ${text} is read as the number ${value}; write "${text}" to keep it as a text`,
       );
-    return ok({ scenario: parsed.data, warnings, where });
+    return ok({ scenario, warnings, where });
   }
   mistakes.sort((a, b) => source.value.offsetOf(a.path) - source.value.offsetOf(b.path) || 0);
   const told = mistakes.slice(0, MAX_MISTAKES).map(({ path, message }) => `${where(path)}: ${message}`);

@@ -19,7 +19,7 @@ const NUMBERS: ReadonlySet<string> = new Set([
 /** Members whose values are one of a few words. */
 const WORDS: ReadonlySet<string> = new Set(['target', 'executor', 'read']);
 /** Members with data of the user, and with texts that have their own rules. */
-const AS_THEY_ARE: ReadonlySet<string> = new Set(['value', 'key', 'expect', 'name', 'why', 'shows', 'sweep', 'settings']);
+const AS_THEY_ARE: ReadonlySet<string> = new Set(['value', 'key', 'expect', 'name', 'description', 'why', 'shows', 'sweep', 'settings']);
 
 /** Returns the data with numbers and words as the schema has them. */
 export function withUsualSpelling(data: unknown): unknown {

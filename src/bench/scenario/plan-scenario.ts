@@ -97,7 +97,7 @@ class ScenarioPlanner {
       ...this.#planner.finish(this.#spec.seed),
       kind: 'run',
       name: this.#scenario.name,
-      why: this.#scenario.why.trim(),
+      why: this.#scenario.description.trim(),
       ...(this.#scenario.shows === undefined ? {} : { shows: this.#scenario.shows.trim() }),
       expectations: bound.expectations,
       accepted: {

@@ -280,7 +280,8 @@ export const scenarioSchema = z
   .strictObject({
     $schema: z.string().optional().describe('The path of the JSON Schema, for editors.'),
     name: title,
-    why: z.string().min(1).describe('The question that the scenario answers.').default(''),
+    description: z.string().min(1).describe('The question that the scenario answers.').default(''),
+    why: z.string().min(1).optional().describe('Another name for `description`.'),
     shows: z.string().min(1).optional().describe('The headline of the report if all expectations are met.'),
     target: z.enum(['local', 'compose']).default('local').describe('Where the nodes run (default local).'),
     seed: z.int().min(0).max(Number.MAX_SAFE_INTEGER).default(1).describe('The seed of keys, operations and delays (default 1).'),

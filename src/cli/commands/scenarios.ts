@@ -17,11 +17,11 @@ export function describe(command: Command): void {
 export async function run({ out }: Context): Promise<void> {
   const files = await Promise.all(scenarioNames().map((name) => readScenario(name)));
   const rows = files.map((loaded) => {
-    const { name, why, target, steps } = loaded.scenario;
+    const { name, description, target, steps } = loaded.scenario;
     const plan = planScenario(loaded, { clusterName: name, target: null, seed: null });
     return {
       name,
-      why: oneLine(why),
+      why: oneLine(description),
       target,
       steps: steps.length,
       expected_ms: plan.ok ? Math.round(plan.value.expectedMs) : null,

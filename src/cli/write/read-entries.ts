@@ -4,14 +4,16 @@
  *
  * Invariant: whatever the file contains besides keys and values is named in `remarks`.
  */
+
 import { isUtf8 } from 'node:buffer';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseExactly } from '../../lib/exact.ts';
-import { LineSplitter } from '../../lib/line-splitter.ts';
 import { RecordSplitter } from '../../lib/records.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
 import { storedText } from '../../store/api/value.ts';
 import { usage } from '../options/parsers.ts';
+import { type CsvHeader, findHeader, MAX_HEADER_LINE, parseHeader } from './csv-header.ts';
+import { MAX_CHARACTERS, readLines, tooLongError } from './read-lines.ts';
 
 export interface Entry {
   /** Its number in the file, from 1. */
@@ -22,11 +24,8 @@ export interface Entry {
 
 type Members = Readonly<Record<string, unknown>>;
 
-/** The longest line or JSON object, in characters. */
-const MAX_CHARACTERS = 256 * 2 ** 20;
 const MAX_NAMED_FIELDS = 20;
-const KNOWN_COLUMNS = ['key', 'value', 'version', 'base64'];
-const DELIMITERS = [',', ';', '\t'];
+const MAX_NAMED_LINES = 5;
 const BASE64 = /^[\w+/-]*={0,2}$/;
 /** Fields that only the exports of other stores have. Their values are base64, but they do not say so. */
 const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
@@ -48,6 +47,8 @@ export class EntryReader {
   /** Number of CSV cells that were parsed as JSON instead of being stored as strings. */
   #typedCells = 0;
   #emptyCells = 0;
+  /** The lines above the header of a CSV file that are not blank. */
+  #skippedLines: readonly string[] = [];
 
   /** @param isString true if the cells of CSV are strings, whatever they look like */
   constructor(isString: boolean) {
@@ -59,8 +60,13 @@ export class EntryReader {
     const fields = [...this.#ignored].filter((name) => name !== 'version');
     const named = fields.slice(0, MAX_NAMED_FIELDS).map((name) => jsonStart(name, 40));
     const more = fields.length > named.length ? ` and ${fields.length - named.length} more` : '';
+    const skipped = this.#skippedLines.map((line) => jsonStart(line, 60));
     const isAllEncoded = this.#encodedValues > 0 && this.#encodedValues === this.#entryCount && !this.#ignored.has('flags');
     const candidates: readonly (readonly [boolean, string])[] = [
+      [
+        skipped.length > 0,
+        `skipped ${count(skipped.length, 'line')} above the header: ${skipped.slice(0, MAX_NAMED_LINES).join(', ')}${skipped.length > MAX_NAMED_LINES ? ', …' : ''}`,
+      ],
       [fields.length > 0, `ignored ${fields.length === 1 ? 'field' : 'fields'}: ${named.join(', ')}${more}`],
       ...[...BASE64_EXPORTS].map(([name, text]) => [this.#ignored.has(name), text] as const),
       [this.#tombstoneCount > 0, `ignored ${count(this.#tombstoneCount, 'deleted key')} of the dump`],
@@ -91,11 +97,23 @@ export class EntryReader {
       readAhead.push(next.value);
     }
     const first = (readAhead.at(-1) as string).trimStart();
-    const all = (async function* () {
-      yield* readAhead;
-      yield* lines;
-    })();
-    yield* first.startsWith('{') || first.startsWith('[') ? this.#readJson(all) : this.#readCsv(all, first);
+    // A title may begin with a bracket, too.
+    if (/^(?:\{|\[\s*(?:\P{L}|$))/u.test(first)) return yield* this.#readJson(concat(readAhead, lines));
+    let header = findHeader(readAhead);
+    for (let searched = 1; header === null; searched++) {
+      const next = await lines.next();
+      if (next.done || searched === MAX_HEADER_LINE)
+        throw usage(
+          `expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got ${jsonStart(first.split('\r', 1)[0], 60)}`,
+        );
+      readAhead.push(next.value);
+      header = findHeader(readAhead);
+    }
+    this.#skippedLines = header.preamble.filter((line) => /[^\s,;]/.test(line));
+    // The preamble becomes blank lines, because it need not be valid CSV, and errors name their line.
+    const rows = (readAhead.at(-1) as string).split('\r');
+    const fromHeader = rows.slice(rows.indexOf(header.text)).join('\r');
+    yield* this.#readCsv(concat([...header.preamble.map(() => ''), fromHeader], lines), header);
   }
 
   async *#readJson(lines: AsyncIterable<string>): AsyncGenerator<Entry> {
@@ -145,11 +163,7 @@ export class EntryReader {
     }
   }
 
-  async *#readCsv(lines: AsyncIterable<string>, firstLine: string): AsyncGenerator<Entry> {
-    const header = firstLine.split('\r', 1)[0] as string;
-    const delimiter = DELIMITERS.find((each) => ['key', 'value'].every((name) => header.split(each).map(columnName).includes(name)));
-    if (delimiter === undefined)
-      throw usage(`expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got ${jsonStart(header, 60)}`);
+  async *#readCsv(lines: AsyncIterable<string>, { text: header, delimiter }: CsvHeader): AsyncGenerator<Entry> {
     const [{ CsvError, parse }, { pipeline }] = await Promise.all([import('csv-parse'), import('node:stream')]);
     // Spaces belong to a cell, unless the header shows that they follow each delimiter.
     const ltrim = header.replace(/"[^"]*"/g, '').includes(`${delimiter} `);
@@ -214,28 +228,13 @@ export class EntryReader {
   }
 }
 
-async function* readLines(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  const lines = new LineSplitter({ isStrict: true });
-  try {
-    for await (const piece of input) {
-      yield* lines.push(piece);
-      if (lines.pending > MAX_CHARACTERS) throw tooLongError();
-    }
-    yield lines.end();
-  } catch (error) {
-    if (error instanceof KvctlError) throw error;
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA')
-      throw new KvctlError('io', `cannot be read: ${(error as Error).message}`, {}, error);
-    throw usage('the file is not valid UTF-8: save or convert it as UTF-8');
-  }
+async function* concat(first: readonly string[], rest: AsyncIterable<string>): AsyncGenerator<string> {
+  yield* first;
+  yield* rest;
 }
 
 async function* withLineFeeds(lines: AsyncIterable<string>): AsyncGenerator<string> {
   for await (const line of lines) yield `${line}\n`;
-}
-
-function tooLongError(): KvctlError {
-  return usage(`a line or a JSON object is larger than ${MAX_CHARACTERS / 2 ** 20} MiB: write one entry per line, as -o ndjson does`);
 }
 
 function parseObject(text: string, line: number): Members {
@@ -244,17 +243,6 @@ function parseObject(text: string, line: number): Members {
   } catch (error) {
     throw usage(`line ${line}: invalid JSON: ${(error as Error).message}`);
   }
-}
-
-function columnName(cell: string): string {
-  return cell.replaceAll('"', '').trim().toLowerCase();
-}
-
-function parseHeader(header: readonly string[]): string[] {
-  const columns = header.map((cell) => (KNOWN_COLUMNS.includes(columnName(cell)) ? columnName(cell) : cell));
-  const duplicate = KNOWN_COLUMNS.find((name) => columns.indexOf(name) !== columns.lastIndexOf(name));
-  if (duplicate !== undefined) throw usage(`the header has the column ${duplicate} twice`);
-  return columns;
 }
 
 /** Keys are text and values are JSON, so only text can be stored. */

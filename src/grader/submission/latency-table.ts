@@ -145,7 +145,10 @@ function transposed(grid: Grid): Grid {
 }
 
 function gridInCsv(text: string): Grid {
-  const lines = text.split(/\r?\n/).filter((line) => line.trim() !== '' && !line.startsWith('#'));
+  const all = text.split(/\r\n?|\n/).filter((line) => line.trim() !== '' && !line.startsWith('#'));
+  // A title or Excel's `sep=` may precede the header, which has text in several cells.
+  const headerAt = all.findIndex((line) => line.split(/[\t;,]/).filter((each) => each.trim() !== '').length > 1);
+  const lines = all.slice(Math.max(0, headerAt));
   const delimiter = ['\t', ';', ','].find((each) => lines[0]?.includes(each)) ?? ',';
   const cell = new RegExp(`(?:^|${delimiter})(?:"((?:[^"]|"")*)"|([^${delimiter}]*))`, 'g');
   return lines.map((line) => [...line.matchAll(cell)].map(([, quoted, plain = '']) => (quoted ?? plain).trim()));

@@ -24,7 +24,8 @@ test.each<[string, string, RegExp]>([
   ['a list', '# a list\n- kill: n2\n', /^the file \(line 2\): expected an object, got \[\{"kill":"n2"\}\]$/],
   ['a space that does not break', 'name:\u00a0t\nwhy: w\n', /^line 1: expected YAML, got: .*spaces that do not break/],
   ['a text with a colon', 'name: t\nwhy: Note: two\n', /^line 2: expected quotes around a text that contains a colon/],
-  ['aliases of aliases', `a: &a [x,x,x,x,x,x,x,x,x]\n${ALIASES}`, /^expected YAML with few and known aliases, got: Excessive alias count/],
+  ['aliases of aliases', `a: &a [x,x,x,x,x,x,x,x,x]\n${ALIASES}`, /^expected YAML with few and known aliases, got: aliases that expand/],
+  ['aliases of aliases of an empty list', `a: &a []\n${ALIASES}`, /aliases that expand to more than 1000000 values$/],
   ['brackets without end', '['.repeat(20_000), /^line 1: expected YAML, got: /],
   ['a megabyte', 'x: 1\n'.repeat(2 ** 18), /^expected a file of at most 131072 characters, got 1310720$/],
   ['a required field under another name', `${SMALLEST}  - parity: { wait: 10s }`, /^.*unknown field "wait": kvctl calls it within$/],
@@ -104,4 +105,11 @@ test('a damaged file ends with a plan or with a message', () => {
 test('a scenario with very many aliases is refused before they are expanded', () => {
   const loaded = loadScenario(`a: &a []\nb: [${'*a,'.repeat(40_000)}]\n`);
   expect(loaded).toMatchObject({ ok: false, message: expect.stringContaining('more than 1000 aliases') });
+});
+
+test('description and its older name why are the same field', () => {
+  const load = (fields: string, ...overrides: string[]) => loadScenario(`name: a\nsteps: [parity]\n${fields}`, overrides);
+  for (const loaded of [load('description: Text'), load('why: Text'), load('description: Old', 'why=Text')])
+    expect(loaded).toMatchObject({ value: { scenario: { description: 'Text' } } });
+  expect(load('description: a\nwhy: b')).toMatchObject({ message: 'why (line 4): expected either description or why, got both' });
 });

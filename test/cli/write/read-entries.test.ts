@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { execa } from 'execa';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EntryReader } from '../../../src/cli/write/read-entries.ts';
@@ -129,4 +130,32 @@ test('a row of CSV with a blank key is an entry, a row without any text is not, 
 
 test('a space within a quoted name of a column does not trim the values', async () => {
   expect((await read('key,value,"x, y"\na,  b,c\n')).entries).toEqual([['a', '  b']]);
+});
+
+test.each([
+  ['Stock report,', ',', '\n'],
+  ['[Stock] of 5" disks', ';', '\r\n'],
+  ['# Columns: id, key, value', ',', '\r'],
+  ['sep=:', ':', '\r\n'],
+  ['#TYPE System.Management.Automation.PSCustomObject', ',', '\r\n'],
+])('the line %j above the header is skipped and named', async (line, delimiter, end) => {
+  const text = [line, '', `"Key"${delimiter}"Value"`, `#a${delimiter}é`].join(end);
+  const expected = { entries: [['#a', 'é']], remarks: [`skipped 1 line above the header: ${JSON.stringify(line)}`] };
+  for (const content of [text, Buffer.from(`\ufeff${text}`, 'utf16le')]) expect(await read(content)).toEqual(expected);
+});
+
+test('lines of many megabytes are read completely', async () => {
+  const value = 'é1'.repeat(3_000_000);
+  const { entries } = await read(['a', 'b'].map((key) => JSON.stringify({ key, value })).join('\n'));
+  expect(entries.map(([key, found]) => [key, found === value])).toEqual([
+    ['a', true],
+    ['b', true],
+  ]);
+});
+
+test('an endless line is refused with a heap of 64 MB', async () => {
+  const program = `import { EntryReader } from '${new URL('../../../src/cli/write/read-entries.ts', import.meta.url)}';
+    async function* endless() { for (;;) yield Buffer.alloc(65536, 'x'); }
+    await new EntryReader(false).read(endless()).next().catch((error) => console.log(error.message));`;
+  expect((await execa(process.execPath, ['--max-old-space-size=64', '-e', program])).stdout).toContain('larger than 256 MiB');
 });

@@ -76,3 +76,8 @@ test('an analysis fails only if its numbers can be read in one way', () => {
   const text = 'quorum,latency_ms\n1,512.4\n2,760.1\n3,1,015.3';
   expect(verdictOn(findLatencyTables({ name: 'a.csv', text })[0] as LatencyTable, measured, 1000).kind).toBe('unclear');
 });
+
+test.each(['sep=;', 'Results;'])('the line %s above the header of a CSV file is skipped', (line) => {
+  const [table] = findLatencyTables({ name: 'results.csv', text: `${line}\r\nquorum;mean_ms\r\n1;10\r\n2;20\r\n3;30` });
+  expect([...(table?.latencies.values() ?? [])]).toEqual([10, 20, 30]);
+});

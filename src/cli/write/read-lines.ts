@@ -1,0 +1,70 @@
+/** Splits the input of `put --from` into lines. A line that never ends is refused without filling the memory. */
+import { randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { type FileHandle, open, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { encodingOf } from '../../lib/decode.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { LineSplitter } from '../../lib/line-splitter.ts';
+import { usage } from '../options/parsers.ts';
+
+/** The longest line or JSON object. `etcdctl` prints a whole export as one line. */
+export const MAX_CHARACTERS = 256 * 2 ** 20;
+/** The rest of a longer line waits in a temporary file until it has ended. */
+const MAX_BUFFERED_BYTES = 8 * 2 ** 20;
+const LINE_FEED = 10;
+
+export async function* readLines(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  const lines = new LineSplitter({ isStrict: true });
+  try {
+    for await (const piece of spoolLongLines(input)) {
+      yield* lines.push(piece);
+      if (lines.pending > MAX_CHARACTERS) throw tooLongError();
+    }
+    yield lines.end();
+  } catch (error) {
+    if (error instanceof KvctlError) throw error;
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA')
+      throw new KvctlError('io', `cannot be read: ${(error as Error).message}`, {}, error);
+    throw usage('the file is not valid UTF-8: save or convert it as UTF-8');
+  }
+}
+
+/** Yields the same bytes, but those of a long line only when it is known to end within the limit. */
+async function* spoolLongLines(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let spool: FileHandle | null = null;
+  let maxBytes: number | undefined;
+  let lineBytes = 0;
+  try {
+    for await (const piece of input) {
+      maxBytes ??= encodingOf(piece) === 'utf-8' ? MAX_CHARACTERS : 2 * MAX_CHARACTERS;
+      // The search of a Buffer is much faster than that of a Uint8Array.
+      lineBytes = Buffer.from(piece.buffer, piece.byteOffset, piece.length).includes(LINE_FEED) ? 0 : lineBytes + piece.length;
+      if (lineBytes > maxBytes) throw tooLongError();
+      if (lineBytes > MAX_BUFFERED_BYTES) {
+        spool ??= await openUnlinkedFile();
+        writeFileSync(spool.fd, piece);
+        continue;
+      }
+      if (spool !== null) yield* spool.createReadStream({ start: 0 });
+      spool = null;
+      yield piece;
+    }
+    if (spool !== null) yield* spool.createReadStream({ start: 0 });
+  } finally {
+    await spool?.close();
+  }
+}
+
+/** The file has no name, so it disappears even if this process is killed. */
+async function openUnlinkedFile(): Promise<FileHandle> {
+  const path = join(tmpdir(), `kvctl-import-${randomUUID()}`);
+  const file = await open(path, 'wx+', 0o600);
+  await rm(path);
+  return file;
+}
+
+export function tooLongError(): KvctlError {
+  return usage(`a line or a JSON object is larger than ${MAX_CHARACTERS / 2 ** 20} MiB: write one entry per line, as -o ndjson does`);
+}
