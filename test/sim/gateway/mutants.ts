@@ -1,4 +1,4 @@
-/** Gateways with one mistake each in a rule of safety, and the first seed that shows it. */
+/** Gateways with one mistake each in a rule of safety, and a seed that shows it. */
 
 import { Leadership } from '../../../src/databases/gateway/leadership.ts';
 import { EarlierQuorums } from '../../../src/databases/gateway/quorum.ts';
@@ -9,10 +9,10 @@ import { TermStore } from '../../../src/databases/gateway/term-store.ts';
 import { type Mutant, mutant } from '../checks/mutants.ts';
 
 export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
-  { seed: 1, ...mutant('the quorum is not stored', TermStore.prototype, 'save', (right, { quorum, ...term }) => right(term)) },
-  { seed: 1, ...mutant('a failed save is not undone', TermStore.prototype, 'restore', () => undefined) },
+  { seed: 9, ...mutant('the quorum is not stored', TermStore.prototype, 'save', (right, { quorum, ...term }) => right(term)) },
+  { seed: 2, ...mutant('a failed save is not undone', TermStore.prototype, 'restore', () => undefined) },
   {
-    seed: 1,
+    seed: 564,
     ...mutant(
       'only an open primary gives way to an election',
       Leadership.prototype,
@@ -20,9 +20,9 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
       (right, seen, ...others) => seen.name === 'open' && right(seen, ...others),
     ),
   },
-  { seed: 1, ...mutant('a stuck replica seems to catch up', Servers.prototype, 'whyReplicaIsStuck', async () => null) },
+  { seed: 6, ...mutant('a stuck replica seems to catch up', Servers.prototype, 'whyReplicaIsStuck', async () => null) },
   {
-    seed: 1,
+    seed: 207,
     ...mutant(
       'the advice purges an excluded replica',
       Replicas.prototype,
@@ -31,22 +31,22 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
         right(node, ...others) && { finding: '', next: [[{ kind: 'purge', nodes: [`n${node + 1}`], isForced: false }]] },
     ),
   },
-  { seed: 194, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
+  { seed: 84, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
   {
-    seed: 39,
+    seed: 124,
     ...mutant('a raised quorum protects earlier writes', EarlierQuorums.prototype, 'raisedAt', (right, _, quorum) => right(0, quorum)),
   },
-  { seed: 20, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
+  { seed: 26, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
   {
-    seed: 3,
+    seed: 25,
     ...mutant('a promotion may miss one node more', EarlierQuorums.prototype, 'kMinAfter', (right, position) => right(position) + 1),
   },
-  { seed: 2, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
-  { seed: 2, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
-  { seed: 59, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
-  { seed: 8, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
+  { seed: 14, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
+  { seed: 14, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
+  { seed: 7, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
+  { seed: 4, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
   {
-    seed: 395,
+    seed: 41,
     ...mutant(
       'a change of the quorum that was displaced reports success',
       Leadership.prototype,
@@ -55,7 +55,7 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
     ),
   },
   {
-    seed: 1872,
+    seed: 5954,
     ...mutant('a change releases the claim of another', Leadership.prototype, 'release', function (right) {
       right(this.change);
     }),
