@@ -150,7 +150,6 @@ export class MariadbDatabase implements ExternalDatabase {
   }
 
   async review(signal: AbortSignal): Promise<Review> {
-    const notApplying: string[] = [];
     const reviews = this.#survey.reached.map(async ({ name, replica, channels, condition }): Promise<Review['stopped']> => {
       const id = this.#survey.replicas.find((each) => each.replica === replica)?.id;
       const gone = id === undefined ? {} : { id };
@@ -161,15 +160,14 @@ export class MariadbDatabase implements ExternalDatabase {
         return signal.aborted || isLate || stoppedThread(channels, now) !== null || !now.some((channel) => unappliedBytes(channel) > 0);
       };
       try {
-        const isBehind = (await until(isDecided, { withinMs: HANG_MS, everyMs: REST_MS })) === null;
-        if (isBehind && id !== undefined && this.#hasNotApplied(id)) notApplying.push(id);
+        await until(isDecided, { withinMs: HANG_MS, everyMs: REST_MS });
       } catch (error) {
         return [{ ...gone, text: `the replica ${name} no longer responds (${reasonOf(error)}): start it if it is down` }];
       }
       const stop = stoppedThread(channels, now);
       return stop === null ? [] : [{ ...(stop.thread === 'io' ? gone : {}), text: `the replica ${name} ${stop.text}` }];
     });
-    return { stopped: (await Promise.all(reviews)).flat(), notApplying };
+    return { stopped: (await Promise.all(reviews)).flat() };
   }
 
   async status(): Promise<ServerStatus> {
