@@ -46,7 +46,6 @@ import {
   becomePrimary,
   becomeReplica,
   discardData,
-  hasWholeLog,
   headOf,
   LOG_FILES,
   type Role,
@@ -56,6 +55,7 @@ import {
   stepDown,
 } from './roles.ts';
 import { DATABASE, USERS } from './schema.ts';
+import { hasWholeLog } from './whole-log.ts';
 
 /** Below max_connections of the configuration that kvctl writes, so that the control connection can always be opened. */
 const MAX_CONNECTIONS = 150;
@@ -252,7 +252,7 @@ export class MariadbEngine implements Engine {
     if ((await tryWithin(SOURCE_MS / 2, this.#canRefill(primary))) !== false) return { finding, next: byReseeding(node) };
     const { dataRoot } = this.#options;
     if (dataRoot !== undefined && existsSync(join(dataRoot, `n${primary + 1}`))) return { finding, next: byReseeding(primary, node) };
-    return { finding: `${finding}, and n${primary + 1} has purged the log that could fill it: dump its data into a new cluster`, next: [] };
+    return { finding: `${finding}, and n${primary + 1} lacks the whole log to fill it: dump its data into a new cluster`, next: [] };
   }
 
   #canRefill(source: number): Promise<boolean> {

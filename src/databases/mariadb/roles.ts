@@ -9,7 +9,7 @@ import { APPLICATION } from '../application.ts';
 import { EPOCH_SIZE } from '../engine.ts';
 import type { Connection } from './connection.ts';
 import { endLockHolders, endSession } from './locks.ts';
-import { DATABASE, FIRST_LOG_FILE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
+import { DATABASE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
 
 /** What a server reports about its replication. */
 export interface Role {
@@ -207,12 +207,6 @@ export async function resumeReplication(server: Connection): Promise<void> {
   // As an option of the server, this would make some versions cut the log of a primary that recovers from a crash.
   await server.query('set global rpl_semi_sync_slave_enabled = 1');
   await server.query('start slave');
-}
-
-/** Returns false if the server has purged the beginning of its binary log, from which an empty replica is filled. */
-export async function hasWholeLog(server: Connection): Promise<boolean> {
-  const [oldest] = await server.query<{ Log_name: string }>('show binary logs');
-  return oldest?.Log_name === FIRST_LOG_FILE;
 }
 
 /** Deletes the data and the log of a replica, which then gets all transactions of its source again. */

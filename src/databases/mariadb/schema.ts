@@ -2,7 +2,6 @@
 import { APPLICATION } from '../application.ts';
 
 export const DATABASE = 'kvctl';
-export const FIRST_LOG_FILE = 'binlog.000001';
 
 /** They have the cluster's token as their password. */
 export const USERS = {

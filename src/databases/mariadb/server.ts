@@ -1,18 +1,17 @@
 /**
  * How the servers of MariaDB are configured and started. Each one starts read-only and follows no other; the engine gives it its
- * role (roles.ts). An empty replica is filled from the primary's binary log, unless an administrator has purged a part of that.
+ * role (roles.ts). An empty replica gets the files of a primary that starts with it, and otherwise replays the primary's whole log.
  */
 
 import { existsSync, realpathSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { makePrivateDirectory, removePath, replaceFile } from '../../io/private-files.ts';
-import { readText } from '../../io/read-text.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
-import { FIRST_LOG_FILE, startStatements } from './schema.ts';
+import { startStatements } from './schema.ts';
 
 const INSTALLER = 'mariadb-install-db';
 /** It has the password, so other users must not be able to read it. A command line would be visible to all users. */
@@ -53,7 +52,10 @@ export const mariadbServer: Server = {
   prepare: async (nodes, primary) => {
     const empty = nodes.filter((node) => !existsSync(dataDirOf(node)));
     const isPrimaryStopped = nodes.some(({ id }) => id === primary.id);
-    await createDatabases(empty, isPrimaryStopped && hasPurgedLog(primary) ? dataDirOf(primary) : null);
+    await createDatabases(
+      empty,
+      isPrimaryStopped && existsSync(join(dataDirOf(primary), mariadbServer.dataIn)) ? dataDirOf(primary) : null,
+    );
     for (const node of nodes) {
       const token = `${node.environment['CLUSTER_TOKEN']}`;
       replaceFile(join(dataDirOf(node), START_FILE), startStatements(token, applicationPassword(token)));
@@ -103,11 +105,6 @@ fi
 cat >${dataDir}/${START_FILE} <<END
 ${startStatements(token, '$APPLICATION_PASSWORD')}END
 exec mariadbd "$@"`;
-}
-
-function hasPurgedLog(node: ServerNode): boolean {
-  const index = readText(join(dataDirOf(node), 'binlog.index'));
-  return index !== '' && !index.includes(FIRST_LOG_FILE);
 }
 
 /**

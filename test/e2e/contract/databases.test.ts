@@ -1,5 +1,5 @@
 /** The safety contract of docs/engines.md, in states that only a database has. The cases of a database share a cluster with two replicas. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
@@ -202,6 +202,17 @@ describe('mariadb', () => {
     );
     await cluster.app.write(3);
     await cluster.must('parity', '--wait', '20s');
+  });
+
+  test('no node is emptied while a file of the binary log ends within an event', async () => {
+    await cluster.administer(leader, 'flush binary logs');
+    const file = join(cluster.dataDirOf(leader), 'binlog.000001');
+    const whole = readFileSync(file);
+    onTestFinished(() => writeFileSync(file, whole));
+    for (const lostBytes of [1, 12, 35]) {
+      writeFileSync(file, whole.subarray(0, -lostBytes));
+      expect((await cluster.run('restart', first, '--purge')).marked).toContain('nothing was deleted');
+    }
   });
 
   test('after PURGE BINARY LOGS no node is emptied, and a stuck one gets the files of the primary', async () => {

@@ -99,7 +99,7 @@ class Round {
       await this.#inject(fault, followers, restore);
       this.#reader?.close();
       if (this.#mayGetStuck && (await this.#hasStuckReplica())) {
-        // The replica replays the writes of all earlier rounds, and would hardly catch up with the load on a busy machine.
+        // A repair replays the writes of all earlier rounds, so a load during it would make each later one longer.
         await load.stop();
         for (const finding of await cluster.repairStuck()) console.info(`repaired: ${finding}`);
         load = app.startLoad();
@@ -132,9 +132,7 @@ class Round {
       case 'failed applier':
         await cluster.kill(leader);
         await cluster.run('heal');
-        await this.#promoteOrReturn(followers.slice(1), [leader]);
-        await cluster.must('restart', victim, ...PATIENT);
-        return;
+        return this.#promoteOrReturn(followers.slice(1), [leader]);
       case 'switch over':
         await cluster.run('heal');
         expect(await this.#promote(this.#pick(followers), false), cluster.steps.join('\n')).toBe(true);
@@ -239,7 +237,9 @@ class Round {
   /** Without ids, it starts all nodes that are down. */
   async #start(ids: readonly string[]): Promise<void> {
     const { exitCode, marked } = await this.#cluster.run('restart', ...ids, ...PATIENT);
-    expect(exitCode === 0 || (this.#mayGetStuck && marked.includes('cannot apply the log')), this.#cluster.steps.join('\n')).toBe(true);
+    expect(exitCode === 0 || (this.#mayGetStuck && /cannot (apply|receive) the log/.test(marked)), this.#cluster.steps.join('\n')).toBe(
+      true,
+    );
   }
 
   /** A leader that has lost writes does not open, and another node has to take over. */

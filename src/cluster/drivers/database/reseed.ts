@@ -96,9 +96,13 @@ async function requireWholeLog(state: ClusterState, paths: ClusterPaths, ids: re
   const restart = suggest(`restart ${[id, ...ids].join()}`, nameOption(state.name));
   const remedy =
     state.target === 'local' ? `: ${restart} copies the files of ${id} to a replica that is stuck or has no data directory` : '';
-  throw new KvctlError('node_failed', `nothing was deleted, because ${id} has purged the log that would fill ${names} again${remedy}`, {
-    nodes: ids,
-  });
+  throw new KvctlError(
+    'node_failed',
+    `nothing was deleted, because ${id} has purged or lost a part of the log that would fill ${names} again${remedy}`,
+    {
+      nodes: ids,
+    },
+  );
 }
 
 function engineOptions(state: ClusterState, paths: ClusterPaths): EngineOptions {

@@ -1,0 +1,26 @@
+/** Checks that a server can send its whole binary log, from which an empty replica is filled. */
+import type { Connection } from './connection.ts';
+
+const FIRST_FILE = 'binlog.000001';
+
+/** Whether each closed file ends with a complete event. Finding that out reads the file, and a connection lasts for one start at most. */
+const checkedFiles = new WeakMap<Connection, Map<string, boolean>>();
+
+/** Returns false if the beginning was purged, or if a file has lost its end. The server may hang there instead of reporting an error. */
+export async function hasWholeLog(server: Connection): Promise<boolean> {
+  const files = await server.query<{ Log_name: string; File_size: number }>('show binary logs');
+  if (files[0]?.Log_name !== FIRST_FILE) return false;
+  const checked = checkedFiles.get(server) ?? new Map<string, boolean>();
+  checkedFiles.set(server, checked);
+  for (const { Log_name: name, File_size: size } of files.slice(0, -1)) {
+    const key = `${name} ${size}`;
+    if (!checked.has(key)) checked.set(key, await endsWithEvent(server, name, size));
+    if (!checked.get(key)) return false;
+  }
+  return true;
+}
+
+async function endsWithEvent(server: Connection, name: string, size: number): Promise<boolean> {
+  const [row] = await server.query<{ position: unknown }>('select binlog_gtid_pos(?, ?) as position', [name, size]);
+  return row?.position != null;
+}
