@@ -176,6 +176,8 @@ export class EntryReader {
       for await (const cells of rows) {
         // Spreadsheets save empty rows as `,,`.
         if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.trim() === '')) continue;
+        // The end of a code block whose beginning was skipped above the header.
+        if (cells.join() === '```' && this.#skippedLines.some((line) => line.startsWith('```'))) continue;
         if (columns === null) columns = parseHeader(cells);
         else yield this.#parseRow(columns, cells);
       }

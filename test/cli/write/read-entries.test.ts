@@ -58,6 +58,7 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   [`[${ETCD_PAIR}]`, ['eA=='], [/^ignored fields/, /give the whole output of `etcdctl/, /^all values look like base64/]],
   [`{${ETCD_HEADER},"kvs":[${ETCD_PAIR},{"key":"Yg=="}],"more":true}`, ['x', ''], [/^the list is not complete: its field "more"/]],
   [`{${ETCD_HEADER}}`, [], []],
+  ['```csv\nkey,value\nt,x\n```', ['x'], [/^skipped 1 line/]],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
