@@ -478,7 +478,10 @@ export class Leader implements LinkOwner {
     return refusalOfVersion({ key, ifVersion }, version, isPending);
   }
 
-  /** Stores the batch in one transaction (group commit), unless the store is busy. */
+  /**
+   * Stores the batch in one transaction (group commit), unless the store is busy. Waiting 1 or 2 ms for more writes would save 12 or 17 %
+   * of the CPU time with ten clients, but delay every single write.
+   */
   #commitBatch(): void {
     if (!this.#host.isStoreFree()) return;
     const { position, peers: progressOfNodes } = this.#followerPart;

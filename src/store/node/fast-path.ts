@@ -126,6 +126,7 @@ export function streamReceiver({ runtime, authorize, checkReceiver, peerBodies, 
       if (closeIfCut('in')) return;
       const message = withAddress(decodeReplicate(text), request);
       runtime.request(message, (answer) => {
+        // Collecting several responses for one system call saves no CPU time, and costs 20 % with 64 clients.
         if (!closeIfCut('out')) socket.write(`${encodeStreamResponse(message.order, answer)}\n`);
       });
     };

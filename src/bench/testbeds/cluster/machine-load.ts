@@ -7,9 +7,8 @@ import { cpus } from 'node:os';
 import { host } from '../../../io/host/host.ts';
 import type { CpuQuota } from '../../../io/host/types.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { KvClient } from '../../../store/client/kv-client.ts';
+import type { NodeStatus } from '../../../store/api/api.ts';
 import type { Caveat } from '../../measure/caveats.ts';
-import type { ExperimentCluster } from './open-cluster.ts';
 
 export interface MachineTimes {
   readonly atMs: Ms;
@@ -23,20 +22,13 @@ export interface MachineTimes {
 
 /** The system counts working time in steps of some ms, so that a shorter look says little. */
 const SHORTEST_LOOK_MS = 500;
-/** A node that is paused or dead takes no time, so it is not waited for. */
-const ANSWER_MS = 500;
 /** From this fraction of the time on, waiting for the CPU limit makes latencies unreliable. */
 const MANY_THROTTLED = 0.05;
 const GENERATOR = 'load generator';
 
-/** `nodes` are kvctl's own nodes on this machine, which report their processor time. */
-export async function readMachineTimes(nodes: ExperimentCluster['nodes']): Promise<MachineTimes> {
-  const client = new KvClient({ timeoutMs: ANSWER_MS });
-  const ask = async ({ id, url }: ExperimentCluster['nodes'][number]) => {
-    const loop = (await client.status(url).catch(() => null))?.loop;
-    return loop === undefined ? [] : [[id, loop.cpu_user_ms + loop.cpu_system_ms] as const];
-  };
-  const loops = (await Promise.all(nodes.map(ask))).flat();
+/** `statuses` are those that kvctl's own nodes on this machine have just reported. */
+export function readMachineTimes(statuses: readonly NodeStatus[]): MachineTimes {
+  const loops = statuses.map(({ node, loop }) => [node, loop.cpu_user_ms + loop.cpu_system_ms] as const);
   const { user, system } = process.cpuUsage();
   const busyMs = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
   const quota = host.cpuQuota();

@@ -9,6 +9,7 @@
  * its own delays cause: the k-th smallest delay of the followers that were up.
  */
 
+import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
@@ -41,6 +42,7 @@ const IDLE_WATCH_INTERVAL_MS: Ms = 500;
 const FAILOVER_TIMEOUT_MS: Ms = 10_000;
 /** How long to wait for the leader to reach a follower before the load. Its probes are up to 1.5 s apart. */
 const RECONNECT_TIMEOUT_MS: Ms = 5_000;
+const STATUS_TIMEOUT_MS: Ms = 5_000;
 const POLL_MS: Ms = 50;
 
 /** The raw data of a row, as the run folder stores them. */
@@ -129,7 +131,7 @@ class RowMeasurement {
     this.#samples = await warmUp(context, step, settings.quorum, connect);
     context.noteWrites(this.#samples);
     if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
-    const before = await reseedAndReadState(context);
+    const before = await reseedAndReadState(context, settings);
     const load = await loadWith(context, step, settings, connect);
     this.#samples = [...this.#samples, ...load.samples];
     this.#isBeyondModel = settings.facts.loss > 0 || control.settings.isDiskSlow;
@@ -289,17 +291,25 @@ async function connectToLeader(
   return { connect: target.connect, leaders };
 }
 
-async function reseedAndReadState({ cluster, plan }: StepContext): Promise<StateBefore> {
+async function reseedAndReadState(context: StepContext, settings: RowSettings): Promise<StateBefore> {
+  const { cluster, plan } = context;
   const { client, leader } = cluster;
   // Setting the seed makes write i of every row draw the same delays. The warm-up must come before, because the order of its writes
   // varies.
   const network = await client.setNetwork(leader.url, { seed: plan.seed });
-  const machine = await readTimesIfLocal(cluster);
+  const machine = readTimesIfLocal(cluster, await fetchStatuses(context, settings));
   return { leader, network, machine, status: await client.status(leader.url) };
 }
 
-async function readTimesIfLocal({ place, store, nodes }: ExperimentCluster): Promise<MachineTimes | null> {
-  return place === 'unknown' || traitsOf(store).hasGateway ? null : readMachineTimes(nodes);
+/** Asks only nodes that are expected to respond, so that a slow one can be waited for. Of a remote cluster, that is the leader. */
+function fetchStatuses({ cluster, control }: StepContext, { up }: RowSettings): Promise<NodeStatus[]> {
+  const followers = cluster.place === 'unknown' ? [] : cluster.followers.filter(({ id }) => up.has(id));
+  const nodes = traitsOf(cluster.store).hasGateway ? [] : [cluster.leader, ...followers];
+  return askNodes(control.faults.responsive(nodes), { timeoutMs: STATUS_TIMEOUT_MS });
+}
+
+function readTimesIfLocal({ place }: ExperimentCluster, statuses: readonly NodeStatus[]): MachineTimes | null {
+  return place === 'unknown' || statuses.length === 0 ? null : readMachineTimes(statuses);
 }
 
 /** Compares the replicas at once, and again when they are in sync. */
@@ -324,12 +334,13 @@ async function readStateAfter(
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   await load.actions;
   const final = await readWhenInSync(context, settings.delays);
-  const machine = await readTimesIfLocal(cluster);
+  const statuses = await fetchStatuses(context, settings);
+  const machine = readTimesIfLocal(cluster, statuses);
   return {
     changes,
     partitioned,
     throttling: throttlingBetween(before.machine, machine),
-    slowDisk: detectSlowDisk(cluster, status, settings.facts),
+    slowDisk: detectSlowDisk(cluster, statuses, settings.facts),
     readings: { first, final },
     busy: {
       leaderBusy: status === null ? null : busyBetween(before.status.loop, status.loop),

@@ -23,7 +23,6 @@ import { type Level, levelOf, withDatabase } from './result.ts';
 import { type Circumstances, clusterFacts, forecastRow, type RowData, sequentialLoad, summarize, writeLatencies } from './rows.ts';
 import { MAX_CONSECUTIVE_FAILURES, type StepContext, sendLoad, withPut, withWrites, writeOneByOne } from './writes.ts';
 
-const THIS_MACHINE = { nodes: [], hasLocalNodes: true };
 
 export class DatabaseTestbed implements Testbed {
   readonly isDisposable = false;
@@ -53,7 +52,7 @@ export class DatabaseTestbed implements Testbed {
   async prepare({ recorder, signal }: PlanRun): Promise<void> {
     this.#signal = AbortSignal.any([signal, this.#database.refusal.signal]);
     recorder.cluster = clusterFacts(this.#database.found, []);
-    this.#machineAtStart = await readMachineTimes(THIS_MACHINE);
+    this.#machineAtStart = readMachineTimes([]);
     // The server may have changed since the run was planned.
     requireWritable(this.#database.found);
     this.#review = { stopped: [] };
@@ -252,7 +251,7 @@ export class DatabaseTestbed implements Testbed {
   }
 
   async #circumstances(): Promise<Circumstances> {
-    const othersBusy = othersBetween(this.#machineAtStart, await readMachineTimes(THIS_MACHINE));
+    const othersBusy = othersBetween(this.#machineAtStart, readMachineTimes([]));
     return { database: this.#database, observed: this.#observedWrites, beganMs: this.#stepBeganMs, othersBusy };
   }
 }

@@ -223,7 +223,7 @@ const NO_LOAD = {
 
 /** Returns the share of the machine's processors that are busy while no load is sent; null if that is not known. */
 async function measureBackgroundLoad(signal: AbortSignal): Promise<number | null> {
-  const before = await readMachineTimes([]);
+  const before = readMachineTimes([]);
   await sleep(IDLE_SAMPLE_MS, signal);
-  return othersBetween(before, await readMachineTimes([]));
+  return othersBetween(before, readMachineTimes([]));
 }
