@@ -23,7 +23,6 @@ import { type Level, levelOf, withDatabase } from './result.ts';
 import { type Circumstances, clusterFacts, forecastRow, type RowData, sequentialLoad, summarize, writeLatencies } from './rows.ts';
 import { MAX_CONSECUTIVE_FAILURES, type StepContext, sendLoad, withPut, withWrites, writeOneByOne } from './writes.ts';
 
-
 export class DatabaseTestbed implements Testbed {
   readonly isDisposable = false;
   readonly #plan: DatabasePlan;
