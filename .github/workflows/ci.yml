@@ -36,13 +36,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [macos-latest, ubuntu-latest]
+        system: [macos-latest, ubuntu-latest, windows-latest]
     runs-on: ${{ matrix.system }}
-    timeout-minutes: 20
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - run: npm ci
       - run: npm test
+      - run: npx vitest run test/e2e/every-system
 
   kind:
     runs-on: ubuntu-24.04

@@ -1,9 +1,11 @@
 /** The command line. command.ts explains how a command is written. */
 
 import type { EventEmitter } from 'node:events';
+import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { keepModules } from '#entry';
+import { findInPath } from '../io/find-in-path.ts';
 import { requireFeature } from '../io/host/features.ts';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { programName, setInvocation } from '../lib/suggested-command.ts';
@@ -80,7 +82,9 @@ function refuseVersionAsData(args: readonly string[]): void {
 
 /** After `npm ci`, `kvctl` is not on the PATH. npm sets this variable for all programs that it starts. */
 function typedProgram(): string {
-  return process.env['npm_config_user_agent'] === undefined ? 'kvctl' : 'npx kvctl';
+  if (process.env['npm_config_user_agent'] !== undefined) return 'npx kvctl';
+  const isInClone = existsSync('bin/kvctl') && resolve('bin/kvctl') === process.argv[1];
+  return isInClone && findInPath('kvctl') === null ? 'node bin/kvctl' : 'kvctl';
 }
 
 /** Tries again if the first attempt failed because nodes of an older kvctl have lost their files (cluster/lifecycle/restart-after-upgrade.ts). */

@@ -12,6 +12,7 @@ import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { findRun } from '../../bench/run-folder/reader.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseTemporarySpec } from '../../cluster/spec/spec.ts';
+import { requireFeature } from '../../io/host/features.ts';
 import { findComposeFile } from '../../labs/source-files.ts';
 import type { Context } from '../context.ts';
 import { orUsage, usage } from '../options/parsers.ts';
@@ -31,6 +32,7 @@ export async function runsOf(context: Context, names: readonly [string, string])
   if (other !== undefined)
     throw usage(`expected a program beside ${names[programs.indexOf(true)]}, a directory with a Compose file or kvctl, got ${other}`);
   if (names.every((name) => name === KVCTL)) throw usage('expected a directory with a Compose file beside kvctl, got kvctl twice');
+  requireFeature('programs', 'compare of programs');
   const planned = await Promise.all(names.map((name) => (name === KVCTL ? null : planOf(context, name))));
   const followers = Math.min(...planned.flatMap((each) => (each === null ? [] : [each.followers])));
   const runs: string[] = [];

@@ -2,42 +2,16 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { parseProcStat } from '../../src/io/host/linux.ts';
-import { macos, parseHardware, parsePsLine } from '../../src/io/host/macos.ts';
-import { findChildren, findProcess, sameProcess, signalProcess } from '../../src/io/process.ts';
-import { until } from '../cluster/sandbox.ts';
+import { parseProcStat } from '../../../src/io/host/linux.ts';
+import { macos, parseHardware, parsePsLine } from '../../../src/io/host/macos.ts';
+import { findChildren, findProcess, signalProcess } from '../../../src/io/process.ts';
+import { until } from '../../cluster/sandbox.ts';
 
 function startSleeper(): ChildProcess & { pid: number } {
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
   onTestFinished(() => void child.kill('SIGKILL'));
   return child as ChildProcess & { pid: number };
 }
-
-test('a process is found by its pid and keeps its start time', async () => {
-  const { pid } = startSleeper();
-  const first = findProcess(pid);
-  expect(first).toMatchObject({ pid, isPaused: false });
-  expect(findProcess(pid)?.start_time).toBe(first?.start_time);
-  expect(findProcess(process.pid)?.start_time).not.toBe(first?.start_time);
-});
-
-test('a pid that was given to another process is not signalled', async () => {
-  const child = startSleeper();
-  const reused = { pid: child.pid, start_time: 'of the process that had this pid before' };
-  expect(sameProcess(reused)).toBeNull();
-  expect(signalProcess(reused, 'SIGKILL')).toBe(false);
-  expect(findProcess(child.pid)).not.toBeNull();
-});
-
-test('a signal reaches its process, and after its end no other one', async () => {
-  const child = startSleeper();
-  const identity = findProcess(child.pid)!;
-  const exit = once(child, 'exit');
-  expect(signalProcess(identity, 'SIGKILL')).toBe(true);
-  expect(await exit).toEqual([null, 'SIGKILL']);
-  expect(findProcess(child.pid)).toBeNull();
-  expect(signalProcess(identity, 'SIGKILL')).toBe(false);
-});
 
 test('a stopped process is seen as paused until it goes on', async () => {
   const identity = findProcess(startSleeper().pid)!;

@@ -1,0 +1,86 @@
+/** The guarantees that depend on how a system starts and ends processes. CI also runs them on Windows and under Wine. */
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { listNames, readableStates } from '../../src/cluster/state/state-file.ts';
+import { findProcesses } from '../../src/io/process.ts';
+import { sleep } from '../../src/io/wait.ts';
+import { KvClient } from '../../src/store/client/kv-client.ts';
+import { runHere, succeed } from '../cli/here.ts';
+import { Home } from '../cli/kvctl.ts';
+import { freePorts } from '../cluster/sandbox.ts';
+import { isWindows } from '../support/windows.ts';
+
+function newHome(): Home {
+  const home = new Home();
+  onTestFinished(async () => {
+    for (const name of listNames(home.path)) await down(name, { home: home.path });
+    home[Symbol.dispose]();
+  });
+  return home;
+}
+
+test('20 kills under load lose no acknowledged write, and down and up keep data and quorum', { timeout: 400_000 }, async () => {
+  const home = newHome();
+  const port = await freePorts(3);
+  await succeed(home, 'up', '--followers', '2', '--quorum', '1', '--delay', '0-50', '--port', `${port}`);
+  const client = new KvClient({});
+  const acknowledged: string[] = [];
+  const ending = new AbortController();
+  const writers = ['a', 'b'].map(async (writer) => {
+    for (let number = 0; !ending.signal.aborted; number += 1) {
+      const key = `${writer}${number}`;
+      await client.put(`http://127.0.0.1:${port}`, key, '1').then(
+        () => acknowledged.push(key),
+        () => sleep(50),
+      );
+    }
+  });
+  try {
+    for (let round = 0; round < 20; round += 1) {
+      const before = acknowledged.length;
+      await expect.poll(() => acknowledged.length).toBeGreaterThan(before + 5);
+      await succeed(home, 'kill', ['n1', 'n2', 'n1', 'n3'][round % 4] as string);
+      await succeed(home, 'restart');
+    }
+  } finally {
+    ending.abort();
+    await Promise.all(writers);
+    await client.close();
+  }
+  for (const line of ['quorum 2', 'down', 'up', 'parity --wait 30s']) await succeed(home, ...line.split(' '));
+  expect(JSON.parse(await succeed(home, 'quorum', '-o', 'json'))).toMatchObject({ write_quorum: 2 });
+  const rows = (await succeed(home, 'list', '-o', 'csv')).split('\n');
+  expect(new Set(acknowledged).difference(new Set(rows.map((row) => row.split(',')[0])))).toEqual(new Set());
+});
+
+test('a killed bench leaves no node and no cluster', async () => {
+  const home = newHome();
+  const bench = home.start(['bench', '--followers', '2', '--delay', '1000', '--port', `${await freePorts(3)}`]);
+  onTestFinished(() => void bench.kill('SIGKILL'));
+  await expect.poll(() => readableStates(home.path)[0]?.born_at).toBeTypeOf('string');
+  const pids = readableStates(home.path).flatMap(({ nodes }) => nodes.flatMap(({ pid }) => pid ?? []));
+  expect(findProcesses(pids).size).toBe(3);
+  bench.kill('SIGKILL');
+  await expect
+    .poll(() => [findProcesses(pids).size, listNames(home.path), readdirSync(join(home.path, 'locks'))])
+    .toEqual([0, [], ['.gate']]);
+});
+
+test('what Windows lacks is refused in one line, before anything starts', async ({ skip }) => {
+  skip(!isWindows, 'other systems lack nothing');
+  const home = newHome();
+  writeFileSync(join(home.path, 'compose.yaml'), '');
+  const lines = [
+    ...['up --engine redis', 'bench --engine postgres', 'bench --engine kvctl,etcd', 'bench --database redis://127.0.0.1:1'],
+    ...['up --target compose', 'bench --target compose', 'run quick --target compose'],
+    ...['exec -- node', 'check .', 'bench .', 'compare . .'],
+    ...['pause n1', 'resume n1', 'run frozen-leader', 'chaos --faults pause'],
+  ];
+  for (const line of lines) {
+    const { exitCode, marked } = await runHere(home, line.split(' '));
+    expect.soft([exitCode, marked], line).toEqual([2, expect.stringMatching(/^! kvctl: .* WSL 2.*\n$/)]);
+  }
+  expect(readdirSync(home.path)).toEqual(['compose.yaml']);
+});
