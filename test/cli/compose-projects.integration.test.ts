@@ -1,9 +1,11 @@
 /** Projects of the Compose file that kvctl cannot use. A script reports them in place of Docker, and no node listens on their port. */
-import { cpSync, writeFileSync } from 'node:fs';
+
+import { cpSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { freePorts } from '../cluster/sandbox.ts';
+import { writeProgram } from '../support/windows.ts';
 import { Home } from './kvctl.ts';
 
 test.each([
@@ -20,8 +22,8 @@ test.each([
     },
     NetworkSettings: { Ports: { '8000/tcp': [published] } },
   }));
-  const script = `#!/bin/sh\nif [ "$1" = ps ]; then echo 'id\t${home.path}\tcompose.yaml'; else echo '${JSON.stringify(containers)}'; fi`;
-  writeFileSync(join(home.path, 'docker'), script, { mode: 0o755 });
+  const outputs = { ps: `id\t${home.path}\tcompose.yaml`, inspect: JSON.stringify(containers) };
+  writeProgram(join(home.path, 'docker'), `console.log(${JSON.stringify(outputs)}[process.argv[2]])`);
   cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
   const kvctl = (line: string) => home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
 
@@ -37,7 +39,7 @@ test.each([
   ['do not warn', 'Cannot connect to the Docker daemon at unix:///var/run/docker.sock', 0],
 ])('commands %s if Docker responds with "%s"', async (_, refusal, warnings) => {
   using home = new Home();
-  writeFileSync(join(home.path, 'docker'), `#!/bin/sh\necho '${refusal}' >&2; exit 1`, { mode: 0o755 });
+  writeProgram(join(home.path, 'docker'), `console.error('${refusal}'); process.exitCode = 1`);
   cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
   for (const line of ['put a 1', 'bench --dry-run', 'down']) {
     const { stderr } = await home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });

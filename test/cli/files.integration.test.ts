@@ -41,6 +41,6 @@ test('scenarios lists those that come with kvctl, each in one line, with the one
   expect(lines.map((line) => line.trim().split(' ')[0]).sort()).toEqual(scenarioNames());
   expect(lines.filter((line) => line.length > 80 || line.endsWith('…'))).toEqual([]);
   expect(stderr).toMatch(
-    /^\n`kvctl run NAME` runs one, and with --dry-run only shows its plan; for one of your own copy a file of \/.*scenarios\n$/,
+    /^\n`kvctl run NAME` runs one, and with --dry-run only shows its plan; for one of your own copy a file of .*[/\\]scenarios\n$/,
   );
 });

@@ -2,9 +2,11 @@
  * Runs the command line against servers that send anything or nothing. It must not print their control characters or read without end, and
  * must say if the outcome of a write is unknown.
  */
+
 import { spawn, spawnSync } from 'node:child_process';
 import type { ServerResponse } from 'node:http';
 import { expect, onTestFinished, type TestContext, test } from 'vitest';
+import { host } from '../../src/io/host/host.ts';
 import { FOLLOWS } from '../cluster/answers.ts';
 import { until } from '../cluster/sandbox.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
@@ -126,7 +128,7 @@ test.each([
 });
 
 test.each([
-  ['put', ['put', 'a b', '1'], "'a b'"],
+  ['put', ['put', 'a b', '1'], host.quoteForShell('a b')],
   ['del', ['del', '--', '-k'], '-- -k'],
 ])('%s whose answer was lost is not sent again, and says how to find out what became of it (failure 75)', async (_verb, args, key) => {
   const peer = await leader((_request, response) => response.socket?.destroy());

@@ -2,6 +2,7 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { basename } from 'node:path';
+import { hasFeature } from '../../io/host/features.ts';
 import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -19,7 +20,7 @@ export function requireNoOrphans(paths: ClusterPaths, { purge, isRecorded }: { p
   const pids = host.processesUsing(directory);
   const missing = `the state file ${stateFile} is missing`;
   if (pids === null) {
-    if (!purge || isRecorded || hasNodeData(paths)) return;
+    if (!purge || isRecorded || hasNodeData(paths) || !hasFeature('databases')) return;
     const advice = `stop the database servers of this cluster, then run \`rm -r ${host.quoteForShell(directory)}\``;
     throw new KvctlError('node_failed', `${missing}, so it is unknown whether the data are in use: ${advice}`);
   }

@@ -52,8 +52,8 @@ export function planCluster(
   const named = addresses.map(({ id }) => `${id}=http://${id}:${CONTAINER_PORT}`).join(',');
   const nodes = addresses.map(({ id, port, url }, index): NodePlan => {
     const role = index === 0 ? 'leader' : 'follower';
-    const place = isLocal ? `${dataRoot}/${id}` : `${project}_${id}`;
-    const node = { id, role, port, url, data_dir: store === 'memory' ? null : place, log: `${logRoot}/${id}.log` } as const;
+    const place = isLocal ? fileIn(dataRoot, id) : `${project}_${id}`;
+    const node = { id, role, port, url, data_dir: store === 'memory' ? null : place, log: fileIn(logRoot, `${id}.log`) } as const;
     if (traitsOf(store).hasGateway) {
       const ports = {
         PORT: `${databasePortOf(port, addresses.length)}`,
@@ -130,4 +130,9 @@ export function renderPlan(plan: ClusterPlan): string {
   const head =
     `cluster "${plan.name}": ${plan.nodes.length} nodes on ports ` + `${plan.base_port} to ${last}${isLocal ? '' : ', in containers'}`;
   return `${[head, ...paragraphs].join('\n\n')}\n`;
+}
+
+/** Uses the separator of the absolute directory, because a pure module has no `node:path`. */
+function fileIn(directory: string, name: string): string {
+  return `${directory}${directory.startsWith('/') ? '/' : '\\'}${name}`;
 }

@@ -80,7 +80,7 @@ describe('a report', () => {
       put('notes.txt', 'mine');
       expect(() => mustTakeReport(root)).not.toThrow();
       put(file, 'mine');
-      expect(() => mustTakeReport(root)).toThrow(`whose ${file} it would replace: choose another with --out DIR`);
+      expect(() => mustTakeReport(root)).toThrow(`whose ${join(file)} it would replace: choose another with --out DIR`);
     },
   );
 

@@ -1,12 +1,14 @@
-import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { withHeadline } from '../../../src/bench/report/report.ts';
+import { RunDirectory } from '../../../src/bench/run-folder/layout.ts';
 import { findRun, listRuns, readRun } from '../../../src/bench/run-folder/reader.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { failureOf } from '../../support/failure-of.ts';
+import { comparable } from '../../support/windows.ts';
 import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale } from '../report/run-fixture.ts';
 import { writeRunFolder } from './run-folder.ts';
 
@@ -119,7 +121,7 @@ describe('a directory without a run of kvctl', () => {
 test('runs are listed with what they were, the newest first, and no other directory', async () => {
   await writeRunFolder(join(root, 'a'), { ...bench(), outcome: { ending: 'running' } });
   await writeRunFolder(join(root, 'b'), { ...bench(), outcome: { started_at: '2026-01-01T00:00:00Z' } });
-  await Promise.all([mkdir(join(root, 'notes')), symlink('a', join(root, 'latest'))]);
+  await Promise.all([mkdir(join(root, 'notes')), new RunDirectory(join(root, 'a'), root).finish()]);
   expect((await listRuns(root)).map((run) => Object.values(run).join())).toMatchInlineSnapshot(`
     [
       "b,2026-01-01T00:00:00Z,complete,0,kvctl bench --seed 1",
@@ -135,12 +137,24 @@ describe('a run is found', () => {
   });
 
   test('by its directory, by its name below runs/, and as the last one', async () => {
-    await symlink('one', join(root, 'runs', 'latest'));
+    await writeRunFolder(dir, { ...bench(), outcome: { ended_at: '2026-01-01T00:00:00Z' } });
+    await new RunDirectory(dir, join(root, 'runs')).finish();
     expect(await Promise.all(['runs/one', dir, 'one', 'latest', undefined].map(findRun))).toEqual(Array(5).fill(await findRun(dir)));
   });
 
+  test('as the last one that ended, if `latest` could not be made', async () => {
+    const endings = {
+      a: { ended_at: '2026-01-01T00:00:00Z' },
+      one: { ended_at: '2026-01-03T00:00:00Z' },
+      z: { ending: 'running', ended_at: undefined },
+    };
+    for (const [name, outcome] of Object.entries(endings)) await writeRunFolder(join(root, 'runs', name), { ...bench(), outcome });
+    await new RunDirectory(dir, join(root, 'not-writable')).finish();
+    expect(await Promise.all([undefined, 'latest', 'runs/latest'].map(findRun))).toEqual(Array(3).fill(await findRun(dir)));
+  });
+
   test('or the message says what was looked for', async () => {
-    expect((await failureOf(findRun(undefined))).message).toMatch(
+    expect(comparable((await failureOf(findRun(undefined))).message)).toMatch(
       /^expected the last run at runs\/latest, got none: `kvctl bench` and `kvctl run` keep theirs there/,
     );
     await writeFile(join(dir, 'report.html'), '');

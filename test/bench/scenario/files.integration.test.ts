@@ -5,6 +5,7 @@ import { packageRoot } from '#entry';
 import { inFile, readScenario, scenarioNames } from '../../../src/bench/scenario/files.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { failureOf } from '../../support/failure-of.ts';
+import { isWindows } from '../../support/windows.ts';
 
 const home = new Home();
 const MINE = join(home.path, 'mine.yaml');
@@ -56,7 +57,7 @@ describe('an invalid scenario is refused', () => {
   test.each([
     ['that is not there', 'absent.yaml', 'no such file or directory'],
     ['that is a directory', 'directory.yaml', 'illegal operation on a directory'],
-    ['below a file', 'mine.yaml/x.yaml', 'not a directory'],
+    ['below a file', 'mine.yaml/x.yaml', isWindows ? 'no such file or directory' : 'not a directory'],
   ])('a path %s', async (_name, file, reason) => {
     const path = join(home.path, file);
     const { code, message } = await refusal(path);

@@ -55,7 +55,7 @@ test.each(['p(95)<200', '200>mean', 'failed==0', 'failed<1%', 'rate>50', 'abs(me
   '%j lets bad writes pass with --fail-on, and is right with --expect',
   (text) => {
     const meant = `--fail-on '${text}' fails if the condition is true, so slow or failed writes pass. For the opposite, use --expect '${text}'`;
-    expect(reversedLimitWarnings([limitOf(text), limitOf(text, '--expect')]).map((line) => line.replaceAll("'", ''))).toEqual([
+    expect(reversedLimitWarnings([limitOf(text), limitOf(text, '--expect')]).map((line) => line.replace(/["']/g, ''))).toEqual([
       meant.replaceAll("'", ''),
     ]);
   },

@@ -2,8 +2,10 @@
  * Faults in a cluster of three processes. The golden file writes each `Action` in YAML, and its commands are named after the methods
  * that they call. At first n1 and n2 behave like an older kvctl whose files are gone.
  */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
 import { resolveEntry } from '#entry';
@@ -26,7 +28,7 @@ Server.prototype.emit = function (event, request, response) {
   if (!lacksFile) return emit.apply(this, arguments);
   response.writeHead(500).end('{"error":"internal","message":"no such module","definite":false,"detail":{}}');
 };
-await import(${JSON.stringify(resolveEntry('node/main'))});`;
+await import(${JSON.stringify(pathToFileURL(resolveEntry('node/main')))});`;
 
 /** An `Action`, except that a constant delay is a number. */
 type WrittenAction = Action & { readonly nodes?: string; readonly delayMs?: number };

@@ -1,4 +1,5 @@
 /** Clusters of processes, and programs that do not start as a node does. test/cli/cluster.integration.test.ts has the commands. */
+
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,6 +16,7 @@ import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { type ClusterState, loadState, observe } from '../../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../../src/io/process.ts';
 import { sharedHome } from '../../e2e/home-per-test.ts';
+import { isWindows } from '../../support/windows.ts';
 import { freePorts, makeHome, until } from '../sandbox.ts';
 
 /** Writes a program that runs instead of a node. */
@@ -104,7 +106,7 @@ test('a node whose kvctl was killed before it could write it down ends by itself
     await localDriver.start({ nodes: [node], paths: { directory: ${JSON.stringify(home)} }, onStarted });`,
   );
   const { stdout, signal } = spawnSync(process.execPath, [script], { encoding: 'utf8' });
-  expect(signal).toBe('SIGKILL');
+  expect([signal, Number(stdout) > 0]).toEqual([isWindows ? null : 'SIGKILL', true]);
   onTestFinished(() => void (findProcess(Number(stdout)) && process.kill(Number(stdout), 'SIGKILL')));
   await until('the node is gone', () => findProcess(Number(stdout)) === null);
   expect(readFileSync(join(home, 'n1.log'), 'utf8')).toBe('');
@@ -122,7 +124,7 @@ describe('a cluster', () => {
     expect(livingPids(state)).toHaveLength(3);
     expect(state.born_at).not.toBeNull();
     expect(loadState('lab', home)).toEqual(state);
-    for (const { pid, log, data_dir } of state.nodes) {
+    for (const { pid, log, data_dir } of isWindows ? [] : state.nodes) {
       expect(statSync(log).mode & 0o777).toBe(0o600);
       expect(statSync(data_dir!).mode & 0o777).toBe(0o700);
       if (process.platform !== 'linux') continue;
@@ -166,11 +168,11 @@ describe('a cluster', () => {
     waiting.catch(() => undefined);
     await until('both are started', () => statesOf(home).join() === 'running,running,running');
     await kill('lab', ['n1'], 'SIGKILL', { home });
-    await expect(waiting).rejects.toThrow('node n1 ended by SIGKILL before it was ready');
+    await expect(waiting).rejects.toThrow(`node n1 ended ${isWindows ? 'with exit code 1' : 'by SIGKILL'} before it was ready`);
   });
 
   test('lets a paused node finish at `down`, which never signals a process that only has the pid of a node', async () => {
-    await pause('lab', ['n3'], { home });
+    if (!isWindows) await pause('lab', ['n3'], { home });
     const { nodes, ...others } = loadState('lab', home);
     const forged = nodes.map((node) => (node.id === 'n2' ? { ...node, start_time: 'before' } : node));
     writeFileSync(clusterPaths('lab', home).stateFile, JSON.stringify({ ...others, nodes: forged }));

@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { withLock } from '../../../src/cluster/state/lock.ts';
 import { ELSEWHERE, requireNamespaces } from '../../support/other-machine.ts';
+import { isWindows } from '../../support/windows.ts';
 import { makeHome } from '../sandbox.ts';
 
 const module = pathToFileURL(join(import.meta.dirname, '../../../src/cluster/state/lock.ts')).href;
@@ -38,7 +39,7 @@ test('work under one lock does not overlap, and the lock is gone afterwards', as
   const path = join(makeHome(), 'locks', 'a.lock');
   await crowd(path);
   expect(readdirSync(dirname(path))).toEqual(['.gate']);
-  expect(statSync(dirname(path)).mode & 0o777).toBe(0o700);
+  if (!isWindows) expect(statSync(dirname(path)).mode & 0o777).toBe(0o700);
 });
 
 test('work that fails lets go of the lock', async () => {

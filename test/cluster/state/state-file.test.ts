@@ -5,7 +5,8 @@ import { expect, test } from 'vitest';
 import { observeForChange } from '../../../src/cluster/inspect/preconditions.ts';
 import { clusterPaths, stateHome } from '../../../src/cluster/state/paths.ts';
 import { loadState, observe, readState, removeState, withProcess, writeState } from '../../../src/cluster/state/state-file.ts';
-import { findProcess } from '../../../src/io/process.ts';
+import { thisProcess } from '../../../src/io/process.ts';
+import { isWindows } from '../../support/windows.ts';
 import { makeHome, stateOf } from '../sandbox.ts';
 
 test('a state that was written is read again, and is for this user only', () => {
@@ -14,8 +15,8 @@ test('a state that was written is read again, and is for this user only', () => 
   const state = stateOf('lab', home);
   writeState(paths, state);
   expect(loadState('lab', home)).toEqual(state);
-  expect(statSync(paths.stateFile).mode & 0o777).toBe(0o600);
-  expect(statSync(dirname(paths.stateFile)).mode & 0o777).toBe(0o700);
+  if (!isWindows) expect(statSync(paths.stateFile).mode & 0o777).toBe(0o600);
+  if (!isWindows) expect(statSync(dirname(paths.stateFile)).mode & 0o777).toBe(0o700);
 });
 
 test('an invalid state file is an error that names it', () => {
@@ -44,7 +45,7 @@ test('a damaged state file is replaced by its second copy (failure 213)', () => 
 });
 
 test('a node is running only if the process with its pid has its start time', () => {
-  const self = findProcess(process.pid)!;
+  const self = thisProcess();
   const state = stateOf('lab', makeHome());
   expect(observe(state).map((node) => node.state)).toEqual(['stopped', 'stopped']);
   const running = withProcess(state, 'n2', self);

@@ -1,4 +1,5 @@
 /** `kvctl dashboard` within the test process, on nodes that are processes: what the page asks for, the answer, and what the stream shows then. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -13,6 +14,7 @@ import { Recording } from '../../../src/pages/dashboard/recording.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { isWindows } from '../../support/windows.ts';
 
 /** An action, the answer without `kvctl` and `-n lab`, and the cluster after it; undefined: as it was. */
 const ACTIONS: readonly (readonly [body: object, answer: string, shown?: string])[] = [
@@ -45,6 +47,9 @@ const ACTIONS: readonly (readonly [body: object, answer: string, shown?: string]
   ],
   [{ do: 'sing' }, 'null: expected {"command": "kill n6"}, got {"do":"sing"}'],
 ];
+
+/** Windows cannot pause and resume. */
+const SKIPPED = isWindows ? 2 : 0;
 
 function textOf({ leader, isForced, lost, quorum, rate, nodes }: ShownCluster): string {
   const each = nodes.map(({ id, condition, delay, candidacy }) =>
@@ -81,7 +86,7 @@ test('the stream shows what each action has done, and the saved page has it, too
     })().catch(() => {});
     await until('all nodes are equal', () => cluster()?.nodes.every(({ isEqual }) => isEqual) ?? false);
     let shown = '';
-    for (const [body, answer, after = shown] of ACTIONS) {
+    for (const [body, answer, after = shown] of ACTIONS.slice(SKIPPED)) {
       const response = await fetch(`${origin}/actions`, { method: 'POST', headers, body: JSON.stringify(body) });
       const { command, ...rest } = (await response.json()) as ActionResponse;
       expect(`${command}${rest.ok ? '' : `: ${rest.message}`}`.replace(/^kvctl (\w+) -n lab/, '$1')).toBe(answer);
@@ -112,7 +117,7 @@ test('the stream shows what each action has done, and the saved page has it, too
   const saved = JSON.parse(recorded) as DashboardLine[];
   expect(writesOf(saved).find(({ version }) => version === '1.1')).toMatchObject({ need: 0, lostMs: expect.any(Number) });
   const marks = ['n3 paused', 'n3 resumed', 'n2 cut off', 'n2 connected again', 'delay 9 of n2', 'quorum 2 → 0', 'n1 stopped', 'n2 leads'];
-  expect(saved.flatMap((line) => (line.kind === 'mark' ? [line.text] : []))).toEqual(expect.arrayContaining(marks));
+  expect(saved.flatMap((line) => (line.kind === 'mark' ? [line.text] : []))).toEqual(expect.arrayContaining(marks.slice(SKIPPED)));
 });
 
 test('a recording has the last five minutes: the cluster as it was then, and the writes', () => {

@@ -1,4 +1,5 @@
 /** What a node makes of its environment: the mistakes, or the settings that differ from those of a leader of four nodes. */
+import { join } from 'node:path';
 import { expect } from 'vitest';
 import { z } from 'zod';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
@@ -47,7 +48,7 @@ function resultOf(environment: Texts): Output | string {
   }
   const { nodeId, members } = parsed.config;
   // These usually follow from other settings.
-  const usual: Texts = { ...DEFAULTS, dataDir: `data/${nodeId}`, publicUrl: `${members.find(({ id }) => id === nodeId)?.url}` };
+  const usual: Texts = { ...DEFAULTS, dataDir: join('data', nodeId), publicUrl: `${members.find(({ id }) => id === nodeId)?.url}` };
   const settings = settingsOf(parsed.config, Boolean(environment['SEED']));
   return linesOf(Object.entries(settings).filter(([name, value]) => usual[name] !== value));
 }

@@ -66,7 +66,7 @@ test('the command line waits, too', async () => {
   const env = { KVCTL_LEADER: cluster.leader.url };
   const ran = await runHere(home, ['get', 'cli', '--node', 'n3', '--min-version', token], { env });
   expect(ran).toMatchObject({ exitCode: 0, stdout: 'hello\n' });
-  const late = await runHere(home, ['get', 'cli', '--node', 'n3', '--min-version', '1.999999', '--timeout', '30ms'], { env });
+  const late = await runHere(home, ['get', 'cli', '--node', 'n3', '--min-version', '1.999999', '--timeout', '1s'], { env });
   expect(late).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/expected n3 to hold version 1.999999 within \d+ ms/) });
   const wrong = await runHere(home, ['get', 'cli', '--min-version', 'new'], { env });
   expect(wrong).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('expected a version like 1.42') });

@@ -1,10 +1,8 @@
 // The wall clock with an offset, loaded into another program: only `Date` may be changed.
 import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { packageRoot } from '#entry';
 
-const PRELOAD = join(packageRoot, 'src', 'store', 'node', 'wall-clock.ts');
+const PRELOAD = import.meta.resolve('../../../src/store/node/wall-clock.ts');
 const HOUR_MS = 3_600_000;
 
 /**

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
+import { findInPath } from '../../../src/io/find-in-path.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { findChangedFiles } from './changed.ts';
 import { command, flag, number, text } from './command.ts';
@@ -139,7 +140,8 @@ test('every result is read as it was written', () => {
   );
 });
 
-test('a changed golden file counts as a change of its test file', async () => {
+test('a changed golden file counts as a change of its test file', async ({ skip }) => {
+  skip(findInPath('git') === null, 'needs git');
   const root = temporaryDirectory();
   const git = (...words: string[]) =>
     execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b', ...words], { cwd: root, stdio: 'pipe' });

@@ -29,8 +29,10 @@ export interface RunOptions {
   readonly timeoutMs?: number;
 }
 
-/** Begins the comment of a case that is skipped on Windows. The reason follows. */
-const POSIX_ONLY = '# POSIX only: ';
+/** Begins the comment of the cases that are skipped on Windows. The reason follows. */
+const POSIX_ONLY = /^# POSIX only(?: \((\d+) cases\))?: /m;
+/** Such a step needs no comment if kvctl refuses it. */
+const NEEDS_WSL = /kvctl (?:check|exec|pause|resume) |--(?:engine|database|target|follower) /;
 const TIMEOUT_MS = 40_000;
 
 /** Vitest shows `actual` and `expected` as a diff. */
@@ -135,10 +137,13 @@ export async function runGolden(path: string, fixture: Fixture, { isUpdate, time
     throw located(error, file, 1);
   }
   const results: string[] = [];
-  for (const each of golden.cases) {
-    const isSkipped = isWindows && each.source.some((line) => line.startsWith(POSIX_ONLY));
-    const actual = isSkipped ? each.expected : await runCase(each, fixture, file, timeoutMs);
-    const result = comparable(actual) === comparable(each.expected) ? each.expected : actual;
+  let skippedUntil = 0;
+  for (const [index, each] of golden.cases.entries()) {
+    const marker = isWindows ? POSIX_ONLY.exec(each.source.join('\n')) : null;
+    if (marker !== null) skippedUntil = index + Number(marker[1] ?? 1);
+    const actual = index < skippedUntil ? each.expected : await runCase(each, fixture, file, timeoutMs);
+    const isRefused = isWindows && actual.includes('run kvctl in WSL 2') && each.steps.some(({ text }) => NEEDS_WSL.test(text));
+    const result = isRefused || comparable(actual) === comparable(each.expected) ? each.expected : actual;
     const { line, text } = each.steps.at(-1) as Step;
     if (!isUpdate && result !== each.expected) {
       const message = `${file}:${line}: the result of \`${text}\` differs. If the new one is right: npm run test:update ${file}`;

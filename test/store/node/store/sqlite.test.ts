@@ -126,7 +126,8 @@ test('a follower lets dumps and other programs read its file while it commits, a
   expect(views.map((view) => [...view.rows()].length)).toEqual([2, 2]);
   for (const view of views) for (let times = 0; times < 2; times += 1) view.close();
   await store.commit({ records: [record('d', version(4))] });
-  expect(() => count(open())).toThrow('database is locked');
+  using late = open();
+  expect(() => count(late)).toThrow('database is locked');
   expect(store.content()).toEqual(contentOf(scanAll(store).flatMap(({ rows }) => rows)));
 });
 
