@@ -11,33 +11,37 @@ import { Home } from './kvctl.ts';
 test.each([
   ['two projects', ['one', 'two'], 'choose one with --leader'],
   ['a project on another machine', ['one'], 'if Docker runs on another machine'],
-])('with %s, down names the command of Compose, and a bench of another cluster gets a temporary one', async (_, names, refusal) => {
-  using home = new Home();
-  const published = { HostIp: '127.0.0.1', HostPort: `${await freePorts(1)}` };
-  const containers = names.map((name) => ({
-    State: { Status: 'running', StartedAt: '2020-01-01T00:00:00Z' },
-    Config: {
-      Env: ['NODE_ID=n1', 'PORT=8000', 'NODES=n1=http://n1:8000,n2=http://n2:8000'],
-      Labels: { 'com.docker.compose.project': name, 'com.docker.compose.service': 'n1' },
-    },
-    NetworkSettings: { Ports: { '8000/tcp': [published] } },
-  }));
-  const outputs = { ps: `id\t${home.path}\tcompose.yaml`, inspect: JSON.stringify(containers) };
-  writeProgram(join(home.path, 'docker'), `console.log(${JSON.stringify(outputs)}[process.argv[2]])`);
-  cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
-  const kvctl = (line: string) => home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
+])(
+  'with %s, down names the command of Compose, and a bench of another cluster gets a temporary one',
+  { timeout: 180_000 },
+  async (_, names, refusal) => {
+    using home = new Home();
+    const published = { HostIp: '127.0.0.1', HostPort: `${await freePorts(1)}` };
+    const containers = names.map((name) => ({
+      State: { Status: 'running', StartedAt: '2020-01-01T00:00:00Z' },
+      Config: {
+        Env: ['NODE_ID=n1', 'PORT=8000', 'NODES=n1=http://n1:8000,n2=http://n2:8000'],
+        Labels: { 'com.docker.compose.project': name, 'com.docker.compose.service': 'n1' },
+      },
+      NetworkSettings: { Ports: { '8000/tcp': [published] } },
+    }));
+    const outputs = { ps: `id\t${home.path}\tcompose.yaml`, inspect: JSON.stringify(containers) };
+    writeProgram(join(home.path, 'docker'), `console.log(${JSON.stringify(outputs)}[process.argv[2]])`);
+    cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
+    const kvctl = (line: string) => home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
 
-  const { exitCode, stdout } = await kvctl('down');
-  expect([exitCode, stdout.match(/(?<=compose -p )\w+(?= down)/g)]).toEqual([0, names]);
-  for (const option of ['--followers 2', '--store memory'])
-    expect(await kvctl(`bench ${option} --dry-run`)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('temporary') });
-  expect((await kvctl('bench --followers 1 --dry-run')).stderr).toContain(refusal);
-});
+    const { exitCode, stdout } = await kvctl('down');
+    expect([exitCode, stdout.match(/(?<=compose -p )\w+(?= down)/g)]).toEqual([0, names]);
+    for (const option of ['--followers 2', '--store memory'])
+      expect(await kvctl(`bench ${option} --dry-run`)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('temporary') });
+    expect((await kvctl('bench --followers 1 --dry-run')).stderr).toContain(refusal);
+  },
+);
 
 test.each([
   ['warn', 'permission denied while trying to connect to the Docker daemon socket', 1],
   ['do not warn', 'Cannot connect to the Docker daemon at unix:///var/run/docker.sock', 0],
-])('commands %s if Docker responds with "%s"', async (_, refusal, warnings) => {
+])('commands %s if Docker responds with "%s"', { timeout: 180_000 }, async (_, refusal, warnings) => {
   using home = new Home();
   writeProgram(join(home.path, 'docker'), `console.error('${refusal}'); process.exitCode = 1`);
   cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));

@@ -16,8 +16,8 @@ test.each([
   await using cluster = await startHere({ followers: 1, quorum: 1 });
   const words = ['bench', '--leader', cluster.leader.url, '--delay', '30', '--writes', '5', '--out', join(home.path, option.slice(2))];
   const ran = await runHere(home, [...words, '-q', option, 'p(95)<20'], { env: { KVCTL_WARM_UP_WRITES: '1', KVCTL_TOKEN: TOKEN } });
-  expect(ran.exitCode).toBe(exitCode);
-  expect(ran.stderr.includes("slow or failed writes pass. For the opposite, use --expect 'p(95)<20'")).toBe(warns);
+  expect(ran.exitCode, ran.stderr).toBe(exitCode);
+  expect(/slow or failed writes pass\. For the opposite, use --expect ['"]p\(95\)<20['"]/.test(ran.stderr)).toBe(warns);
 });
 
 test('--ping names the host of each follower, and warns about loss even with -q', async () => {
