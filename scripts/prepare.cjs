@@ -2,7 +2,7 @@
 // first links a newer one as node_modules/.bin/node, which `npm run` and `npx` then use. Node 18 can read this file.
 'use strict';
 const { spawnSync } = require('node:child_process');
-const { existsSync, mkdirSync, rmSync } = require('node:fs');
+const { existsSync, mkdirSync, promises } = require('node:fs');
 const { basename, delimiter, dirname, join } = require('node:path');
 const { CLONE_DIRECTORY, isNewEnough, newerNode, tooOldMessage } = require('../bin/bootstrap/find-node.cjs');
 const { linkOrCopy, system } = require('../bin/bootstrap/system.cjs');
@@ -20,7 +20,7 @@ async function prepare() {
   const downloaded = await newerNode(CLONE_DIRECTORY).catch((error) => {
     throw new Error(tooOldMessage(error));
   });
-  const node = linkIntoClone(downloaded);
+  const node = await linkIntoClone(downloaded);
   return installSkippedPackages(node) || build(node);
 }
 
@@ -28,13 +28,13 @@ async function prepare() {
  * Returns the path in the clone. That is a hard link or a copy, so the clone still works after the cache was deleted.
  * @param {string} downloaded
  */
-function linkIntoClone(downloaded) {
+async function linkIntoClone(downloaded) {
   const node = join(CLONE_DIRECTORY, basename(dirname(downloaded)), system.nodeFile);
   if (!existsSync(node)) {
     mkdirSync(dirname(node), { recursive: true });
     linkOrCopy(downloaded, node);
   }
-  rmSync(join(BIN, system.nodeFile), { force: true });
+  await promises.rm(join(BIN, system.nodeFile), { force: true });
   system.linkProgram(node, join(BIN, system.nodeFile));
   return node;
 }

@@ -5,7 +5,8 @@
 'use strict';
 const { execFile } = require('node:child_process');
 const { createHash } = require('node:crypto');
-const { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } = require('node:fs');
+const { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } = require('node:fs');
+const { rm } = require('node:fs/promises');
 const { basename, dirname, join } = require('node:path');
 const { system } = require('./system.cjs');
 
@@ -44,7 +45,7 @@ const INTERRUPTED = 105;
  * @returns {Promise<void>}
  */
 async function downloadNode(wanted, cache, node) {
-  removeKilled(cache);
+  await removeKilled(cache);
   const directory = mkdtempSync(join(cache, UNFINISHED));
   const interrupt = new AbortController();
   const onSignal = () => interrupt.abort();
@@ -54,7 +55,7 @@ async function downloadNode(wanted, cache, node) {
     mkdirSync(dirname(node), { recursive: true });
     await moveInPlace(program, node);
   } finally {
-    rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+    await tryRemove(directory);
     for (const name of SIGNALS) process.off(name, onSignal);
     if (interrupt.signal.aborted) process.exit(INTERRUPTED);
   }
@@ -134,12 +135,20 @@ function summaryOf(stdout) {
 }
 
 /** @param {string} cache */
-function removeKilled(cache) {
+async function removeKilled(cache) {
   for (const name of readdirSync(cache).filter((name) => name.startsWith(UNFINISHED))) {
     const path = join(cache, name);
     const stats = statSync(path, { throwIfNoEntry: false });
-    if (stats !== undefined && stats.mtimeMs < Date.now() - LONGEST_MS) rmSync(path, { recursive: true, force: true });
+    if (stats !== undefined && stats.mtimeMs < Date.now() - LONGEST_MS) await tryRemove(path);
   }
+}
+
+/**
+ * What is left is removed by a later download. This does not use `rmSync`, which is broken in some old Nodes (system.cjs).
+ * @param {string} directory
+ */
+function tryRemove(directory) {
+  return rm(directory, { recursive: true, force: true, maxRetries: 3 }).catch(() => undefined);
 }
 
 module.exports = { downloadNode };

@@ -8,6 +8,7 @@ const { dirname, isAbsolute, join, relative } = require('node:path');
  * @typedef {object} System
  * @property {string} oldestNode the oldest version that runs kvctl
  * @property {number[]} brokenMajors newer major versions that do not
+ * @property {Record<string, string>} variables set for every command
  * @property {string} nodeFile the name of Node's program
  * @property {boolean} hasSignals true if a process can replace its program, and forward signals
  * @property {(environment: NodeJS.ProcessEnv) => string} cacheDirectory
@@ -20,6 +21,7 @@ const { dirname, isAbsolute, join, relative } = require('node:path');
 const POSIX = {
   oldestNode: require('../../package.json').config.node,
   brokenMajors: [],
+  variables: {},
   nodeFile: 'node',
   hasSignals: true,
   cacheDirectory: ({ XDG_CACHE_HOME, HOME }) =>
@@ -34,6 +36,8 @@ const WINDOWS = {
   // In earlier versions of 24 and 25, `rmSync` crashes or deletes nothing if a path has accents (https://github.com/nodejs/node/pull/61108).
   oldestNode: '24.14.0',
   brokenMajors: [25],
+  // Otherwise a `docker.exe` in the current directory would be preferred to the one in PATH.
+  variables: { NoDefaultCurrentDirectoryInExePath: '1' },
   nodeFile: 'node.exe',
   hasSignals: false,
   cacheDirectory: ({ LOCALAPPDATA }) => join(absolute(LOCALAPPDATA) ?? join(userInfo().homedir, 'AppData', 'Local'), 'kvctl', 'cache'),

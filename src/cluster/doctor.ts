@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { versionOf } from '../databases/programs.ts';
+import { whenReleased } from '../io/busy-files.ts';
 import { adviceOn } from '../io/file-error.ts';
 import { FSYNC_BYTES, measureFsyncMs, SLOW_FSYNC_MS } from '../io/fsync-time.ts';
 import { FEATURE_USES, hasFeature } from '../io/host/features.ts';
@@ -120,7 +121,8 @@ function checkDirectory(home: string): DoctorCheck {
   try {
     requirePrivateHome(home);
     mkdirSync(home, { recursive: true, mode: 0o700 });
-    rmSync(mkdtempSync(join(home, '.doctor-')), { recursive: true });
+    const probe = mkdtempSync(join(home, '.doctor-'));
+    whenReleased(() => rmSync(probe, { recursive: true }));
     return check('state directory', 'ok', `${home} is writable`, null);
   } catch (error) {
     if (error instanceof KvctlError) return check('state directory', 'fail', error.message, 'set KVCTL_HOME to a directory of your own');

@@ -1,8 +1,10 @@
 /** Measures how long the disk takes for a durable write. */
+
 import { closeSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { percentile } from '../lib/quantile.ts';
 import type { Ms } from '../lib/units.ts';
+import { whenReleased } from './busy-files.ts';
 
 /** About the size of one commit of several writes. */
 export const FSYNC_BYTES = 4096;
@@ -25,6 +27,6 @@ export function measureFsyncMs(directory: string): Ms {
     return percentile(Float64Array.from(times).sort(), 50);
   } finally {
     closeSync(file);
-    rmSync(path, { force: true });
+    whenReleased(() => rmSync(path, { force: true }));
   }
 }

@@ -1,7 +1,7 @@
 /** macOS, which reports its state through `ps`, `lsof` and `ioreg`. */
 import type { Socket } from 'node:net';
 import { posix } from './posix.ts';
-import { awaitOutputOf, outputOf } from './program-output.ts';
+import { awaitOutputOf, outputOf, requireOutputOf } from './program-output.ts';
 import type { Host, PortOwner, ProcessFound } from './types.ts';
 
 export const macos: Host = {
@@ -41,7 +41,7 @@ function findProcesses(pids: readonly number[]): ProcessFound[] {
   if (pids.length === 0) return [];
   // Each column needs its own -o, because BSD's ps takes everything after a "=" as the column's title. Exit code 1 means that some pid
   // does not exist.
-  return outputOf('ps', ['-o', 'pid=', '-o', 'state=', '-o', 'lstart=', '-p', pids.join(',')])
+  return requireOutputOf('/bin/ps', ['-o', 'pid=', '-o', 'state=', '-o', 'lstart=', '-p', pids.join(',')])
     .split('\n')
     .flatMap((line) => parsePsLine(line) ?? []);
 }

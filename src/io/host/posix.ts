@@ -24,6 +24,7 @@ export const posix = {
   isReservedName: () => false,
   syncDirectory,
   syncDirectoryNow,
+  syncRename: (file) => syncDirectory(dirname(file)),
   linkDirectory,
   busyFileCodes: [],
   programSuffixes: [''],

@@ -1,4 +1,5 @@
 /** Runs the programs with which a system reports its state. This does not use execa, which every node would then have to contain. */
+import { fileError } from '../file-error.ts';
 
 /** Language and time zone are fixed, because the output is parsed. */
 function options() {
@@ -8,6 +9,13 @@ function options() {
 /** Returns what the program prints, whatever its exit code; an empty text if it cannot run. */
 export function outputOf(program: string, args: readonly string[]): string {
   return process.getBuiltinModule('node:child_process').spawnSync(program, args, options()).stdout ?? '';
+}
+
+/** Like `outputOf`, but throws if the program cannot run or is killed. Use it where an empty text would mean that a process is gone. */
+export function requireOutputOf(program: string, args: readonly string[]): string {
+  const { error, signal, stdout } = process.getBuiltinModule('node:child_process').spawnSync(program, args, options());
+  if (error === undefined && signal === null) return stdout;
+  throw fileError(`expected to run ${program}`, error ?? new Error(`${signal}`));
 }
 
 /** Like `outputOf`, without blocking the event loop. */

@@ -67,6 +67,8 @@ interface Files {
   /** Makes changes of names in a directory durable. Without this, a new or renamed file may be lost in a power failure. */
   syncDirectory(directory: string): Promise<void>;
   syncDirectoryNow(directory: string): void;
+  /** Makes the rename durable that gave the file its name. */
+  syncRename(file: string): Promise<void>;
   /** Creates or replaces a link to a directory beside it. Throws if the file system has no links. */
   linkDirectory(link: string, directory: string): void;
   /** Returns the other processes that have a file below the directory open, as far as this user may see them; null if that is unknown. */

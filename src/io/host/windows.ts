@@ -1,5 +1,5 @@
 /** Windows, without WSL and without the rights of an administrator. */
-import { lstatSync, symlinkSync, unlinkSync } from 'node:fs';
+import { lstatSync, promises, symlinkSync, unlinkSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { outputOf } from './program-output.ts';
@@ -37,6 +37,7 @@ export const windows: Host = {
   // Windows documents no way to sync a directory. NTFS records changes of names in its journal, on which SQLite relies, too.
   syncDirectory: async () => {},
   syncDirectoryNow: () => {},
+  syncRename,
   linkDirectory,
   processesUsing: () => null,
   // A directory is not empty while a deleted file in it is still open.
@@ -81,6 +82,12 @@ function homeDirectory({ USERPROFILE: profile = '' }: NodeJS.ProcessEnv): string
 function stateDirectory(environment: NodeJS.ProcessEnv): string {
   const local = environment['LOCALAPPDATA'] ?? '';
   return isAbsolute(local) ? local : join(homeDirectory(environment), 'AppData', 'Local');
+}
+
+/** Flushing a file also writes its metadata. It must be open for writing. */
+async function syncRename(file: string): Promise<void> {
+  const handle = await promises.open(file, 'r+');
+  await handle.sync().finally(() => handle.close());
 }
 
 /** A junction needs no privilege, unlike a symbolic link. A rename cannot replace it. */

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseJson } from '../../lib/text.ts';
 import { formatVersion, parseVersion, type Version } from '../core/version.ts';
-import { replaceFile } from './store/directory.ts';
+import { replaceFile, untilFilesOpen } from './store/directory.ts';
 
 const FILE = 'write-quorum.json';
 
@@ -34,5 +34,7 @@ export async function loadRememberedQuorum(dataDir: string): Promise<RememberedQ
 
 /** Resolves when the value is durable. After a crash, the file has either the old or the new one. */
 export async function saveRememberedQuorum(dataDir: string, { quorum, replaces }: RememberedQuorum): Promise<void> {
-  await replaceFile(join(dataDir, FILE), `${JSON.stringify({ write_quorum: quorum, replaces: replaces && formatVersion(replaces) })}\n`);
+  await untilFilesOpen(() =>
+    replaceFile(join(dataDir, FILE), `${JSON.stringify({ write_quorum: quorum, replaces: replaces && formatVersion(replaces) })}\n`),
+  );
 }

@@ -45,7 +45,7 @@ export async function replaceFile(file: string, text: string): Promise<void> {
   const draft = `${file}.new`;
   await writeFile(draft, text, { mode: 0o600, flush: isFsyncEnabled() });
   await rename(draft, file);
-  await syncDirectory(dirname(file));
+  if (isFsyncEnabled()) await host.syncRename(file);
 }
 
 /** The system has no file descriptor left, or another program has locked the file. Clients that disconnect give theirs back. */
