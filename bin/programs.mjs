@@ -2,6 +2,7 @@
 // runs during an upgrade starts its next nodes from the new build.
 /** @type {Readonly<Record<string, string>>} */
 export const PROGRAMS = {
+  // The table of commands, which calls src/cli/main.ts.
   'cli/main': 'commands',
   'node/main': 'store/node/main',
   'node/store/sqlite-worker': 'store/node/store/sqlite-worker',

@@ -5,7 +5,7 @@
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
 import { accessTo, type Cluster, discover, failoverMsOf, reach } from '../cluster/inspect/cluster-ref.ts';
-import { requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
+import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
@@ -95,17 +95,21 @@ export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promi
 }
 
 /** Waits for a slow leader, or for an automatic failover that is under way, and says so. */
-export function awaitFailover({ out, signal }: Context, cluster: Cluster, timeoutMs?: number): Promise<Leadership> {
+export function awaitFailover(context: Context, cluster: Cluster, timeoutMs?: number): Promise<Leadership> {
   return waitForLeader(cluster, {
     during: 'failover',
     withinMs: timeoutMs ?? failoverTimeoutMs(cluster),
     timeoutMs,
-    onRetry: (nodes) => out.once('note', `waiting for a response from ${nodes.join(', ')}`),
     everyMs: POLL_MS,
-    signal,
+    ...interactiveQuery(context),
     reload: () => (cluster.target === 'remote' ? cluster : loadState(cluster.name)),
-    onWait: () => out.note('no leader: waiting for the failover'),
+    onWait: () => context.out.note('no leader: waiting for the failover'),
   });
+}
+
+/** Names the nodes that the search for the leader waits for, and lets Ctrl-C end it. */
+export function interactiveQuery({ out, signal }: Context): LeaderQuery {
+  return { signal, onRetry: (nodes) => out.once('note', `waiting for a response from ${nodes.join(', ')}`) };
 }
 
 /** Returns how much time is left of this one, which begins now: at least 1 ms, and undefined if there is no limit. */

@@ -204,6 +204,7 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   'waits for all, and may have other followers': { mistake: 'waits for all', fixedAt: 3, target: { otherFollowerCount: null } },
   'waits for one more than a quorum of 1': { mistake: 'waits for one more', fixedAt: 1 },
   'does not tell its delays': { target: { delay: null } },
+  'has variables for its delays, but none for its quorum': { target: { delay: null, hasComposeFile: true, variables: [] } },
   'has a fixed delay for each follower, and does not tell them': { mistake: 'fixed delays', target: { delay: null } },
   'has delays that are seconds or milliseconds': { max: 20, target: { delayInOtherUnit: uniform(20) } },
   // What happens while followers are down, and after it.

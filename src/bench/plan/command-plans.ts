@@ -7,7 +7,6 @@ import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
 import {
   type ClusterSpec,
   type ClusterSpecInput,
-  describeStore,
   nodeIds,
   parseStore,
   parseTemporarySpec,
@@ -20,7 +19,7 @@ import { Prng } from '../../lib/prng.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, listItems, plainTyped } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import { isEngine, type StoreName } from '../../store/api/store.ts';
+import { describeStore, isEngine, type StoreName } from '../../store/api/store.ts';
 import { expectedLoss, PROMOTION_MODES } from '../measure/durability.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';

@@ -5,13 +5,14 @@
  */
 
 import type { Action, NetworkChange } from '../../cluster/model/action.ts';
-import { type ClusterSpec, describeStore } from '../../cluster/spec/spec.ts';
+import type { ClusterSpec } from '../../cluster/spec/spec.ts';
 import { type DelayPlan, formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import type { Zones } from '../../lib/zones.ts';
 import type { MeasuredStore, StoreName } from '../../store/api/store.ts';
+import { describeStore } from '../../store/api/store.ts';
 import type { DurabilityTrial } from '../measure/durability.ts';
 import type { Parameter, RunResult } from '../measure/result-schema.ts';
 import type { Accepted } from '../measure/run-verdict.ts';

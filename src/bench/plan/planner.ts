@@ -138,7 +138,8 @@ export class Planner {
       this.#apply(action);
     }
     const delayMs = this.latencyMs(this.quorum);
-    const isWritable = this.quorum <= this.#delays().length && !this.#unavailable.has(this.#leader);
+    const hasFailover = this.#cluster.kind === 'temporary' && specFailoverMs(this.#cluster.spec) > 0;
+    const isWritable = this.quorum <= this.#delays().length && (hasFailover || !this.#unavailable.has(this.#leader));
     const prediction = { quorum: this.quorum, network: this.#network(), modelMs: isWritable ? delayMs : null };
     const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);

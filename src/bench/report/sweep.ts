@@ -4,8 +4,9 @@
  *
  * The values are unique: a second row with the value 5 is named `5 (2)`.
  */
-import { describeStore } from '../../cluster/spec/spec.ts';
+
 import { count, list } from '../../lib/text.ts';
+import { describeStore } from '../../store/api/store.ts';
 import type { BenchResult, Parameter, QuorumResult } from '../measure/result-schema.ts';
 import { quorums } from './format.ts';
 import type { TableColumn } from './table.ts';

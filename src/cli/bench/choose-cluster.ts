@@ -20,7 +20,7 @@ import { composeClusterOf, noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { temporaryName } from '../experiment/temporary-name.ts';
 import { usage } from '../options/parsers.ts';
-import { clusterOf } from '../target.ts';
+import { clusterOf, interactiveQuery } from '../target.ts';
 
 export type ClusterChoiceOptions = Pick<ClusterSpecInput, 'followers' | 'delay' | 'store' | 'port' | 'seed' | 'target'>;
 
@@ -58,7 +58,7 @@ async function useRunning(context: Context, cluster: Cluster, options: ClusterCh
     );
   }
   if (!isForecast) await restoreFirst(context, cluster);
-  const view = await viewRunningCluster(cluster);
+  const view = await viewRunningCluster(cluster, interactiveQuery(context));
   return {
     cluster: { kind: 'running', view },
     seed: options.seed ?? view.seed,

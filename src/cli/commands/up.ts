@@ -81,6 +81,12 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   };
   const tookMs = performance.now() - startMs;
   context.out.result({ table: () => describeOutcome(context, spec, outcome, tookMs), json, rows: nodes });
+  if (state.spec.fsync === false) {
+    const [down, start] = ['down', 'up'].map((command) => suggest(command, nameOption(state.name)));
+    context.out.warn(
+      `this temporary cluster of another command runs without fsync: for durable writes, use ${down} and ${start} after that command`,
+    );
+  }
   for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
 }
 

@@ -18,12 +18,20 @@ export function findHeader(lines: readonly string[]): CsvHeader | null {
   const rows = lines.flatMap((line) => line.replace(/\r$/, '').split('\r', MAX_HEADER_LINE));
   const declared = /^"?sep=(.)/i.exec(rows[0] ?? '')?.slice(1) ?? [];
   for (const [index, text] of rows.entries()) {
-    // A comment may list the columns, too.
-    if (/^#[^,;\t|]*:/.test(text)) continue;
+    // A comment may list the columns, too. A first column may be named `#` or `# id`.
+    if (/^#[^,;\t|]{0,200}(?::|\w \w)/.test(text)) continue;
     const hasColumns = (delimiter: string): boolean =>
       ['key', 'value'].every((name) => text.split(delimiter).map(columnName).includes(name));
     const delimiter = [...declared, ...DELIMITERS].find(hasColumns);
-    if (delimiter !== undefined) return { text, delimiter, preamble: rows.slice(0, index) };
+    if (delimiter === undefined) continue;
+    const preamble = rows.slice(0, index);
+    const isLikeEntry = (row: string): boolean => {
+      const cells = row.split(delimiter);
+      return cells.length === text.split(delimiter).length && cells.every((cell) => /^[^\s#]/.test(cell));
+    };
+    if (index > 0 && preamble.every(isLikeEntry))
+      throw usage(`line ${index + 1} is the header, but the lines above it look like entries: move the header to the top, or delete them`);
+    return { text, delimiter, preamble };
   }
   return null;
 }

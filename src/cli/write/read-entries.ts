@@ -98,7 +98,7 @@ export class EntryReader {
     }
     const first = (readAhead.at(-1) as string).trimStart();
     // A title may begin with a bracket, too.
-    if (/^(?:\{|\[\s*(?:\P{L}|$))/u.test(first)) return yield* this.#readJson(concat(readAhead, lines));
+    if (/^[{[]/.test(first) && !/^\[[^\]{"]{1,100}\] *\p{L}/u.test(first)) return yield* this.#readJson(concat(readAhead, lines));
     let header = findHeader(readAhead);
     for (let searched = 1; header === null; searched++) {
       const next = await lines.next();

@@ -118,6 +118,8 @@ export async function findComposeCluster(directory: string, query: ComposeQuery)
   const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
   const isFinal = (observed: Observation | null): boolean => {
     if (observed === null || !isStarting(observed)) return true;
+    // A command with a timeout must not spend it on followers that it does not need.
+    if (query.timeoutMs !== undefined && observed.answers.some(acceptsWrites)) return true;
     onWait?.(`${observed.answers.length} of ${runningIn(observed.project).length} nodes respond`);
     return false;
   };
@@ -154,8 +156,9 @@ export async function findComposeCluster(directory: string, query: ComposeQuery)
 /** Returns true if a container is new, and not all running nodes respond, or a node that can lead them does not reach them yet. */
 function isStarting({ project, answers }: Observation): boolean {
   const running = runningIn(project);
-  const ageMs = Date.now() - Math.max(...running.map(({ startedAt }) => startedAt));
-  if (answers.length < running.length) return ageMs < START_MS;
+  const silent = running.filter(({ id }) => !answers.some(({ node }) => node === id));
+  const ageMs = Date.now() - Math.max(...(silent.length > 0 ? silent : running).map(({ startedAt }) => startedAt));
+  if (silent.length > 0) return ageMs < START_MS;
   if (answers.some(({ cut_from: cut = [], failure }) => cut.length > 0 || failure)) return false;
   const isConnecting = (leader: NodeStatus): boolean => {
     const { phase, members, replicas } = leader;
@@ -167,6 +170,10 @@ function isStarting({ project, answers }: Observation): boolean {
     return ageMs < (running.length === members.length ? START_MS : PARTIAL_START_MS);
   };
   return answers.filter(({ role }) => role === 'leader').some(isConnecting);
+}
+
+function acceptsWrites({ phase, replicas, write_quorum: quorum }: NodeStatus): boolean {
+  return phase === 'open' && replicas.filter(({ is_up: isUp }) => isUp).length >= quorum;
 }
 
 /** The ports are not those of this machine if Docker runs on another one. A node of an older image does not report its container. */

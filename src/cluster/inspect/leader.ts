@@ -104,7 +104,7 @@ const MIN_ATTEMPT_MS: Ms = 200;
 export async function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leadership> {
   const deadlineMs = performance.now() + wait.withinMs;
   const leftMs = () => deadlineMs - performance.now();
-  const timeoutMs = wait.timeoutMs ?? responseTimeoutOf(cluster);
+  const timeoutMs = wait.timeoutMs ?? Math.max(wait.withinMs, responseTimeoutOf(cluster));
   let firstMissMs = Number.POSITIVE_INFINITY;
   let onWait = wait.onWait;
   const attempt = async (current: Cluster) => {

@@ -87,11 +87,6 @@ export function parseTemporarySpec(input: ClusterSpecInput): ClusterSpec {
   return { ...parseSpec(input), ...(input.store === undefined && { fsync: false as const }) };
 }
 
-/** Returns for example `memory` or `sqlite without fsync`. */
-export function describeStore({ store, fsync }: { readonly store: string; readonly fsync?: false | undefined }): string {
-  return fsync === false ? `${store} without fsync` : store;
-}
-
 /**
  * Returns how many consecutive ports a cluster takes. A node of an engine has four: for kvctl's API, for the engine's clients, for the link
  * by which it reaches the primary, and for the engine's other nodes.

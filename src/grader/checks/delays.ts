@@ -117,6 +117,8 @@ export const DELAY_RANGE: Check = {
     const { subject } = context;
     const { delay } = subject.target;
     if (delay === null) {
+      if (subject.target.hasComposeFile === true && subject.target.variables?.length === 0)
+        return unknown('Not tested: kvctl sets the delays together with the write quorum, which it could not set.');
       const advice =
         subject.target.hasComposeFile === true
           ? "add the variables that set the least and the greatest delay to the leader's `environment` in the Compose file, " +

@@ -21,3 +21,8 @@ export type MeasuredStore = (typeof MEASURED_STORES)[number];
 export function isEngine(store: string): store is EngineName {
   return ENGINES.some((engine) => engine === store);
 }
+
+/** Returns for example `memory` or `sqlite without fsync`. */
+export function describeStore({ store, fsync }: { readonly store: string; readonly fsync?: false | undefined }): string {
+  return fsync === false ? `${store} without fsync` : store;
+}

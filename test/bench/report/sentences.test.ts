@@ -13,7 +13,7 @@ import { explainFailures } from '../../../src/bench/report/explain/load.ts';
 import { explainBelowFloor, explainLoss, explainOverhead } from '../../../src/bench/report/explain/model.ts';
 import { recommendationLines } from '../../../src/bench/report/explain/recommendation.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
-import { detailsTable, latencyTable } from '../../../src/bench/report/load-tables.ts';
+import { detailsTable, latencyTable } from '../../../src/bench/report/latency-tables.ts';
 import { failoverTable, quorumLegend } from '../../../src/bench/report/quorum-tables.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
 import { workloadText } from '../../../src/bench/report/sweep.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { BenchResult, Mark } from '../../../src/bench/measure/result-schema.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
-import { latencyTable } from '../../../src/bench/report/load-tables.ts';
+import { latencyTable } from '../../../src/bench/report/latency-tables.ts';
 import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { fitTable, headingLines, type Table } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';

@@ -90,6 +90,7 @@ test.each<[string, string | Buffer]>([
   ['the dump has 1 value, but its first line announces 2', `${DUMP_HEADER}{"key":"a","value":1}`],
   ['expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got "a=1"', 'a=1'],
   ['entry 1: the row has 3 cells, but the header has 2', 'key,value\na,1,5'],
+  ['line 2 is the header, but the lines above it look like entries: move the header to the top, or delete them', 'a,1\nkey,value\nz,2'],
   ['the header has the column value twice', 'key,value,value\na,1,5'],
 ])('a file is refused: %s', async (message, content) => {
   await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
@@ -137,6 +138,8 @@ test.each([
   ['Stock report,', ',', '\n'],
   ['[Stock] of 5" disks', ';', '\r\n'],
   ['# Columns: id, key, value', ',', '\r'],
+  ['# Columns are id, key, value', ',', '\n'],
+  ['[2026-01-09] Stock, all shops', ',', '\n'],
   ['sep=:', ':', '\r\n'],
   ['#TYPE System.Management.Automation.PSCustomObject', ',', '\r\n'],
 ])('the line %j above the header is skipped and named', async (line, delimiter, end) => {

@@ -5,7 +5,7 @@ import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } fro
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
 import { concludeSweep, explainDetails, explainLatency } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
-import { latencyTable } from '../load-tables.ts';
+import { latencyTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';

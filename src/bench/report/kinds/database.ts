@@ -15,7 +15,7 @@ import {
 import { concludeSweep, explainDetails } from '../explain/run.ts';
 import { quorums } from '../format.ts';
 import type { ReportInput } from '../input.ts';
-import { latencyTable } from '../load-tables.ts';
+import { latencyTable } from '../latency-tables.ts';
 import { warmUpTerms } from '../method.ts';
 import { workloadParts } from '../sweep.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';

@@ -7,7 +7,7 @@ import { enginesTable } from '../engines-table.ts';
 import { comparedEngines, engineFinding } from '../explain/engine.ts';
 import { explainDetails, explainSteps } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
-import { latencyTable, loadsTable } from '../load-tables.ts';
+import { latencyTable, loadsTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';

@@ -6,7 +6,7 @@ import type { Chart } from '../charts/chart.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { type Block, chartBlocks, type Line, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { ReportInput } from '../input.ts';
-import { detailsTable, readsTable } from '../load-tables.ts';
+import { detailsTable, readsTable } from '../latency-tables.ts';
 import { parityStepsTable, parityTable } from '../parity-table.ts';
 import { explainRace, raceChart, raceOf, raceTable } from '../race.ts';
 import { factsOf } from '../sweep-analysis.ts';

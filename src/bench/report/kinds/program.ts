@@ -2,7 +2,7 @@
 import type { LabResult, RunResult } from '../../measure/result-schema.ts';
 import { type Block, chartBlocks, headlineFrom, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { ReportInput } from '../input.ts';
-import { latencyTable } from '../load-tables.ts';
+import { latencyTable } from '../latency-tables.ts';
 import { checkCommand, explainLab, labHeadline, labMethod, labTitle } from '../program.ts';
 import { exampleOfDifference } from '../program-differences.ts';
 import { workloadParts } from '../sweep.ts';

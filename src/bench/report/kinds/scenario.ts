@@ -10,7 +10,7 @@ import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency, explainStale, mainSweep } from '../explain/run.ts';
 import { slug } from '../format.ts';
 import type { ReportInput } from '../input.ts';
-import { latencyTable, loadsTable } from '../load-tables.ts';
+import { latencyTable, loadsTable } from '../latency-tables.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
 import { quorumLegend } from '../quorum-tables.ts';

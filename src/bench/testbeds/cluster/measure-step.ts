@@ -34,7 +34,7 @@ import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, r
 import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
 import { detectSlowDisk } from './slow-disk.ts';
 import { forcesQuorum, hasFault, type StepContext } from './step-context.ts';
-import { loadWith, type TimedLoad, warmUp } from './timed-load.ts';
+import { runTimedLoad, type TimedLoad, warmUp } from './timed-load.ts';
 
 /** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
 const IDLE_WATCH_INTERVAL_MS: Ms = 500;
@@ -132,7 +132,7 @@ class RowMeasurement {
     context.noteWrites(this.#samples);
     if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
     const before = await reseedAndReadState(context, settings);
-    const load = await loadWith(context, step, settings, connect);
+    const load = await runTimedLoad(context, step, settings, connect);
     this.#samples = [...this.#samples, ...load.samples];
     this.#isBeyondModel = settings.facts.loss > 0 || control.settings.isDiskSlow;
     if (load.isInterrupted) {

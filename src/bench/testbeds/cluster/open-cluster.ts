@@ -12,7 +12,7 @@ import { backUpSettings, dropSettingsBackup, type SettingsBefore, settingsBefore
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
-import { findLeader, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
+import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
 import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
 import { type LaunchOptions, removeTemporary, up } from '../../../cluster/lifecycle/up-down-restart.ts';
 import { watchCluster } from '../../../cluster/lifecycle/watchdog.ts';
@@ -188,9 +188,9 @@ function withFollowers(parts: Omit<ExperimentCluster, 'followers'>): ExperimentC
  * Returns what a plan needs to know about a running cluster. Throws `not_ready` if no leader accepts writes, and for a remote cluster
  * whatever requireLeader throws.
  */
-export async function viewRunningCluster(cluster: Cluster): Promise<ClusterView> {
+export async function viewRunningCluster(cluster: Cluster, query?: LeaderQuery): Promise<ClusterView> {
   const client = new KvClient(accessTo(cluster));
-  const leader = await requireOpenLeader(cluster);
+  const leader = await requireOpenLeader(cluster, query);
   const [network, { replicas }] = await Promise.all([client.network(leader.url), client.replicaStatus(leader.url)]);
   const nodes = cluster.nodes.map(({ id, url }) => ({ id, url }));
   const links = decodeLinks(network.nodes);
@@ -207,8 +207,8 @@ export async function viewRunningCluster(cluster: Cluster): Promise<ClusterView>
   };
 }
 
-async function requireOpenLeader(cluster: Cluster): Promise<NodeAddress> {
-  const found = await findLeader(cluster);
+async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): Promise<NodeAddress> {
+  const found = await findLeader(cluster, query);
   const { leader } = found;
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };

@@ -41,7 +41,12 @@ export async function warmUp(context: StepContext, step: MeasureStep, quorum: nu
 }
 
 /** Sends the load and carries out the planned actions at their times. An action that fails ends the load. */
-export async function loadWith(context: StepContext, step: MeasureStep, { quorum, up }: RowSettings, target: Connect): Promise<TimedLoad> {
+export async function runTimedLoad(
+  context: StepContext,
+  step: MeasureStep,
+  { quorum, up }: RowSettings,
+  target: Connect,
+): Promise<TimedLoad> {
   const { load } = step;
   const failure = new AbortController();
   const signal = AbortSignal.any([context.signal, failure.signal]);
