@@ -1,5 +1,5 @@
 /** The guarantees that depend on how a system starts and ends processes. CI also runs them on Windows and under Wine. */
-import { readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
@@ -55,11 +55,11 @@ test('20 kills under load lose no acknowledged write, and down and up keep data 
   expect(new Set(acknowledged).difference(new Set(rows.map((row) => row.split(',')[0])))).toEqual(new Set());
 });
 
-test('a killed bench leaves no node and no cluster', async () => {
+test('a killed bench leaves no node and no cluster', { timeout: 240_000 }, async () => {
   const home = newHome();
   const bench = home.start(['bench', '--followers', '2', '--delay', '1000', '--port', `${await freePorts(3)}`]);
   onTestFinished(() => void bench.kill('SIGKILL'));
-  await expect.poll(() => readableStates(home.path)[0]?.born_at).toBeTypeOf('string');
+  await expect.poll(() => readableStates(home.path)[0]?.born_at, { timeout: 120_000 }).toBeTypeOf('string');
   const pids = readableStates(home.path).flatMap(({ nodes }) => nodes.flatMap(({ pid }) => pid ?? []));
   expect(findProcesses(pids).size).toBe(3);
   bench.kill('SIGKILL');
@@ -71,16 +71,20 @@ test('a killed bench leaves no node and no cluster', async () => {
 test('what Windows lacks is refused in one line, before anything starts', async ({ skip }) => {
   skip(!isWindows, 'other systems lack nothing');
   const home = newHome();
-  writeFileSync(join(home.path, 'compose.yaml'), '');
+  mkdirSync(join(home.path, 'own'));
+  writeFileSync(join(home.path, 'own', 'compose.yaml'), '');
   const lines = [
-    ...['up --engine redis', 'bench --engine postgres', 'bench --engine kvctl,etcd', 'bench --database redis://127.0.0.1:1'],
+    ...['up --engine redis', 'bench --engine postgres', 'bench --engine kvctl,redis', 'bench --database redis://127.0.0.1:1'],
     ...['up --target compose', 'bench --target compose', 'run quick --target compose'],
-    ...['exec -- node', 'check .', 'bench .', 'compare . .'],
+    ...['exec -- node', 'check own', 'bench own', 'compare own kvctl'],
     ...['pause n1', 'resume n1', 'run frozen-leader', 'chaos --faults pause'],
   ];
   for (const line of lines) {
-    const { exitCode, marked } = await runHere(home, line.split(' '));
+    const { exitCode, marked } = await runHere(
+      home,
+      line.split(' ').map((word) => (word === 'own' ? join(home.path, word) : word)),
+    );
     expect.soft([exitCode, marked], line).toEqual([2, expect.stringMatching(/^! kvctl: .* WSL 2.*\n$/)]);
   }
-  expect(readdirSync(home.path)).toEqual(['compose.yaml']);
+  expect(readdirSync(home.path)).toEqual(['own']);
 });

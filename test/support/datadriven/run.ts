@@ -32,7 +32,7 @@ export interface RunOptions {
 /** Begins the comment of the cases that are skipped on Windows. The reason follows. */
 const POSIX_ONLY = /^# POSIX only(?: \((\d+) cases\))?: /m;
 /** Such a step needs no comment if kvctl refuses it. */
-const NEEDS_WSL = /kvctl (?:check|exec|pause|resume) |--(?:engine|database|target|follower) /;
+const NEEDS_WSL = /kvctl (?:check|exec|pause|resume)(?: |$)|--(?:engine|database|target|follower) /;
 const TIMEOUT_MS = 40_000;
 
 /** Vitest shows `actual` and `expected` as a diff. */
