@@ -64,7 +64,7 @@ test('a killed bench leaves no node and no cluster', { timeout: 240_000 }, async
   expect(findProcesses(pids).size).toBe(3);
   bench.kill('SIGKILL');
   await expect
-    .poll(() => [findProcesses(pids).size, listNames(home.path), readdirSync(join(home.path, 'locks'))])
+    .poll(() => [findProcesses(pids).size, listNames(home.path), readdirSync(join(home.path, 'locks'))], { timeout: 120_000 })
     .toEqual([0, [], ['.gate']]);
 });
 

@@ -48,7 +48,7 @@ test('a closed port and a silent server are unanswered requests', async () => {
 
 test('an answer without end is cut off, and the request counts as unanswered (failure 74)', async () => {
   const { connection } = await connect((_request, response) => {
-    const more = () => void response.write(Buffer.alloc(1 << 20), () => !response.destroyed && more());
+    const more = () => void response.write(Buffer.alloc(1 << 20), (error) => !error && !response.destroyed && more());
     more();
   });
   expect(await connection.send('PUT', '/kv/k', '{"value":1}')).toMatchObject({ ok: false, error: 'unreachable' });
