@@ -25,7 +25,7 @@ const TABLE = {
   'cluster/simulation': ['cluster/model', 'store', 'lib'],
   cluster: ['databases', 'store', 'io', 'lib'],
   'bench/stats': ['lib'],
-  'bench/measure': [
+  'bench/analysis': [
     'bench/stats',
     'cluster/model',
     'databases/traits.ts',
@@ -38,7 +38,7 @@ const TABLE = {
   'bench/report/render': ['bench/report:types'],
   'bench/report': [
     'bench/stats',
-    'bench/measure',
+    'bench/analysis',
     'cluster/model',
     'databases/traits.ts',
     'databases/advice',
@@ -50,7 +50,7 @@ const TABLE = {
   'bench/plan': [
     'bench:types',
     'bench/stats',
-    'bench/measure',
+    'bench/analysis',
     'cluster/spec',
     'cluster/model',
     'cluster:types',
@@ -62,12 +62,12 @@ const TABLE = {
   labs: ['cluster', 'store', 'io', 'lib'],
   bench: ['labs', 'cluster', 'databases', 'store', 'history', 'io', 'lib'],
   cli: ['bench', 'labs', 'cluster', 'databases', 'store', 'history', 'io', 'lib'],
-  'grader/inference': ['bench/stats', 'bench/measure', 'lib'],
+  'grader/inference': ['bench/stats', 'bench/analysis', 'lib'],
   grader: ['cli', 'bench', 'labs', 'cluster', 'store', 'io', 'lib'],
   'pages/browser': [
     'databases/traits.ts',
     'bench/stats',
-    'bench/measure',
+    'bench/analysis',
     'cluster/simulation',
     'cluster/model',
     'store/api',
@@ -88,7 +88,7 @@ const PURE = [
   'cluster/model',
   'cluster/simulation',
   'bench/stats',
-  'bench/measure',
+  'bench/analysis',
   'bench/report',
   'bench/plan',
   'grader/inference',
@@ -204,7 +204,7 @@ export default {
       comment: 'The terminal, Markdown and the web page lay out a document. What depends on the result of a run belongs to report/kinds',
       severity,
       from: { path: ['^src/bench/report/(?:formats/|document[.]ts$)', '^src/cli/views/document[.]ts$'] },
-      to: { path: ['^src/bench/measure/', '^src/bench/report/(?:kinds/|(?:classify|input|report)[.]ts$)'] },
+      to: { path: ['^src/bench/analysis/', '^src/bench/report/(?:kinds/|(?:classify|input|report)[.]ts$)'] },
     },
     { name: 'no-cycles', comment: 'Cut the cycle: one of the two knows too much', severity, from: {}, to: { circular: true } },
     {

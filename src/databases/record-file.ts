@@ -1,9 +1,9 @@
 /** A small JSON file in which the gateway keeps what must outlive it. */
 import { join } from 'node:path';
 import type * as z from 'zod/mini';
-import { replaceDurably } from '../io/draft.ts';
 import { replaceFile } from '../io/private-files.ts';
 import { readText } from '../io/read-text.ts';
+import { replaceDurably } from '../io/replace-file.ts';
 import { parseJson } from '../lib/text.ts';
 
 export interface Stored<T> {

@@ -3,8 +3,8 @@
 import { mkdirSync, openSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { whenReleased } from './busy-files.ts';
-import { replaceWhole } from './draft.ts';
 import { attempt } from './file-error.ts';
+import { replaceWhole } from './replace-file.ts';
 
 export const ANOTHER_HOME = 'set KVCTL_HOME to another directory';
 

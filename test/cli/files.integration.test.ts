@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Spread } from '../../src/bench/measure/run-variance.ts';
+import type { Spread } from '../../src/bench/analysis/run-variance.ts';
 import { scenarioNames } from '../../src/bench/scenario/files.ts';
 import { startHere } from '../support/nodes-here.ts';
 import { TOKEN } from '../support/real-node.ts';

@@ -95,7 +95,7 @@ describe.each(Object.entries(SHELLS))('%s takes', { timeout: 120_000 }, (name, s
   test('no command with an unset variable, none that does not end, and no huge file', async () => {
     expect(await paste(shell, 'kvctl put "$UNSET/."')).toEqual({ wrong: [expect.stringContaining('UNSET')], called: [] });
     expect((await paste(shell, 'tail -f /dev/null &', 200)).wrong).toEqual(['ended by SIGKILL']);
-    await paste(shell, 'dd if=/dev/zero of=huge bs=1 count=1 seek=200000000');
+    await paste(shell, 'dd if=/dev/zero of=huge bs=1 count=1 seek=600000000');
     expect(statSync(join(home, 'huge')).size).toBe(0);
   });
 

@@ -1,8 +1,8 @@
 /** The tables in the documents must agree with the code. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { PARITY_MEANINGS, ROW_MEANINGS, STALE_MEANINGS, WAIT_MEANINGS } from '../../src/bench/measure/threshold-meanings.ts';
-import { PARITY_METRICS, ROW_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/measure/threshold-metrics.ts';
+import { PARITY_MEANINGS, ROW_MEANINGS, STALE_MEANINGS, WAIT_MEANINGS } from '../../src/bench/analysis/threshold-meanings.ts';
+import { PARITY_METRICS, ROW_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/analysis/threshold-metrics.ts';
 import { API_ERRORS } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
 import { isUpdating } from '../support/datadriven/golden-tests.ts';
@@ -25,7 +25,7 @@ const settingTable = [
 ];
 
 const SCHEMA = 'src/bench/scenario/schema.ts';
-const MEANINGS = 'src/bench/measure/threshold-meanings.ts';
+const MEANINGS = 'src/bench/analysis/threshold-meanings.ts';
 const REFERENCE = 'scenario-reference.md';
 
 it.each([

@@ -1,7 +1,7 @@
 /** Generates the tables of docs/scenario-reference.md. Each function throws for a field or a name that has no description or example. */
 import { parse } from 'yaml';
 import { z } from 'zod';
-import type { Vocabulary } from '../../src/bench/measure/threshold.ts';
+import type { Vocabulary } from '../../src/bench/analysis/threshold.ts';
 import { ACTION_KINDS, promotionStep, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from '../../src/bench/scenario/schema.ts';
 
 interface Schema {

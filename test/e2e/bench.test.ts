@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { BenchResult } from '../../src/bench/measure/result-schema.ts';
+import type { BenchResult } from '../../src/bench/analysis/result-schema.ts';
 import { listNames, loadState } from '../../src/cluster/state/state-file.ts';
 import { isListening } from '../../src/io/listening.ts';
 import { runHere, succeed } from '../cli/here.ts';

@@ -9,10 +9,10 @@ import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Sample } from '../../store/client/sample.ts';
-import type { DurabilityTrial } from '../measure/durability.ts';
-import type { RunResult } from '../measure/result-schema.ts';
-import { INTERRUPTED } from '../measure/run-verdict.ts';
-import type { StaleRead } from '../measure/stale-reads.ts';
+import type { DurabilityTrial } from '../analysis/durability.ts';
+import type { RunResult } from '../analysis/result-schema.ts';
+import { INTERRUPTED } from '../analysis/run-verdict.ts';
+import type { StaleRead } from '../analysis/stale-reads.ts';
 import type { ExperimentPlan, Step } from '../plan/plan.ts';
 import { Recorder } from './recorder.ts';
 

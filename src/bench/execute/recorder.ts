@@ -13,9 +13,9 @@ import type { Pair } from '../../cluster/spec/runtime-settings.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
-import { reliabilityOf } from '../measure/caveats.ts';
-import { counterfactual } from '../measure/counterfactual.ts';
-import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../measure/durability.ts';
+import { reliabilityOf } from '../analysis/caveats.ts';
+import { counterfactual } from '../analysis/counterfactual.ts';
+import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
 import type {
   BenchCluster,
   BenchResult,
@@ -30,11 +30,11 @@ import type {
   StaleReads,
   StepResult,
   Workload,
-} from '../measure/result-schema.ts';
-import { overlappingQuorums } from '../measure/row-reliability.ts';
-import { conclude, type Ending, INTERRUPTED, isAboutLatency } from '../measure/run-verdict.ts';
-import { judge, type Lookup, type Threshold } from '../measure/threshold.ts';
-import { idealMetrics, isMetWhenFaster, parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../measure/threshold-metrics.ts';
+} from '../analysis/result-schema.ts';
+import { overlappingQuorums } from '../analysis/row-reliability.ts';
+import { conclude, type Ending, INTERRUPTED, isAboutLatency } from '../analysis/run-verdict.ts';
+import { judge, type Lookup, type Threshold } from '../analysis/threshold.ts';
+import { idealMetrics, isMetWhenFaster, parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../analysis/threshold-metrics.ts';
 import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
 

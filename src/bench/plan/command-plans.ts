@@ -20,7 +20,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, listItems, plainTyped } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { describeStore, isEngine, type StoreName } from '../../store/api/store.ts';
-import { expectedLoss, PROMOTION_MODES } from '../measure/durability.ts';
+import { expectedLoss, PROMOTION_MODES } from '../analysis/durability.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';
 import { maxNodesDown, planSchedule } from './chaos-schedule.ts';

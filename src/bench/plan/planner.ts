@@ -16,7 +16,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
-import type { Parameter } from '../measure/result-schema.ts';
+import type { Parameter } from '../analysis/result-schema.ts';
 import { expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
 import {

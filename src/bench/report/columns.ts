@@ -1,6 +1,6 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
-import { halfInterval, throughputIn, toleratedOutagesIn } from '../measure/metrics.ts';
-import type { QuorumTradeoffs } from '../measure/result-schema.ts';
+import { halfInterval, throughputIn, toleratedOutagesIn } from '../analysis/metrics.ts';
+import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
 import { percent, signed } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';

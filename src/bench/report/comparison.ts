@@ -1,7 +1,7 @@
-/** The tables of `kvctl compare`, and the sentences that it ends with. measure/compare-runs.ts decides what counts as a change. */
+/** The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare-runs.ts decides what counts as a change. */
 import { capitalised, count, list } from '../../lib/text.ts';
-import type { FollowerCounts, ParityChange } from '../measure/compare-parity.ts';
-import { type Change, nameOfFigure } from '../measure/compare-runs.ts';
+import type { FollowerCounts, ParityChange } from '../analysis/compare-parity.ts';
+import { type Change, nameOfFigure } from '../analysis/compare-runs.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 

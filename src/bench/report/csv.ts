@@ -2,8 +2,8 @@
  * Results as flat rows, for spreadsheets and `-o csv|ndjson`. The names of the members are those of the JSON document, where nested ones
  * are joined by `_`. Figures are not rounded here.
  */
-import { METRICS, rowOfReads } from '../measure/metrics.ts';
-import type { BenchResult, QuorumResult, RunResult } from '../measure/result-schema.ts';
+import { METRICS, rowOfReads } from '../analysis/metrics.ts';
+import type { BenchResult, QuorumResult, RunResult } from '../analysis/result-schema.ts';
 import type { RawRequest } from './input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
 

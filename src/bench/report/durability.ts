@@ -6,7 +6,7 @@
  */
 
 import { count } from '../../lib/text.ts';
-import type { DurabilityResult, DurabilityRow, LossRow } from '../measure/result-schema.ts';
+import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
 import { intervalBars, labelsBeside, lines, namesBeside, type Point, type Series } from './charts/series.ts';

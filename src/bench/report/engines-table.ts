@@ -1,5 +1,5 @@
 /** The table of `bench` with several engines: the mean latency of each store, with one row per quorum. */
-import type { BenchResult } from '../measure/result-schema.ts';
+import type { BenchResult } from '../analysis/result-schema.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
 import { factsOf } from './sweep-analysis.ts';

@@ -1,7 +1,7 @@
 /** Texts for figures, lists and counts that tables, charts and sentences share. */
 import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import type { ExpectationResult } from '../measure/result-schema.ts';
+import type { ExpectationResult } from '../analysis/result-schema.ts';
 
 /** Formats a number with three significant digits and no unit. */
 export function figure(value: number): string {

@@ -3,7 +3,7 @@
  */
 
 import type { Sample } from '../../store/client/sample.ts';
-import type { RunResult } from '../measure/result-schema.ts';
+import type { RunResult } from '../analysis/result-schema.ts';
 
 export interface ReportInput {
   readonly result: RunResult;

@@ -7,8 +7,8 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
-import { rowOfReads } from '../measure/metrics.ts';
-import type { BenchResult, Mark, QuorumResult } from '../measure/result-schema.ts';
+import { rowOfReads } from '../analysis/metrics.ts';
+import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
 import { columnsOf, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';

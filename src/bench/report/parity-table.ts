@@ -5,9 +5,9 @@
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
-import { followersOf } from '../measure/metrics.ts';
-import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../measure/result-schema.ts';
-import { INTERRUPTED } from '../measure/run-verdict.ts';
+import { followersOf } from '../analysis/metrics.ts';
+import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../analysis/result-schema.ts';
+import { INTERRUPTED } from '../analysis/run-verdict.ts';
 import { ms } from './format.ts';
 import { raceOf, raceSentence } from './race.ts';
 import { rowsInRunOrder, sweptHeading } from './sweep.ts';

@@ -3,8 +3,8 @@
  * program-differences.ts explain what was measured.
  */
 import { capitalised, count, list, shellWord, visible } from '../../lib/text.ts';
-import { labCurveOf } from '../measure/program-curve.ts';
-import type { BenchResult, LabResult, RunResult } from '../measure/result-schema.ts';
+import { labCurveOf } from '../analysis/program-curve.ts';
+import type { BenchResult, LabResult, RunResult } from '../analysis/result-schema.ts';
 import type { Headline } from './document.ts';
 import { quorums } from './format.ts';
 import { explainDifferences } from './program-differences.ts';

@@ -1,5 +1,5 @@
-/** Shows the race between the messages of one key, which measure/reordering.ts has counted: as sentences, a table and a chart. */
-import type { BenchResult, QuorumResult } from '../measure/result-schema.ts';
+/** Shows the race between the messages of one key, which analysis/reordering.ts has counted: as sentences, a table and a chart. */
+import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
 import { barChart } from './charts/bars.ts';
 import { type Chart, COLORS, chart } from './charts/chart.ts';
 import { whole } from './format.ts';

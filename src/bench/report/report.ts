@@ -1,6 +1,6 @@
 /** Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has. */
 import { capitalised } from '../../lib/text.ts';
-import type { RunResult } from '../measure/result-schema.ts';
+import type { RunResult } from '../analysis/result-schema.ts';
 import { classify } from './classify.ts';
 import type { Headline, ReportDocument, Section } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';

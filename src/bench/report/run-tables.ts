@@ -10,7 +10,7 @@ import type {
   StalePoint,
   StaleReads,
   StepResult,
-} from '../measure/result-schema.ts';
+} from '../analysis/result-schema.ts';
 import { marksInOrder } from './charts/time-marks.ts';
 import { figure, measuredText } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';

@@ -5,8 +5,8 @@
 
 import { TRAITS } from '../../cluster/model/action.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
-import { reasonsWhere } from '../measure/caveats.ts';
-import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
+import { reasonsWhere } from '../analysis/caveats.ts';
+import type { BenchResult, Mark, QuorumResult, RunResult } from '../analysis/result-schema.ts';
 import { explainFailover, failedNodes } from './explain/failover.ts';
 import { explainCaveatsOfSweeps } from './explain/load.ts';
 import { ms, msRange } from './format.ts';

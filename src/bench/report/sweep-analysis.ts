@@ -4,9 +4,9 @@
  *
  * A rise or a fall is claimed only if it is larger than the noise of the two means that are compared.
  */
-import { followersOf, halfInterval } from '../measure/metrics.ts';
-import type { BenchResult, QuorumResult } from '../measure/result-schema.ts';
-import { followerIds, observedSlowFollower } from '../measure/slow-follower.ts';
+import { followersOf, halfInterval } from '../analysis/metrics.ts';
+import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
+import { followerIds, observedSlowFollower } from '../analysis/slow-follower.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 
 /** A row in which at least one write succeeded. */

@@ -7,7 +7,7 @@
 
 import { count, list } from '../../lib/text.ts';
 import { describeStore } from '../../store/api/store.ts';
-import type { BenchResult, Parameter, QuorumResult } from '../measure/result-schema.ts';
+import type { BenchResult, Parameter, QuorumResult } from '../analysis/result-schema.ts';
 import { quorums } from './format.ts';
 import type { TableColumn } from './table.ts';
 

@@ -8,9 +8,9 @@
 import { constants } from 'node:fs';
 import { lstat, mkdir, open, readdir, readlink, rm, rmdir, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { draftOf, replaceWhole } from '../../io/draft.ts';
 import { fileError } from '../../io/file-error.ts';
 import { host } from '../../io/host/host.ts';
+import { replaceWhole, tempFileFor } from '../../io/replace-file.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 
 /**
@@ -161,7 +161,7 @@ async function takeDirectory(dir: string): Promise<string> {
     await mkdir(dir, { recursive: true });
     const kept = (await readdir(dir)).find((file) => Object.values<string>(RUN_FILES).includes(file));
     if (kept !== undefined) throw new Error(`a directory with the ${kept} of an earlier run`);
-    const probe = draftOf(join(dir, 'probe'));
+    const probe = tempFileFor(join(dir, 'probe'));
     await writeFile(probe, '', { flag: 'wx' });
     await rm(probe);
     return dir;

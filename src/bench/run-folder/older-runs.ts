@@ -2,8 +2,8 @@
  * Adds the members that released versions stored only within sentences. The patterns describe those files, so they do not change with
  * the wording of this version.
  */
-import type { Caveat } from '../measure/caveats.ts';
-import type { Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
+import type { Caveat } from '../analysis/caveats.ts';
+import type { Mark, QuorumResult, RunResult } from '../analysis/result-schema.ts';
 
 const ENGINE_TITLE = /^(?:kvctl|PostgreSQL|MariaDB|Redis)$/;
 

@@ -18,9 +18,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { replaceWhole } from '../../io/draft.ts';
 import { attempt, fileError } from '../../io/file-error.ts';
 import { host } from '../../io/host/host.ts';
+import { replaceWhole } from '../../io/replace-file.ts';
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { REPORT_FILE } from '../report/files.ts';

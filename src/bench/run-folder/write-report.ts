@@ -5,8 +5,8 @@
 import { join } from 'node:path';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
-import { followersOf } from '../measure/metrics.ts';
-import type { QuorumResult, RunResult } from '../measure/result-schema.ts';
+import { followersOf } from '../analysis/metrics.ts';
+import type { QuorumResult, RunResult } from '../analysis/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
 import { chartPrefix, mainChartName } from '../report/charts/sweep.ts';
 import { chartsOf } from '../report/document.ts';

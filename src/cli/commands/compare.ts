@@ -1,6 +1,6 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 import { type Command, Option } from 'commander';
-import { compareParity } from '../../bench/measure/compare-parity.ts';
+import { compareParity } from '../../bench/analysis/compare-parity.ts';
 import {
   type ComparedRowData,
   compareRows,
@@ -9,8 +9,8 @@ import {
   parseLimit,
   rowsOfSamples,
   rowsOfTrials,
-} from '../../bench/measure/compare-runs.ts';
-import { isUntimed } from '../../bench/measure/metrics.ts';
+} from '../../bench/analysis/compare-runs.ts';
+import { isUntimed } from '../../bench/analysis/metrics.ts';
 import { classify } from '../../bench/report/classify.ts';
 import { comparisonSentence, comparisonTable, parityComparisonSentence, parityComparisonTable } from '../../bench/report/comparison.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';

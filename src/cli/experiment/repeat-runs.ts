@@ -6,8 +6,8 @@
  */
 
 import { join } from 'node:path';
-import { type Spread, spreadOf } from '../../bench/measure/run-variance.ts';
-import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
+import { type Spread, spreadOf } from '../../bench/analysis/run-variance.ts';
+import { describeUnmet, unmetOf } from '../../bench/analysis/run-verdict.ts';
 import { estimatedQuorums } from '../../bench/report/existing-database.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { repeatedParityTable } from '../../bench/report/parity-table.ts';

@@ -1,6 +1,6 @@
 /** Runs a plan for `bench`, `run` and `chaos`, shows its progress, and prints the result. */
 
-import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
+import { describeUnmet, unmetOf } from '../../bench/analysis/run-verdict.ts';
 import { type Experiment, runExperiment } from '../../bench/run-experiment.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import { EXIT } from '../../lib/errors.ts';

@@ -4,9 +4,9 @@
  */
 
 import type { Option } from 'commander';
-import { describeVocabulary, judge, type Lookup, parseThreshold, type Threshold } from '../../bench/measure/threshold.ts';
-import { ROW_METRICS } from '../../bench/measure/threshold-metrics.ts';
-import { withoutUnits } from '../../bench/measure/threshold-units.ts';
+import { describeVocabulary, judge, type Lookup, parseThreshold, type Threshold } from '../../bench/analysis/threshold.ts';
+import { ROW_METRICS } from '../../bench/analysis/threshold-metrics.ts';
+import { withoutUnits } from '../../bench/analysis/threshold-units.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
 import { host } from '../../io/host/host.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';

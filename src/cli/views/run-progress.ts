@@ -5,9 +5,9 @@
  * nor prevent the cluster from being removed.
  */
 
+import type { QuorumResult, RunResult } from '../../bench/analysis/result-schema.ts';
+import { hasUnexpectedFailure } from '../../bench/analysis/run-verdict.ts';
 import type { ExperimentEvent, StepProgress } from '../../bench/execute/execute-plan.ts';
-import type { QuorumResult, RunResult } from '../../bench/measure/result-schema.ts';
-import { hasUnexpectedFailure } from '../../bench/measure/run-verdict.ts';
 import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { RunObserver } from '../../bench/run-experiment.ts';

@@ -1,8 +1,8 @@
 /** The result of a benchmark, a scenario or a chaos run in each format of the command line. */
 
 import { isAbsolute, join, relative } from 'node:path';
-import type { RunResult } from '../../bench/measure/result-schema.ts';
-import { hasFindings } from '../../bench/measure/run-verdict.ts';
+import type { RunResult } from '../../bench/analysis/result-schema.ts';
+import { hasFindings } from '../../bench/analysis/run-verdict.ts';
 import { runRecords, runRows } from '../../bench/report/csv.ts';
 import type { ReportDocument } from '../../bench/report/document.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';

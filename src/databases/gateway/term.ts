@@ -6,8 +6,8 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { replaceDurably } from '../../io/draft.ts';
 import { attempt } from '../../io/file-error.ts';
+import { replaceDurably } from '../../io/replace-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 
 export interface Term {

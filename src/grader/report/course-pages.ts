@@ -6,8 +6,8 @@
 import { createHash } from 'node:crypto';
 import { accessSync, constants, lstatSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, isAbsolute, join, normalize, resolve, sep } from 'node:path';
-import { replaceWhole } from '../../io/draft.ts';
 import { fileError } from '../../io/file-error.ts';
+import { replaceWhole } from '../../io/replace-file.ts';
 import { visible } from '../../lib/text.ts';
 
 const MAX_CHARACTERS = 60;

@@ -63,8 +63,8 @@ function syncDirectoryNow(directory: string): void {
 
 /** The link is replaced atomically. It is relative, so both can be moved together. */
 function linkDirectory(link: string, directory: string): void {
-  const draft = join(dirname(link), `.${basename(link)}.${basename(directory)}`);
-  rmSync(draft, { force: true });
-  symlinkSync(basename(directory), draft);
-  renameSync(draft, link);
+  const tempFile = join(dirname(link), `.${basename(link)}.${basename(directory)}`);
+  rmSync(tempFile, { force: true });
+  symlinkSync(basename(directory), tempFile);
+  renameSync(tempFile, link);
 }

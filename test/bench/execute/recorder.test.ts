@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
 import { type ClusterFacts, Recorder, type RowMeasurements } from '../../../src/bench/execute/recorder.ts';
-import type { QuorumResult } from '../../../src/bench/measure/result-schema.ts';
 import type { ExperimentPlan, MeasureStep } from '../../../src/bench/plan/plan.ts';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
 import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';

@@ -1,11 +1,11 @@
-// Benchmarks for tests of the report. A small simulation of clients, delays and acks produces samples and traces, and measure/
+// Benchmarks for tests of the report. A small simulation of clients, delays and acks produces samples and traces, and analysis/
 // summarises them as it does for real runs. `override` changes single figures for cases that are hard to simulate.
 
-import { addSweepTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
-import { counterfactual } from '../../../src/bench/measure/counterfactual.ts';
-import type { BenchResult, Parameter, ParityColumn, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
-import { overlappingQuorums } from '../../../src/bench/measure/row-reliability.ts';
-import { summarizeRow } from '../../../src/bench/measure/summarize-row.ts';
+import { addSweepTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
+import { counterfactual } from '../../../src/bench/analysis/counterfactual.ts';
+import type { BenchResult, Parameter, ParityColumn, QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import { overlappingQuorums } from '../../../src/bench/analysis/row-reliability.ts';
+import { summarizeRow } from '../../../src/bench/analysis/summarize-row.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
 import { cdfKth } from '../../../src/bench/stats/order-statistic.ts';

@@ -1,7 +1,7 @@
 /** What holds for all charts. testdata/charts.txt has what one of each kind draws. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Mark } from '../../../src/bench/measure/result-schema.ts';
+import type { Mark } from '../../../src/bench/analysis/result-schema.ts';
 import { roundUp, spreadLabels } from '../../../src/bench/report/charts/axes.ts';
 import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts';
 import { thinOut, timeChart } from '../../../src/bench/report/charts/time.ts';

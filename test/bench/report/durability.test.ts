@@ -1,7 +1,7 @@
 /** The conclusion, the table and the charts of durability runs. */
 
 import { expect, test } from 'vitest';
-import { type DurabilityTrial, durabilityOf } from '../../../src/bench/measure/durability.ts';
+import { type DurabilityTrial, durabilityOf } from '../../../src/bench/analysis/durability.ts';
 import {
   durabilityChart,
   durabilityFinding,

@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 import { z } from 'zod';
-import type { Mark, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
+import type { Mark, QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
 import { explainFailover } from '../../../src/bench/report/explain/failover.ts';
 import { latencyTable } from '../../../src/bench/report/latency-tables.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';

@@ -3,9 +3,9 @@
  * golden/sentences/headlines.txt has those of benchmarks.
  */
 import { expect, test } from 'vitest';
-import { reliabilityOf } from '../../../src/bench/measure/caveats.ts';
-import { computeTradeoffs, type QuorumCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
-import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
+import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
+import { computeTradeoffs, type QuorumCost } from '../../../src/bench/analysis/quorum-tradeoffs.ts';
+import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { reportHtml } from '../../../src/bench/report/files.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf, headlineOf, withHeadline } from '../../../src/bench/report/report.ts';

@@ -1,6 +1,6 @@
 /** The last line of a run whose rows have caveats. */
 import { expect, test } from 'vitest';
-import { reliabilityOf } from '../../../src/bench/measure/caveats.ts';
+import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
 import { loadVerdict } from '../../../src/bench/report/kinds/loads.ts';
 import { makeBenchRun } from './run-fixture.ts';
 

@@ -8,8 +8,8 @@ import type {
   RunResult,
   StaleReads,
   StepResult,
-} from '../../../src/bench/measure/result-schema.ts';
-import { type StaleRead, stalePoints } from '../../../src/bench/measure/stale-reads.ts';
+} from '../../../src/bench/analysis/result-schema.ts';
+import { type StaleRead, stalePoints } from '../../../src/bench/analysis/stale-reads.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
 import { rawInput } from '../../../src/bench/run-folder/write-report.ts';

@@ -1,10 +1,13 @@
 /** The safety contract of docs/engines.md, in states that only a database has. The cases of a database share a cluster with two replicas. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { traitsOf } from '../../../src/databases/traits.ts';
+import { Home } from '../../cli/kvctl.ts';
+import { SHELL_GUARDS } from '../../docs/guarded-shell.ts';
 import { type Cluster, PATIENT, sharedCluster } from './cluster.ts';
 import { OPEN_SESSION, type Session } from './sessions.ts';
 
@@ -39,7 +42,9 @@ async function downAndUp(): Promise<void> {
 async function readCopy(database: Database, directory: string): Promise<string> {
   const [, section = ''] = readFileSync(join(packageRoot, 'docs', 'repair.md'), 'utf8').split(`**${traitsOf(database).title}.**`);
   const [, script] = section.split(/```(?:sh)?\n/);
-  return (await execa('sh', ['-c', `${script}`], { env: { COPY: directory } })).stdout;
+  using home = new Home();
+  const options = { env: { COPY: directory, HOME: home.path }, timeout: 120_000 };
+  return (await execa('sh', ['-c', `${SHELL_GUARDS}\n${script}`], options)).stdout;
 }
 
 function testReplacedData(database: Database): void {

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { replaceDurably } from '../../../src/io/draft.ts';
 import { host } from '../../../src/io/host/host.ts';
 import type { ProcessIdentity } from '../../../src/io/host/types.ts';
 import { markerDirectory } from '../../../src/io/host/windows-processes.ts';
 import { removePath } from '../../../src/io/private-files.ts';
 import { findProcess, isThisMachine, sameProcess, signalProcess, thisMachine, thisProcess } from '../../../src/io/process.ts';
+import { replaceDurably } from '../../../src/io/replace-file.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { isWindows } from '../../support/windows.ts';
 

@@ -1,5 +1,5 @@
 /** The axes of charts, and the positions of labels beside points. */
-import type { Parameter } from '../../measure/result-schema.ts';
+import type { Parameter } from '../../analysis/result-schema.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import { fitted, onAxis, SIZE, UPRIGHT_TITLE } from './chart.ts';
 

@@ -1,5 +1,5 @@
 /** Bar charts of throughput, of the state of the replicas at the last answer, and of how long no write succeeded. */
-import { followersOf, isUntimed } from '../../measure/metrics.ts';
+import { followersOf, isUntimed } from '../../analysis/metrics.ts';
 import { figure, ms } from '../format.ts';
 import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
 import { type Facts, NEARLY_EQUAL } from '../sweep-analysis.ts';

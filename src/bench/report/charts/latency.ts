@@ -1,6 +1,6 @@
 /** The line chart of latency against the write quorum, or against another parameter of a sweep. */
 import { capitalised } from '../../../lib/text.ts';
-import { halfInterval } from '../../measure/metrics.ts';
+import { halfInterval } from '../../analysis/metrics.ts';
 import { caveatSuffix, describeStep } from '../explain/latency.ts';
 import { ms, short } from '../format.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';

@@ -1,5 +1,5 @@
 /** The chart of a scenario that swept the quorum in several situations: a line for each, and a cross where every write failed. */
-import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
+import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { ms } from '../format.ts';
 import { comparedSweeps, isAboutGaps, situationName } from '../situations.ts';
 import { factsOf } from '../sweep-analysis.ts';

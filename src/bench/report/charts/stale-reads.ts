@@ -1,5 +1,5 @@
 /** The chart of stale reads: the share of reads at a follower that miss a write, by the time since the write was acknowledged. */
-import type { StalePoint, StaleReads } from '../../measure/result-schema.ts';
+import type { StalePoint, StaleReads } from '../../analysis/result-schema.ts';
 import { figure, ms, percent } from '../format.ts';
 import { roundUp } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, UPRIGHT_TITLE } from './chart.ts';

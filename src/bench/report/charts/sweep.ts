@@ -1,5 +1,5 @@
 /** The charts of a sweep: an overview, and each of its panels as a chart of its own. */
-import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
+import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { slug } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';

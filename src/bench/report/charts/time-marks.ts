@@ -6,7 +6,7 @@
  */
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
-import type { Mark, RunResult } from '../../measure/result-schema.ts';
+import type { Mark, RunResult } from '../../analysis/result-schema.ts';
 import { short } from '../format.ts';
 import { nameRows, rowsInRunOrder } from '../sweep.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, TEXT, widthOf } from './chart.ts';

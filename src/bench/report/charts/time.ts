@@ -6,7 +6,7 @@
 
 import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
-import type { Mark, RunResult } from '../../measure/result-schema.ts';
+import type { Mark, RunResult } from '../../analysis/result-schema.ts';
 import { ms } from '../format.ts';
 import type { RawRequest as TimePoint } from '../input.ts';
 import { roundUp, ticksTo } from './axes.ts';

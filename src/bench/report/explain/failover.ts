@@ -9,7 +9,7 @@ import { TRAITS } from '../../../cluster/model/action.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { capitalised, count, list } from '../../../lib/text.ts';
-import type { Mark } from '../../measure/result-schema.ts';
+import type { Mark } from '../../analysis/result-schema.ts';
 import { msRange } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';

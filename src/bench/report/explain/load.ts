@@ -1,6 +1,6 @@
 /** Sentences about the load: why writes failed, and which rows cannot be trusted. */
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { shownReasons } from '../../measure/caveats.ts';
+import { shownReasons } from '../../analysis/caveats.ts';
 import type { Facts } from '../sweep-analysis.ts';
 
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {

@@ -3,7 +3,7 @@
  * files of this directory.
  */
 import { count, list } from '../../../lib/text.ts';
-import type { BenchResult, RunResult, StaleReads } from '../../measure/result-schema.ts';
+import type { BenchResult, RunResult, StaleReads } from '../../analysis/result-schema.ts';
 import { staleFinding } from '../charts/stale-reads.ts';
 import { ms, percent } from '../format.ts';
 import { type Facts, factsOf } from '../sweep-analysis.ts';

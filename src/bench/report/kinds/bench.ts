@@ -1,5 +1,5 @@
 /** The report of `bench` on a cluster that kvctl has started. */
-import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
+import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';

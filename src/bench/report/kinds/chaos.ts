@@ -1,7 +1,7 @@
 /** The report of `chaos`. Its result is the verdict of the checkers. */
 import { capitalised, count } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
-import type { ChaosResult, RunResult } from '../../measure/result-schema.ts';
+import type { ChaosResult, RunResult } from '../../analysis/result-schema.ts';
 import { timeChart } from '../charts/time.ts';
 import { type Block, chartBlocks, listBlocks, tableBlock, titledBlocks } from '../document.ts';
 import type { ReportInput } from '../input.ts';

@@ -1,7 +1,7 @@
 /** The report of `bench --database`. A terminal begins with its headline, because an outage of the database matters more than any table. */
 import type { Advice } from '../../../databases/advice/topology.ts';
-import { existingAdvice } from '../../measure/advice.ts';
-import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../measure/result-schema.ts';
+import { existingAdvice } from '../../analysis/advice.ts';
+import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../analysis/result-schema.ts';
 import { ESTIMATE_MARK, estimateNote } from '../advice-tables.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, titledBlocks } from '../document.ts';
 import {

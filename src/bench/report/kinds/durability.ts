@@ -1,5 +1,5 @@
 /** The report of `bench --durability`. A terminal begins with its headline, which introduces the chart. */
-import type { DurabilityResult, RunResult } from '../../measure/result-schema.ts';
+import type { DurabilityResult, RunResult } from '../../analysis/result-schema.ts';
 import { chartBlocks, tableBlock, textBlocks } from '../document.ts';
 import { durabilityChart, durabilitySentence, durabilityTable, durabilityTerminalChart } from '../durability.ts';
 import { DURABILITY_TERMS, TIME_TERMS } from '../method.ts';

@@ -1,6 +1,6 @@
 /** The report of `bench` with several engines. */
 import { list } from '../../../lib/text.ts';
-import type { RunResult } from '../../measure/result-schema.ts';
+import type { RunResult } from '../../analysis/result-schema.ts';
 import { enginesChart } from '../charts/engines.ts';
 import { chartBlocks, headlineFrom, titledBlocks } from '../document.ts';
 import { enginesTable } from '../engines-table.ts';

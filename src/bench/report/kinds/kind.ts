@@ -1,7 +1,7 @@
 /** What a kind of run contributes to its report, and the parts that all kinds share. */
 import { count } from '../../../lib/text.ts';
-import type { ExpectationResult, RunResult } from '../../measure/result-schema.ts';
-import { describeGot } from '../../measure/run-verdict.ts';
+import type { ExpectationResult, RunResult } from '../../analysis/result-schema.ts';
+import { describeGot } from '../../analysis/run-verdict.ts';
 import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
 import type { ReportInput } from '../input.ts';
 import { expectationsTable } from '../run-tables.ts';

@@ -1,7 +1,7 @@
 /** The parts of a report that every run with loads has: its charts, the parity table, the details of each sweep, and its verdict. */
 import { count } from '../../../lib/text.ts';
-import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
-import { hasFailedWrites, unmetOf } from '../../measure/run-verdict.ts';
+import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { hasFailedWrites, unmetOf } from '../../analysis/run-verdict.ts';
 import type { Chart } from '../charts/chart.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { type Block, chartBlocks, type Line, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';

@@ -1,5 +1,5 @@
 /** The report of `bench` on a user's own program. */
-import type { LabResult, RunResult } from '../../measure/result-schema.ts';
+import type { LabResult, RunResult } from '../../analysis/result-schema.ts';
 import { type Block, chartBlocks, headlineFrom, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { ReportInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';

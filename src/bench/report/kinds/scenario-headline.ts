@@ -1,7 +1,7 @@
 /** The headline of a scenario: the step or the expectation that failed, or else what the scenario showed. */
 import { count } from '../../../lib/text.ts';
-import type { RunResult } from '../../measure/result-schema.ts';
-import { describeGot } from '../../measure/run-verdict.ts';
+import type { RunResult } from '../../analysis/result-schema.ts';
+import { describeGot } from '../../analysis/run-verdict.ts';
 import { type Headline, headlineFrom } from '../document.ts';
 import { concludeSweep, explainStale, explainSteps } from '../explain/run.ts';
 import { findingOf } from '../situations.ts';

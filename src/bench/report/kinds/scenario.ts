@@ -1,6 +1,6 @@
 /** The report of `run`. scenario-headline.ts chooses its headline. */
-import type { BenchResult, RunResult, StaleReads } from '../../measure/result-schema.ts';
-import { hasUnexpectedFailure } from '../../measure/run-verdict.ts';
+import type { BenchResult, RunResult, StaleReads } from '../../analysis/result-schema.ts';
+import { hasUnexpectedFailure } from '../../analysis/run-verdict.ts';
 import type { Chart } from '../charts/chart.ts';
 import { situationsChart } from '../charts/situations.ts';
 import { staleReadsChart } from '../charts/stale-reads.ts';

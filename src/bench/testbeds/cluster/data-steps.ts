@@ -9,9 +9,9 @@ import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { pollFor, sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
+import { judge } from '../../analysis/threshold.ts';
+import { type WaitMetrics, waitMetrics } from '../../analysis/threshold-metrics.ts';
 import type { StepOutcome } from '../../execute/execute-plan.ts';
-import { judge } from '../../measure/threshold.ts';
-import { type WaitMetrics, waitMetrics } from '../../measure/threshold-metrics.ts';
 import type { DataExpectation, DataStep, ParityStep, WaitStep } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
 

@@ -19,7 +19,7 @@ import { delaysOf } from '../../../lib/delay-plan.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { NodeStatus, PromoteResponse, WriteResponse } from '../../../store/api/api.ts';
-import type { DurabilityTrial } from '../../measure/durability.ts';
+import type { DurabilityTrial } from '../../analysis/durability.ts';
 import type { DurabilityStep, PlannedTrial } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
 

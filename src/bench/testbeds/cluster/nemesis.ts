@@ -12,7 +12,7 @@ import type { ActionResult } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { ChaosFault } from '../../measure/result-schema.ts';
+import type { ChaosFault } from '../../analysis/result-schema.ts';
 import { type ChaosSchedule, type Episode, type Fault, retargetFault } from '../../plan/chaos-schedule.ts';
 
 interface NemesisOptions {

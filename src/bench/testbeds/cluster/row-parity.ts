@@ -12,8 +12,8 @@ import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { tryCompareReplicas, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { QuorumResult } from '../../measure/result-schema.ts';
-import type { LackedKey, TraceParity } from '../../measure/trace-parity.ts';
+import type { QuorumResult } from '../../analysis/result-schema.ts';
+import type { LackedKey, TraceParity } from '../../analysis/trace-parity.ts';
 import type { StepContext } from './step-context.ts';
 import type { TimedLoad } from './timed-load.ts';
 

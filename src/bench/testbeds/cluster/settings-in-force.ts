@@ -4,8 +4,8 @@ import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
+import type { Caveat } from '../../analysis/caveats.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
-import type { Caveat } from '../../measure/caveats.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 
 /** The settings in force, according to the leader. */

@@ -6,8 +6,8 @@ import { host } from '../../../io/host/host.ts';
 import { commandLine } from '../../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../../store/api/api.ts';
 import type { StoreName } from '../../../store/api/store.ts';
+import type { Caveat } from '../../analysis/caveats.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
-import type { Caveat } from '../../measure/caveats.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 
 /** The databases whose commits wait for a sync. They do not report its duration, so their disk is measured directly. */

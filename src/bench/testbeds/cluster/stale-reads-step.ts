@@ -12,7 +12,7 @@ import { formatDelayMap } from '../../../lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import { LoadConnection } from '../../../store/client/load-client.ts';
 import { isNewer, parseVersion, ZERO } from '../../../store/core/version.ts';
-import { type StaleRead, stalePoints } from '../../measure/stale-reads.ts';
+import { type StaleRead, stalePoints } from '../../analysis/stale-reads.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { traceSince } from './measure-step.ts';
 import { settleTimeoutMs } from './row-parity.ts';

@@ -6,8 +6,8 @@ import type { Setting, SettingLatency } from '../../../databases/advice/topology
 import type { ExternalDatabase, FoundDatabase } from '../../../databases/existing.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf } from '../../../store/client/sample.ts';
-import { type ObservedWrite, waitFor } from '../../measure/forecast-from-lag.ts';
-import type { QuorumResult } from '../../measure/result-schema.ts';
+import { type ObservedWrite, waitFor } from '../../analysis/forecast-from-lag.ts';
+import type { QuorumResult } from '../../analysis/result-schema.ts';
 import { mean } from '../../stats/statistics.ts';
 
 export interface Observation {

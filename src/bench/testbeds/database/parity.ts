@@ -7,8 +7,8 @@ import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-sche
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import type { ExistingReplica, Lags } from '../../../databases/existing.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { type ObservedWrite, waitFor } from '../../measure/forecast-from-lag.ts';
-import type { QuorumResult } from '../../measure/result-schema.ts';
+import { type ObservedWrite, waitFor } from '../../analysis/forecast-from-lag.ts';
+import type { QuorumResult } from '../../analysis/result-schema.ts';
 
 export interface DatabaseParity {
   readonly atLastAck: readonly ParityRow[];

@@ -4,7 +4,7 @@ import type { FoundDatabase } from '../../../databases/existing.ts';
 import { levelNameOf } from '../../../databases/traits.ts';
 import { count, visible } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { judge, type Threshold } from '../../measure/threshold.ts';
+import { judge, type Threshold } from '../../analysis/threshold.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../../plan/load.ts';
 import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../../plan/plan.ts';
 import { DEFAULT_WARM_UP_WRITES } from '../../plan/warm-up.ts';

@@ -6,7 +6,7 @@ import type { ParityReason, ParityRow } from '../../../cluster/model/parity-sche
 import { Api, type Reading } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LabNode } from '../../../labs/servers.ts';
-import type { LabResult } from '../../measure/result-schema.ts';
+import type { LabResult } from '../../analysis/result-schema.ts';
 import type { LabWrite } from './writes.ts';
 
 export interface ComparedReplicas {

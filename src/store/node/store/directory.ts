@@ -38,13 +38,13 @@ export async function lockDirectory(dataDir: string): Promise<FileLock> {
 }
 
 /**
- * Resolves when the new file is durable. After a crash, the file has either the old or the new text. The draft has a fixed name, so that
+ * Resolves when the new file is durable. After a crash, the file has either the old or the new text. The temporary file has a fixed name, so that
  * crashes leave only one; calls for the same file must therefore not overlap.
  */
 export async function replaceFile(file: string, text: string): Promise<void> {
-  const draft = `${file}.new`;
-  await writeFile(draft, text, { mode: 0o600, flush: isFsyncEnabled() });
-  await rename(draft, file);
+  const tempFile = `${file}.new`;
+  await writeFile(tempFile, text, { mode: 0o600, flush: isFsyncEnabled() });
+  await rename(tempFile, file);
   if (isFsyncEnabled()) await host.syncRename(file);
 }
 

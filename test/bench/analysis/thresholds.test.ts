@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import type { QuorumResult, StalePoint } from '../../../src/bench/measure/result-schema.ts';
-import { judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/measure/threshold.ts';
+import type { QuorumResult, StalePoint } from '../../../src/bench/analysis/result-schema.ts';
+import { judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/analysis/threshold.ts';
 import {
   PARITY_METRICS,
   parityMetrics,
@@ -14,7 +14,7 @@ import {
   staleMetrics,
   WAIT_METRICS,
   waitMetrics,
-} from '../../../src/bench/measure/threshold-metrics.ts';
+} from '../../../src/bench/analysis/threshold-metrics.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';

@@ -8,7 +8,7 @@ import {
   parseLimit,
   rowsOfSamples,
   rowsOfTrials,
-} from '../../../src/bench/measure/compare-runs.ts';
+} from '../../../src/bench/analysis/compare-runs.ts';
 import { comparisonSentence, comparisonTable } from '../../../src/bench/report/comparison.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { command, text } from '../../support/datadriven/command.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { spreadOf } from '../../../src/bench/measure/run-variance.ts';
+import { spreadOf } from '../../../src/bench/analysis/run-variance.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 
 test('runs that differ are compared by their means, row by row', () => {

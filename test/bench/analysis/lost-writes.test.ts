@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { LostWrites } from '../../../src/bench/measure/lost-writes.ts';
+import { LostWrites } from '../../../src/bench/analysis/lost-writes.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 
 interface Write {

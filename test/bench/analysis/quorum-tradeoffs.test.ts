@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { addTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
-import { computeTradeoffs, databaseSettings, type MeasuredCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
-import { recommend } from '../../../src/bench/measure/recommendation.ts';
-import type { QuorumTradeoffs, RunResult } from '../../../src/bench/measure/result-schema.ts';
-import { slowFollower } from '../../../src/bench/measure/slow-follower.ts';
+import { addTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
+import { computeTradeoffs, databaseSettings, type MeasuredCost } from '../../../src/bench/analysis/quorum-tradeoffs.ts';
+import { recommend } from '../../../src/bench/analysis/recommendation.ts';
+import type { QuorumTradeoffs, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { slowFollower } from '../../../src/bench/analysis/slow-follower.ts';
 import { recordedDelays } from '../../../src/lib/delay-plan.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';

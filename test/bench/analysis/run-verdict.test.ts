@@ -1,7 +1,7 @@
 // Tests the verdict of a run and its reason, which follow one rule for benchmarks, scenarios, durability runs and chaos.
 import { expect, test } from 'vitest';
-import type { ChaosResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
-import { conclude, type Ending } from '../../../src/bench/measure/run-verdict.ts';
+import type { ChaosResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { conclude, type Ending } from '../../../src/bench/analysis/run-verdict.ts';
 import { makeDurability } from '../report/durability-fixture.ts';
 import { lookOf, makeBenchRun, makeRun, NOTHING } from '../report/run-fixture.ts';
 

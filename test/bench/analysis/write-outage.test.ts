@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { longestGap } from '../../../src/bench/measure/write-outage.ts';
+import { longestGap } from '../../../src/bench/analysis/write-outage.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 
 function write(dueMs: number, endMs: number, ok = true): Sample {

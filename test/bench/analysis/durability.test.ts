@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type DurabilityTrial, durabilityOf, durabilityRow } from '../../../src/bench/measure/durability.ts';
+import { type DurabilityTrial, durabilityOf, durabilityRow } from '../../../src/bench/analysis/durability.ts';
 import type { Distribution } from '../../../src/lib/distribution.ts';
 import { makeDurabilityRun, makeTrials } from '../report/durability-fixture.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { METRICS } from '../../../src/bench/measure/metrics.ts';
-import { summarizeRow } from '../../../src/bench/measure/summarize-row.ts';
+import { METRICS } from '../../../src/bench/analysis/metrics.ts';
+import { summarizeRow } from '../../../src/bench/analysis/summarize-row.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 
