@@ -30,7 +30,7 @@ const VARYING: readonly RegExp[] = [
   /(?<=127\.0\.0\.1:|\bpid |: got |PostgreSQL |"lag_records":|"follower_acks":)\d[\d.]*/g,
   /(?<=\band )\d followers?(?= \()/g,
   /(?<![\d.])\d{1,9}\.\d{3,20}/g,
-  /(?<=Otherwise, | would have left |runs\/)\d[\d,TZ]*/g,
+  /(?<=Without versions, | would have left |runs\/)\d[\d,TZ]*/g,
 ];
 
 /** A number with its sign and marks, a dash in its place, or the state of a follower. */
