@@ -3,10 +3,12 @@
  *
  * Invariant: the copies of a node are numbered directories beside its data directory, and kvctl neither overwrites nor removes one.
  */
+
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, readdirSync, renameSync } from 'node:fs';
 import { copyFile, open, readdir, stat, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { host } from '../io/host/host.ts';
 import { makePrivateDirectory, removePath } from '../io/private-files.ts';
 import type { EngineOptions } from './engine.ts';
 
@@ -37,8 +39,11 @@ export async function collectCopies(dataDir: string, fill: (temporary: string) =
   try {
     makePrivateDirectory(temporary);
     for (const directory of await fill(temporary)) {
-      for (const path of await listFiles(directory)) await open(path, 'r+').then((file) => file.sync().finally(() => file.close()));
+      const files = await listFiles(directory);
+      for (const path of files) await open(path, 'r+').then((file) => file.sync().finally(() => file.close()));
+      for (const parent of new Set([directory, ...files.map((path) => dirname(path))])) await host.syncDirectory(parent);
       moveAside(dataDir, directory);
+      await host.syncDirectory(dirname(dataDir));
     }
   } finally {
     removePath(temporary);

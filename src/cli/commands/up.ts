@@ -81,12 +81,10 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   };
   const tookMs = performance.now() - startMs;
   context.out.result({ table: () => describeOutcome(context, spec, outcome, tookMs), json, rows: nodes });
-  if (state.spec.fsync === false) {
-    const [down, start] = ['down', 'up'].map((command) => suggest(command, nameOption(state.name)));
+  if (state.spec.fsync === false)
     context.out.warn(
-      `this temporary cluster of another command runs without fsync: for durable writes, use ${down} and ${start} after that command`,
+      'this is the temporary cluster of another command, which runs without fsync and will be deleted: to keep data, choose another name with -n',
     );
-  }
   for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
 }
 

@@ -158,6 +158,8 @@ async function startCluster(request: ClusterStart, options: LaunchOptions): Prom
       // The nodes of a cluster with data keep running, because `promote` and `restart --purge` need them for a repair.
       if (reused !== null && reused.born_at !== null && isNotReady(error)) {
         await waitForSurvivors({ state: loadState(spec.name, paths.home), wanted: idsOf(reused), stoppedAt: null }, deadlineMs, options);
+        // The error of the start says more than one of this attempt.
+        if (request.isQuorumExplicit) await setQuorumIfOpen(loadState(spec.name, paths.home), options).catch(() => undefined);
         throw error;
       }
       options.onStep?.('stopping what was started');
@@ -178,6 +180,11 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   // Nodes with data have stored a quorum, which takes precedence over their environment.
   if (isQuorumExplicit) await setSpecQuorum(started.state, leader);
   return recordReady(await withQuorumInForce(started.state, options), leader, paths);
+}
+
+async function setQuorumIfOpen(state: ClusterState, { signal }: LaunchOptions): Promise<void> {
+  const { leader } = await findLeader(state, { timeoutMs: SURVIVORS_READY_TIMEOUT_MS, signal });
+  if (leader?.phase === 'open') await setSpecQuorum(state, leader.node);
 }
 
 function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): void {

@@ -1,9 +1,11 @@
 /** Carries out the actions of the page with the functions of the command line, and returns the equivalent command. */
+
 import { z } from 'zod';
 import { type ChangeTarget, changeNetwork, changeQuorum, promote, type Recorded } from '../../cluster/admin/change-settings.ts';
 import { heal, partition } from '../../cluster/faults/partitions.ts';
 import { kill, pause, resume } from '../../cluster/faults/process-faults.ts';
 import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { restart } from '../../cluster/lifecycle/up-down-restart.ts';
 import { nodesOf, type PageAction } from '../../cluster/model/action.ts';
@@ -128,6 +130,7 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
     return changeNetwork(await atLeader(), { nodes: linkChanges(action.change, [selected]) }).then(printWarning);
   }
   const ids = [at(id).node.id];
+  if (action.kind === 'promote') printWarning({ warning: noCopyWarning(cluster) });
   if (action.kind === 'promote') return promote(at(id), { force: action.isForced ?? false, timeout_ms: PROMOTE_MS }).then(printWarning);
   if (action.kind === 'partition') return partition(cluster, [ids], { signal });
   if (action.kind === 'heal') return heal(cluster, [ids], { signal });
@@ -138,7 +141,7 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
     case 'kill':
       return kill(cluster.name, ids, 'SIGKILL', { signal });
     case 'restart':
-      return restart(cluster.name, ids, { signal, entry });
+      return restart(cluster.name, ids, { signal, entry, onLoss: warn });
     case 'pause':
       return pause(cluster.name, ids, { signal });
     case 'resume':

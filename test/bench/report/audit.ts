@@ -64,7 +64,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     (_, experiment) => range(0, experiment.followers).every((quorum) => tolerated(experiment, quorum) === 0),
   ],
   conclusion: [
-    String.raw`(?:Inconclusive: t|T)he mean latency (?:rises|falls) from (${TIME}) at quorum (\d+) to (${TIME}) at quorum (\d+)\.`,
+    String.raw`(?:Inconclusive: t|T)he mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.`,
     ([from, low, to, high], experiment) =>
       isTime(from, meanOf(loadAt(experiment, Number(low)))) && isTime(to, meanOf(loadAt(experiment, Number(high)))),
   ],
@@ -151,7 +151,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     },
   ],
   notAtEveryStep: [
-    String.raw`(?:Inconclusive: f|F)rom quorum (\d+) to quorum (\d+) latency (rises|falls) by ${TIME}, but not at every step`,
+    String.raw`(?:Inconclusive: f|F)rom quorum (\d+) to quorum (\d+) latency (rises|falls) by ${TIME}(?: \(\?\))?, but not at every step`,
     ([from, to, direction], experiment) => {
       const means = measured(experiment)
         .filter(({ quorum }) => quorum >= Number(from) && quorum <= Number(to))

@@ -29,6 +29,8 @@ import type { StartedNode, StartOptions } from '../driver.ts';
 const ANSWER_MS = 5_000;
 /** How long members that have just been started may take to elect a leader, in ms. */
 const ELECTION_MS = 25_000;
+/** How long a primary may take to read its whole log. */
+const READ_LOG_MS = 120_000;
 const POLL_MS = 100;
 
 /** The gateway records the primary in this file. It is deleted with the data. */
@@ -84,14 +86,17 @@ export async function findStuck(state: ClusterState, paths: ClusterPaths, restar
   return ids;
 }
 
-/** Accepts a primary that does not respond, because only a forced purge gets here without a leader. */
+/** Accepts an unknown result only from a primary that is not open, because only a forced purge gets here without a leader. */
 async function requireWholeLog(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void> {
   const engine = new (await DATABASES[state.spec.store as EngineName].engine())(engineOptions(state, paths));
-  const asked = engine.control?.canRefill?.(requireTerm(state, paths).primary);
-  const canRefill = asked && (await tryWithin(ANSWER_MS, asked));
+  const asked = engine.control?.canRefill?.(requireTerm(state, paths).primary).catch(() => null);
+  const { id, url } = primaryOf(state, paths);
+  const isOpen = asked !== undefined && (await new KvClient().status(url).catch(() => null))?.phase === 'open';
+  const canRefill = asked && (await tryWithin(isOpen ? READ_LOG_MS : ANSWER_MS, asked));
   engine.close();
+  if (canRefill === null && isOpen)
+    throw new KvctlError('node_failed', `nothing was deleted, because the log of ${id} could not be checked: try again`, { nodes: ids });
   if (canRefill !== false) return;
-  const { id } = primaryOf(state, paths);
   const names = ids.join(', ');
   const restart = suggest(`restart ${[id, ...ids].join()}`, nameOption(state.name));
   const remedy =
