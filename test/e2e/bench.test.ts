@@ -1,4 +1,5 @@
 /** `kvctl bench` as a process that gets signals, and on nodes that are killed. test/cli/running.integration.test.ts has its options, and what it restores. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { expect, test } from 'vitest';
 import type { BenchResult } from '../../src/bench/analysis/result-schema.ts';
 import { listNames, loadState } from '../../src/cluster/state/state-file.ts';
 import { isListening } from '../../src/io/listening.ts';
+import { changeClusterState, writeClusterState } from '../cli/cluster-state.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import { finished, KVCTL, MEASURED, NODE } from '../cli/kvctl.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
@@ -48,7 +50,7 @@ test('Ctrl-C in the middle ends with 105, keeps and prints what was measured, an
   expect(new Set(readFileSync(fileOf('samples.ndjson'), 'utf8').match(/"ok":\w+/g))).toEqual(new Set(['"ok":true']));
 });
 
-test('a closed terminal ends it like Ctrl-C, and what a kill leaves over is named by doctor and by the next run (failure 81)', async () => {
+test('a closed terminal ends it like Ctrl-C, and a killed run leaves no cluster (failure 81)', async () => {
   if (spawnSync(PSEUDO_TERMINAL, ['--version']).status === 0) {
     const command = `${NODE} ${KVCTL} bench --followers 1`;
     const terminal = spawn(PSEUDO_TERMINAL, ['-qec', command, '/dev/null'], { cwd: home.path, env: home.env() });
@@ -61,7 +63,13 @@ test('a closed terminal ends it like Ctrl-C, and what a kill leaves over is name
   await isKnown();
   child.kill('SIGKILL');
   await ended;
-  const remedy = ['down', '-n', `bench-${child.pid}`, '--purge'];
+  await until('the watchdog has removed the cluster', () => listNames(home.path).length === 0, 60_000);
+});
+
+test('doctor and the next run name a temporary cluster that has outlived its run and its watchdog', async () => {
+  writeClusterState(home.path, 'bench-1', ['n1']);
+  changeClusterState(home.path, () => ({ owner: { pid: process.pid, start_time: 'earlier' } }), 'bench-1');
+  const remedy = ['down', '-n', 'bench-1', '--purge'];
   const told = `\`kvctl ${remedy.join(' ')}\` removes it`;
   expect((await runHere(home, ['doctor'])).stdout).toContain(told);
   expect((await runHere(home, ['bench', '--out', '/dev/null/none'])).stderr).toContain(told);
