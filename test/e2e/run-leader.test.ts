@@ -83,8 +83,8 @@ test('n1 leads again if a failover has replaced it before the first step', async
     await started.client.promote(`${started.followers[0]?.url}`, {});
     return started;
   };
-  const open = (_: unknown, options: OpenOptions) => ClusterTestbed.open(plan, () => startAndReplace(options));
-  const { result } = await watch(home, async () => ({ plan, description: [], open }));
+  const openTestbed = (_: unknown, options: OpenOptions) => ClusterTestbed.open(plan, () => startAndReplace(options));
+  const { result } = await watch(home, async () => ({ plan, description: [], openTestbed }));
   expect(result.steps, result.reason).toMatchObject([{ status: 'done' }]);
   expect(started?.leader.id).toBe('n1');
 });
