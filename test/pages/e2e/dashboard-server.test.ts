@@ -147,8 +147,9 @@ describe('on a cluster that runs', () => {
     '--open gives the browser an address, because it may see other files, and no token, which others could see',
     async () => {
       const [opener, given] = [join(home.path, 'browser'), join(home.path, 'given')];
-      writeFileSync(opener, `#!/bin/sh\nprintf %s "$*" >${given}.part && mv ${given}.part ${given}\n`, { mode: 0o755 });
-      const env = { BROWSER: `no-such-browser:${opener} %s` };
+      writeFileSync(opener, `#!/bin/sh\nprintf %s "$*" >${given}.part && /bin/mv ${given}.part ${given}\n`, { mode: 0o755 });
+      // Without xdg-open, as in WSL.
+      const env = { PATH: home.path, BROWSER: `no-such-browser:${opener} %s` };
       const child = home.start(['dashboard', '--open', '--port', `${await freePorts(1)}`, '-o', 'json'], { env });
       const ended = finished(child);
       try {
