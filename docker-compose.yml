@@ -58,7 +58,8 @@ x-environment: &environment
 services:
   n1:
     <<: *node
-    pull_policy: missing
+    # docker-compose 1.29 rejects the newer name `missing`.
+    pull_policy: if_not_present
     # Only one service builds the image that all use: builders that make six of one name at once can collide.
     build:
       context: .
