@@ -129,6 +129,7 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
     ...(kMin !== null && { kMin }),
     store: storeOf(cluster),
     isFirstStart: isFirstStart(cluster, status),
+    isStarting: isStarting(cluster, status),
     hasSuccessor: failover !== null && failover.waiting_for === null,
   };
 }
@@ -137,6 +138,13 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
 function isFirstStart(cluster: Cluster, { nodes }: ClusterStatus): boolean {
   if (cluster.target !== 'remote') return cluster.born_at === null;
   return nodes.every(({ head, is_blank: isBlank }) => head === null || (isBlank === true && parseVersion(head)?.epoch === 0));
+}
+
+/** Containers have no state file. They count as new while some node responds, and none has a write or a second epoch. */
+function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean {
+  if (cluster.target !== 'remote') return cluster.born_at === null;
+  const heads = nodes.flatMap(({ head }) => head ?? []);
+  return cluster.compose !== undefined && heads.length > 0 && heads.every((head) => head === '0.0' || head === '1.0');
 }
 
 /** The state file notes who led after the last command that changed it. */

@@ -86,6 +86,8 @@ export interface SeenCluster {
   readonly hasSuccessor?: boolean;
   /** True if the cluster has never had a leader. The first one needs every node, and no promotion. */
   readonly isFirstStart?: boolean;
+  /** True for a new cluster whose processes kvctl sees. A node that runs and does not respond is probably still starting. */
+  readonly isStarting?: boolean;
 }
 
 export interface Diagnosis {
@@ -152,11 +154,16 @@ function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly N
 
 /** Returns null if the cluster can take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
-  const { leader, nodes, quorum, store } = cluster;
-  if (leader === null) {
-    const seen = ignoringStuck(cluster);
-    return markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), cluster.lastLeader);
-  }
+  const { leader, lastLeader, nodes, isStarting } = cluster;
+  const seen = ignoringStuck(cluster);
+  const diagnosis =
+    leader === null ? markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), lastLeader) : diagnoseQuorum(cluster, leader);
+  const isOnlySlow = isStarting && nodes.every((node) => isAvailable(node) || (node.condition === 'unreachable' && !node.isCut));
+  return diagnosis !== null && isOnlySlow ? { ...diagnosis, plans: [[{ kind: 'status' }]] } : diagnosis;
+}
+
+function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null {
+  const { nodes, quorum, store } = cluster;
   const followers = nodes.filter(({ id }) => id !== leader);
   const available = reachableFollowers(cluster).length;
   if (quorum <= available) return null;
