@@ -12,12 +12,15 @@ import { host } from '../io/host/host.ts';
 import { makePrivateDirectory, removePath } from '../io/private-files.ts';
 import type { EngineOptions } from './engine.ts';
 
-/** Returns the directories of a node's copies, the oldest first. Earlier versions made a single one, without a number. */
+/** Returns the directories of a node's copies, the oldest first. */
 export function listCopies(dataDir: string): string[] {
   const root = dirname(dataDir);
-  const isCopy = (name: string): boolean => name.replace(/\.\d{1,15}$/, '') === `${basename(dataDir)}.replaced`;
-  const names = existsSync(root) ? readdirSync(root).filter(isCopy) : [];
-  return names.sort((a, b) => copyNumber(a) - copyNumber(b)).map((name) => join(root, name));
+  return existsSync(root) ? selectCopies(basename(dataDir), readdirSync(root)).map((name) => join(root, name)) : [];
+}
+
+/** Returns the names of a node's copies, the oldest first. Earlier versions made a single one, without a number. */
+export function selectCopies(id: string, names: readonly string[]): string[] {
+  return names.filter((name) => name.replace(/\.\d{1,15}$/, '') === `${id}.replaced`).sort((a, b) => copyNumber(a) - copyNumber(b));
 }
 
 function copyNumber(path = ''): number {
@@ -30,21 +33,20 @@ export function moveAside(dataDir: string, directory = dataDir): void {
 }
 
 /**
- * Makes copies of a node from files that are elsewhere, and returns when these are on disk.
- * @param fill writes the files into an empty directory, and returns the directories that become copies, the oldest first
+ * Makes a copy of a node from files that are elsewhere, and returns when these are on disk.
+ * @param fill writes the files into an empty directory, and returns the directory that becomes the copy
  */
-export async function collectCopies(dataDir: string, fill: (temporary: string) => Promise<readonly string[]>): Promise<void> {
+export async function addCopy(dataDir: string, fill: (temporary: string) => Promise<string>): Promise<void> {
   const temporary = `${dataDir}.replaced.draft`;
   removePath(temporary);
   try {
     makePrivateDirectory(temporary);
-    for (const directory of await fill(temporary)) {
-      const files = await listFiles(directory);
-      for (const path of files) await open(path, 'r+').then((file) => file.sync().finally(() => file.close()));
-      for (const parent of new Set([directory, ...files.map((path) => dirname(path))])) await host.syncDirectory(parent);
-      moveAside(dataDir, directory);
-      await host.syncDirectory(dirname(dataDir));
-    }
+    const directory = await fill(temporary);
+    const files = await listFiles(directory);
+    for (const path of files) await open(path, 'r+').then((file) => file.sync().finally(() => file.close()));
+    for (const parent of new Set([directory, ...files.map((path) => dirname(path))])) await host.syncDirectory(parent);
+    moveAside(dataDir, directory);
+    await host.syncDirectory(dirname(dataDir));
   } finally {
     removePath(temporary);
   }
@@ -94,7 +96,7 @@ async function copyAside(dataDir: string, logFiles: RegExp): Promise<void> {
   const files = (await readdir(dataDir, { recursive: true })).filter((file) => logFiles.test(file));
   // A replica may connect many times before its data are replaced.
   if (await isInNewestCopy(dataDir, files)) return;
-  await collectCopies(dataDir, async (temporary) => {
+  await addCopy(dataDir, async (temporary) => {
     // A copy that fills the disk would make the other servers fail.
     const { bavail, bsize } = await statfs(dataDir);
     if ((await totalBytes(files.map((file) => join(dataDir, file)))) > bavail * bsize) throw new Error('the disk is too full');
@@ -102,7 +104,7 @@ async function copyAside(dataDir: string, logFiles: RegExp): Promise<void> {
       makePrivateDirectory(dirname(join(temporary, file)));
       await copyFile(join(dataDir, file), join(temporary, file));
     }
-    return [temporary];
+    return temporary;
   });
 }
 

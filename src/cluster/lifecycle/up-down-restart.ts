@@ -177,6 +177,7 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   const leader = await untilReady(started, options);
   await sendSettingsAfterStart(started.state, idsOf(started.state));
   if (reused === null) return recordReady(started.state, leader, paths);
+  await exportNewCopies(started, paths, options);
   // Nodes with data have stored a quorum, which takes precedence over their environment.
   if (isQuorumExplicit) await setSpecQuorum(started.state, leader);
   return recordReady(await withQuorumInForce(started.state, options), leader, paths);
@@ -185,6 +186,12 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
 async function setQuorumIfOpen(state: ClusterState, { signal }: LaunchOptions): Promise<void> {
   const { leader } = await findLeader(state, { timeoutMs: SURVIVORS_READY_TIMEOUT_MS, signal });
   if (leader?.phase === 'open') await setSpecQuorum(state, leader.node);
+}
+
+/** A failure does not undo the start, because the copies are safe where they are. */
+async function exportNewCopies({ state, wanted }: Started, paths: ClusterPaths, { onLoss }: LaunchOptions): Promise<void> {
+  const warn = ({ message }: Error): void => onLoss?.(`the volumes may have copies that \`kvctl status\` does not list: ${message}`);
+  await (await driverOf(state)).exportCopies?.(state, paths, wanted).catch(warn);
 }
 
 function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): void {
@@ -319,8 +326,10 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     driver.requireStartable?.(state, paths);
     if (options.purge) await driver.requireRefill?.(state, paths, wanted);
     const restarted = observed.filter(({ node }) => wanted.includes(node.id));
-    const stuck = options.purge ? [] : ((await driver.findStuck?.(state, paths, restarted)) ?? []);
+    const stuck = options.purge ? [] : ((await driver.prepareReseeding?.(state, paths, restarted)) ?? []);
     if (!options.purge && stuck.length < wanted.length) warnOfNoCopy(state, options);
+    // A purge would delete them, and a container of an earlier version would overwrite its copy.
+    await driver.exportCopies?.(state, paths, wanted);
     await stopNodes(state, wanted, options);
     if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
     if (options.purge) await driver.removeData(state, wanted);
@@ -342,6 +351,8 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   });
   if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
   await sendSettingsAfterStart(loadState(name, paths.home), started.wanted);
+  if ((await driverOf(started.state)).exportCopies !== undefined)
+    await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, () => exportNewCopies(started, paths, options));
   if (started.state.born_at === null)
     await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
   return started.state.nodes.filter(({ id }) => started.wanted.includes(id));

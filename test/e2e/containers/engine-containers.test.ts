@@ -6,6 +6,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import type { Copy } from '../../../src/cluster/inspect/replaced-data.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { DATABASES } from '../../../src/databases/databases.ts';
@@ -81,6 +82,17 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
     await run('promote', 'n2');
     await run('restart', 'n1', '--wait-timeout', '100s');
     await run('put', 'a', '2', '--timeout', '20s');
+  }
+  if (engine === 'postgres') {
+    const copies = async (): Promise<string[][]> =>
+      JSON.parse(await run('status', '-o', 'json')).copies.map(({ directory }: Copy) => readdirSync(directory));
+    const rejoined = expect.arrayContaining(['PG_VERSION']);
+    expect(await copies()).toEqual([rejoined]);
+    // Earlier versions left a copy without a number in the volume.
+    const volume = `--volume=${loadState(engine, home.path).nodes[0]?.data_dir}:/data`;
+    docker('run', '--rm', '--network=none', volume, 'node:24-slim', 'mkdir', '-p', '/data/n1.replaced/earlier');
+    await run('restart', 'n1', '--purge', '--wait-timeout', '100s');
+    expect(await copies()).toEqual([rejoined, ['earlier']]);
   }
   // It gets its data from the others, which etcd's members first have to take in again (failure 98).
   if (engine === 'etcd') await run('restart', 'n3', '--purge', '--wait-timeout', '100s');

@@ -1,6 +1,6 @@
 /** The safety contract of docs/engines.md, in states that only a database has. The cases of a database share a cluster with two replicas. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
@@ -170,6 +170,23 @@ describe('mariadb', () => {
     await cluster.must('restart', leader, ...PATIENT);
     expect(await cluster.repairStuck()).toHaveLength(1);
     await cluster.expectAllWrites();
+  });
+
+  test('a stuck replica that is restarted without a primary keeps a copy of its relay log', async () => {
+    await cluster.breakReplay(first);
+    await cluster.must('partition', second);
+    await cluster.execute(leader, `insert into ids values ('only-relayed')`, `delete from ids where id = 'only-relayed'`);
+    await cluster.kill(leader);
+    await cluster.startUnready(first);
+    const relayLogs = globSync(`${(await cluster.rowOf(first))?.replaced_data}/relay.*`);
+    expect(relayLogs.some((file) => readFileSync(file).includes('only-relayed'))).toBe(true);
+
+    await cluster.must('heal');
+    await cluster.must('down');
+    await cluster.run('up', '--quorum', '0', ...PATIENT);
+    expect(await cluster.statusOf(leader)).toMatchObject({ write_quorum: 0 });
+    await expect.poll(() => cluster.rowOf(first)).toHaveProperty('stuck');
+    expect(await cluster.repairStuck()).toHaveLength(1);
   });
 
   test('a replica whose binary log has lost its end does not go on with a hole in it', async () => {

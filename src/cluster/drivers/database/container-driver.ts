@@ -3,10 +3,9 @@
  * machine, as it is for a database in processes.
  */
 
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DATABASES } from '../../../databases/databases.ts';
-import { collectCopies, listCopies } from '../../../databases/replaced-data.ts';
+import { listCopies } from '../../../databases/replaced-data.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { makePrivateDirectory } from '../../../io/private-files.ts';
 import { until } from '../../../io/wait.ts';
@@ -15,18 +14,16 @@ import { isAtLeast } from '../../../lib/program-version.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { planOf } from '../../spec/node-plan.ts';
-import type { ClusterPaths } from '../../state/paths.ts';
-import type { ClusterState } from '../../state/state-file.ts';
-import { ASK_MS, observeContainers, volumesOf } from '../compose/containers.ts';
-import { docker, dockerInfo } from '../compose/docker.ts';
+import { volumesOf } from '../compose/containers.ts';
+import { dockerInfo } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
 import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { endGateway, startGateway, untilListening } from './gateway-process.ts';
-import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
+import { prepareReseeding, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
+import { exportCopies, setDataAside } from './volume-copies.ts';
 
 /** After this time the others are started without the primary, in ms. The code that waits for all nodes then reports what is missing. */
 const PRIMARY_MS = 30_000;
-const COPY_MS = 10 * 60_000;
 const POLL_MS = 50;
 /** By Docker's release notes, containers of a rootless engine can listen in the network of this machine from this version on. */
 const ROOTLESS_VERSION = '29.5';
@@ -43,8 +40,9 @@ export function containerDriver(engine: EngineName): Driver {
       state.nodes.some(({ id }) => listCopies(join(paths.dataRoot, id)).length > 0) || composeDriver.hasData(state, paths),
     requireStartable: requireTerm,
     requireRefill,
-    findStuck,
+    prepareReseeding,
     setDataAside,
+    ...(traitsOf(engine).copiesOldLeader && { exportCopies }),
     start,
     stop: (living, graceMs) => composeDriver.stop(living, Math.min(graceMs, DATABASES[engine].server.end.graceMs)),
     setConnected: async ({ name }, nodes) => {
@@ -73,23 +71,6 @@ async function requireHostNetwork(): Promise<void> {
     'expected a Docker whose containers can have the network of this machine, ' +
     `but Docker ${version} is rootless, and theirs is another: omit --target, or use a Docker that is not rootless`;
   throw new KvctlError('no_engine', message);
-}
-
-/** Copies the volumes to the cluster's directory before it removes them. */
-async function setDataAside(state: ClusterState, { dataRoot }: ClusterPaths, ids: readonly string[]): Promise<void> {
-  for (const { node, container } of await observeContainers(state)) {
-    if (!ids.includes(node.id) || container === null) continue;
-    const format = `{{range .Mounts}}{{if eq .Name "${node.data_dir}"}}{{.Destination}}{{end}}{{end}}`;
-    const volume = (await docker(['inspect', '--format', format, container.id], { timeoutMs: ASK_MS })).trim();
-    if (volume === '') throw new KvctlError('node_failed', `the container of ${node.id} lacks the volume ${node.data_dir}`);
-    await collectCopies(join(dataRoot, node.id), async (temporary) => {
-      await docker(['cp', `${container.id}:${volume}/.`, temporary], { timeoutMs: COPY_MS });
-      // PostgreSQL and MariaDB have a directory within the volume, and PostgreSQL has its earlier copies beside that.
-      const inner = join(temporary, node.id);
-      return existsSync(inner) ? [...listCopies(inner), inner] : [temporary];
-    });
-    await composeDriver.removeData(state, [node.id]);
-  }
 }
 
 async function start(options: StartOptions): Promise<readonly StartedNode[]> {

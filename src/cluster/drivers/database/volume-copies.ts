@@ -1,0 +1,54 @@
+/** Takes the data that a database's containers give up out of their volumes, to the copies in the cluster's directory. */
+
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { DATABASES } from '../../../databases/databases.ts';
+import { addCopy, selectCopies } from '../../../databases/replaced-data.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import type { EngineName } from '../../../store/api/store.ts';
+import type { ClusterPaths } from '../../state/paths.ts';
+import type { ClusterState } from '../../state/state-file.ts';
+import { ASK_MS, CHANGE_MS, observeContainers, volumesOf } from '../compose/containers.ts';
+import { docker } from '../compose/docker.ts';
+import { composeDriver } from '../compose/driver.ts';
+
+const COPY_MS = 10 * 60_000;
+
+/** See `Driver.setDataAside`. */
+export async function setDataAside(state: ClusterState, { dataRoot }: ClusterPaths, ids: readonly string[]): Promise<void> {
+  for (const { node, container } of await observeContainers(state)) {
+    if (!ids.includes(node.id) || container === null) continue;
+    const format = `{{range .Mounts}}{{if eq .Name "${node.data_dir}"}}{{.Destination}}{{end}}{{end}}`;
+    const volume = (await docker(['inspect', '--format', format, container.id], { timeoutMs: ASK_MS })).trim();
+    if (volume === '') throw new KvctlError('node_failed', `the container of ${node.id} lacks the volume ${node.data_dir}`);
+    await addCopy(join(dataRoot, node.id), async (temporary) => {
+      await docker(['cp', `${container.id}:${volume}/.`, temporary], { timeoutMs: COPY_MS });
+      // PostgreSQL and MariaDB have a directory within the volume.
+      const inner = join(temporary, node.id);
+      return existsSync(inner) ? inner : temporary;
+    });
+    await composeDriver.removeData(state, [node.id]);
+  }
+}
+
+/** See `Driver.exportCopies`. It uses containers of its own, because those of the nodes may be stopped or removed. */
+export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPaths, ids: readonly string[]): Promise<void> {
+  const existing = await volumesOf(state);
+  const nodes = state.nodes.filter(({ id, data_dir: volume }) => ids.includes(id) && existing.includes(volume as string));
+  if (nodes.length === 0) return;
+  const { image } = DATABASES[state.spec.store as EngineName].server;
+  const options = ['--rm', '--network=none', '--user=0', ...nodes.map(({ id, data_dir: volume }) => `--volume=${volume}:/volumes/${id}`)];
+  const run = (...words: string[]): Promise<string> => docker(['run', ...options, ...words], { timeoutMs: COPY_MS });
+  const names = (await run('--entrypoint=ls', image, ...nodes.map(({ id }) => `/volumes/${id}`))).split('\n');
+  for (const { id } of nodes) {
+    for (const name of selectCopies(id, names)) {
+      // It ends by itself if kvctl is killed.
+      const reader = (await run('--detach', '--entrypoint=sleep', image, `${COPY_MS / 1000}`)).trim();
+      await addCopy(join(dataRoot, id), async (temporary) => {
+        await docker(['cp', `${reader}:/volumes/${id}/${name}/.`, temporary], { timeoutMs: COPY_MS });
+        return temporary;
+      }).finally(() => docker(['rm', '--force', '--volumes', reader], { timeoutMs: CHANGE_MS }));
+      await run('--entrypoint=rm', image, '-r', `/volumes/${id}/${name}`);
+    }
+  }
+}
