@@ -1,4 +1,4 @@
-/** The guarantees that depend on how a system starts and ends processes. CI also runs them on Windows and under Wine. */
+/** The guarantees that depend on how a system starts and ends processes. CI also runs them on Windows, and before a release under Wine. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -76,7 +76,7 @@ test('what Windows lacks is refused in one line, before anything starts', async 
   const lines = [
     ...['up --engine redis', 'bench --engine postgres', 'bench --engine kvctl,redis', 'bench --database redis://127.0.0.1:1'],
     ...['up --target compose', 'bench --target compose', 'run quick --target compose'],
-    ...['exec -- node', 'check own', 'bench own', 'compare own kvctl'],
+    ...['exec -- node', 'check own', 'bench own', 'parity own', 'compare own kvctl'],
     ...['pause n1', 'resume n1', 'run frozen-leader', 'chaos --faults pause'],
   ];
   for (const line of lines) {

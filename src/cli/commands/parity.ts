@@ -12,6 +12,7 @@ import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
 import { compareDigests, compareReplicas } from '../../cluster/parity/compare-replicas.ts';
 import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from '../../cluster/parity/log-parity.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
+import { requireFeature } from '../../io/host/features.ts';
 import { pollFor } from '../../io/wait.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -101,6 +102,7 @@ export async function run(context: Context, options: ParityOptions, directory?: 
 }
 
 async function runForProgram(context: Context, { wait, full, ...options }: ParityOptions, program: Program): Promise<number> {
+  requireFeature('programs', 'parity of your own program');
   if (wait !== undefined || full !== undefined)
     throw usage(`--${wait === undefined ? 'full' : 'wait'}: expected none with a program of your own, which is always compared to the end`);
   // It loads the benchmark, the reports and the sandbox.

@@ -6,7 +6,7 @@ import type { Feature } from './types.ts';
 /** What the user types to use each feature. */
 export const FEATURE_USES: Readonly<Record<Feature, readonly string[]>> = {
   databases: ['--engine', '--database'],
-  programs: ['exec', 'check', 'bench of your own program'],
+  programs: ['exec', 'check', 'your own program'],
   compose: ['--target compose'],
   pause: ['pause'],
 };
