@@ -32,10 +32,10 @@ async function linkIntoClone(downloaded) {
   const node = join(CLONE_DIRECTORY, basename(dirname(downloaded)), system.nodeFile);
   if (!existsSync(node)) {
     mkdirSync(dirname(node), { recursive: true });
-    linkOrCopy(downloaded, node);
+    await linkOrCopy(downloaded, node);
   }
   await promises.rm(join(BIN, system.nodeFile), { force: true });
-  system.linkProgram(node, join(BIN, system.nodeFile));
+  await system.linkProgram(node, join(BIN, system.nodeFile));
   return node;
 }
 

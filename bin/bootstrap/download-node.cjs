@@ -5,10 +5,10 @@
 'use strict';
 const { execFile } = require('node:child_process');
 const { createHash } = require('node:crypto');
-const { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } = require('node:fs');
+const { mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } = require('node:fs');
 const { rm } = require('node:fs/promises');
 const { basename, dirname, join } = require('node:path');
-const { system } = require('./system.cjs');
+const { moveInPlace, system } = require('./system.cjs');
 
 /** @typedef {{ name: string, version: string, integrity: string }} NodePackage */
 
@@ -58,22 +58,6 @@ async function downloadNode(wanted, cache, node) {
     await tryRemove(directory);
     for (const name of SIGNALS) process.off(name, onSignal);
     if (interrupt.signal.aborted) process.exit(INTERRUPTED);
-  }
-}
-
-/**
- * Another command may have been faster. A virus scanner may block a new program for some seconds.
- * @param {string} program
- * @param {string} node
- */
-async function moveInPlace(program, node) {
-  for (let attempt = 1; !existsSync(node); attempt += 1) {
-    try {
-      renameSync(program, node);
-    } catch (error) {
-      if (attempt === 50) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 200));
-    }
   }
 }
 

@@ -42,7 +42,7 @@ async function newerNode(fallback = null) {
   if (cache === null) throw new Error('there is no cache directory of this user to download one to (XDG_CACHE_HOME)');
   const node = join(cache, file);
   if (!existsSync(node)) {
-    process.stderr.write(`kvctl: downloading Node.js ${binary.version} (${SIZE}, only once), because ${process.version} is too old\n`);
+    process.stderr.write(`kvctl: downloading Node.js ${binary.version} (${SIZE}, only once), because ${process.version} cannot run kvctl\n`);
     await require('./download-node.cjs').downloadNode(binary, cache, node);
   }
   return node;
@@ -52,7 +52,8 @@ async function newerNode(fallback = null) {
 function tooOldMessage(error) {
   const needed = `${OLDEST_MAJOR}.${OLDEST_MINOR}`;
   const found = `${process.version} (${process.execPath}), and ${error.message}`;
-  return `expected Node.js >= ${needed}, got ${found}: install Node.js ${needed} or newer`;
+  const except = system.brokenMajors.map((major) => `, but not ${major}`).join('');
+  return `expected Node.js >= ${needed}, got ${found}: install Node.js ${needed} or newer${except}`;
 }
 
 module.exports = { CLONE_DIRECTORY, isNewEnough, newerNode, tooOldMessage };

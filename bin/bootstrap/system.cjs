@@ -1,6 +1,6 @@
 // What differs between operating systems before src/io/host can be loaded. Node 18 can read this file.
 'use strict';
-const { copyFileSync, linkSync, renameSync, symlinkSync } = require('node:fs');
+const { copyFileSync, existsSync, linkSync, renameSync, symlinkSync } = require('node:fs');
 const { userInfo } = require('node:os');
 const { dirname, isAbsolute, join, relative } = require('node:path');
 
@@ -14,7 +14,7 @@ const { dirname, isAbsolute, join, relative } = require('node:path');
  * @property {(environment: NodeJS.ProcessEnv) => string} cacheDirectory
  * @property {(stats: import('node:fs').Stats) => boolean} isPrivate
  * @property {(args: string[]) => [string, string[]]} npmCommand the arguments must not need quotes
- * @property {(program: string, link: string) => void} linkProgram
+ * @property {(program: string, link: string) => void | Promise<void>} linkProgram
  */
 
 /** @type {System} */
@@ -34,7 +34,8 @@ const POSIX = {
 /** @type {System} */
 const WINDOWS = {
   // In earlier versions of 24 and 25, `rmSync` crashes or deletes nothing if a path has accents (https://github.com/nodejs/node/pull/61108).
-  oldestNode: '24.14.0',
+  // Before 24.16, opening a connection can crash the process (https://github.com/nodejs/node/issues/63620).
+  oldestNode: '24.16.0',
   brokenMajors: [25],
   // Otherwise a `docker.exe` in the current directory would be preferred to the one in PATH.
   variables: { NoDefaultCurrentDirectoryInExePath: '1' },
@@ -62,13 +63,29 @@ function absolute(path) {
  * @param {string} file
  * @param {string} target
  */
-function linkOrCopy(file, target) {
+async function linkOrCopy(file, target) {
   try {
     linkSync(file, target);
   } catch {
     copyFileSync(file, `${target}.unfinished`);
-    renameSync(`${target}.unfinished`, target);
+    await moveInPlace(`${target}.unfinished`, target);
   }
 }
 
-module.exports = { linkOrCopy, system: process.platform === 'win32' ? WINDOWS : POSIX };
+/**
+ * Another command may have been faster. A virus scanner may block a new program for some seconds.
+ * @param {string} program
+ * @param {string} node
+ */
+async function moveInPlace(program, node) {
+  for (let attempt = 1; !existsSync(node); attempt += 1) {
+    try {
+      renameSync(program, node);
+    } catch (error) {
+      if (attempt === 50) throw error;
+      await new Promise((resolve) => setTimeout(resolve, 200));
+    }
+  }
+}
+
+module.exports = { linkOrCopy, moveInPlace, system: process.platform === 'win32' ? WINDOWS : POSIX };

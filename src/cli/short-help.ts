@@ -8,8 +8,8 @@ import { examples } from './options/parsers.ts';
 export const SHORT_HELP: Readonly<Record<string, readonly [options: string, ...examples: string[]]>> = {
   up: ['followers quorum delay failover', '', '--followers 2 --quorum 1 --delay 0-200', '--engine postgres'],
   exec: ['engine hold delay', '--engine postgres --hold -- npm test', '--engine mariadb --delay 50 -- pytest', '--engine redis -- sh'],
-  bench: ['quorums delay writes concurrency keys expect', '--quorums 1-5 --delay 0-400', '--quorums 3 --expect "p(95)<1000"', 'my-lab'],
-  compare: ['expect min-change', 'before after', 'before after --expect "p(95)<10%"', 'my-lab kvctl'],
+  bench: ['quorums delay writes concurrency keys expect', '--quorums 1-5 --delay 0-400', '--quorums 3 --expect "p(95) < 1000"', 'my-lab'],
+  compare: ['expect min-change', 'before after', 'before after --expect "p(95) < 10%"', 'my-lab kvctl'],
   run: ['set dry-run out open', 'lab-2', 'lab-2 --dry-run', 'my.yaml --set steps.0.load.writes=20'],
   quorum: ['force', '', '5', '0'],
   parity: ['wait full', '', '--wait 20s', 'my-lab'],

@@ -24,6 +24,13 @@ const AWAKE_MS = 2;
 /** How much earlier than the time the alarm is set, so that it is seldom late. For the rest the event loop turns. */
 const EARLY_MS = 0.3;
 
+const spun = { totalMs: 0, until: 0 };
+
+/** Returns `spunMs` for all clocks of this process. A turn in which several of them wait counts once. */
+export function totalSpunMs(): Ms {
+  return spun.totalMs;
+}
+
 export class Clock {
   #timer: NodeJS.Timeout | null = null;
   #spinning: NodeJS.Immediate | null = null;
@@ -110,6 +117,8 @@ export class Clock {
       const turnMs = now - this.#spunAt;
       if (turnMs < EMPTY_TURN_MS) {
         this.#spunMs += turnMs;
+        spun.totalMs += Math.min(turnMs, now - spun.until);
+        spun.until = now;
         if (this.#tickMs === 0) noteSpinning(turnMs);
       }
       if (now < at) this.#spin(at);

@@ -1,6 +1,6 @@
 import { constants } from 'node:fs';
-import { open, readdir, realpath, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { open, readdir, readlink, realpath, stat } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { fileError } from '../../io/file-error.ts';
 import { readFileWithin } from '../../io/incoming.ts';
@@ -64,10 +64,14 @@ export async function findRun(text: string | undefined): Promise<string> {
   );
 }
 
-/** Returns the run that ended last with a result, for a file system without links; null if there is none, or if there is a broken link. */
+/** Returns the run that ended last with a result, for a file system without links; null if there is none, or if it was deleted. */
 async function newestRun(): Promise<string | null> {
   const names = await readdir(RUNS).catch((): string[] => []);
-  if (names.includes('latest')) return null;
+  if (names.includes('latest')) {
+    // A junction of Windows is absolute, so it breaks when the directory is moved.
+    const name = basename(await readlink(LATEST).catch(() => ''));
+    return name !== 'latest' && names.includes(name) ? join(RUNS, name) : null;
+  }
   const ended: { readonly dir: string; readonly at: string }[] = [];
   for (const dir of names.map((name) => join(RUNS, name))) {
     const outcome = await readJson(dir, RUN_FILES.outcome).catch(() => null);

@@ -24,7 +24,7 @@ export function describe(command: Command): void {
       'kvctl bench --dry-run --delay n2=0.4,n3=0.9,n4=12',
       'kvctl bench --quorums 3 --rate 50 --duration 30s',
       'kvctl bench --quorums 3 --runs 5',
-      'kvctl bench --quorums 3 --expect "p(95)<200" --expect "failed==0"',
+      'kvctl bench --quorums 3 --expect "p(95) < 200" --expect "failed==0"',
       'kvctl bench --durability --quorums 0-5',
       'kvctl bench --database postgres://bench@db1.internal/test --dry-run',
     ) +

@@ -1,4 +1,5 @@
 /** `kvctl check-history FILE`: judges a history that clients of any system recorded. The judges run in a thread of their own. */
+
 import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { judgeInThread } from '../../bench/checker/judge-thread.ts';
@@ -11,6 +12,7 @@ import { encodingOf } from '../../lib/decode.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { durationOption, examples, path, someOf, usage } from '../options/parsers.ts';
+import { promptForStdin } from '../options/stdin.ts';
 import { showJudgement } from '../views/history-check.ts';
 
 interface CheckHistoryOptions {
@@ -71,7 +73,7 @@ export async function run(context: Context, options: CheckHistoryOptions, file: 
 }
 
 async function read({ stdin, out }: Context, file: string): Promise<Uint8Array> {
-  if (file === '-' && stdin.isTTY) out.note('reading the history from stdin; end it with Ctrl-D');
+  if (file === '-') promptForStdin({ stdin, out }, 'the history');
   const bytes =
     file === '-'
       ? await readStream(stdin, 'the history from stdin', MAX_BYTES)

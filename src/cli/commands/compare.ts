@@ -42,7 +42,7 @@ export function describe(command: Command): void {
       'after',
       `${examples(
         'kvctl compare 20251121T014501Z-bench latest',
-        'kvctl compare before after --expect "mean{quorum=3}<20ms"',
+        'kvctl compare before after --expect "mean{quorum=3} < 20ms"',
         'kvctl compare my-lab kvctl',
       )}
 

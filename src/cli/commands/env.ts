@@ -1,10 +1,11 @@
 /** `kvctl env`: prints the variables with which an application connects to a running cluster. */
+
 import type { Command } from 'commander';
 import { accessOf, connectionVariables, prepareApplication } from '../../cluster/admin/application.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
+import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { targetNodeOf } from '../target.ts';
@@ -45,7 +46,7 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
   const variables = connectionVariables(state, leader, { isAdmin });
   const entries = Object.entries(variables);
   out.result({
-    table: () => [...unset, ...entries.map(([name, value]) => `export ${name}=${shellWord(value)}`)].join('\n'),
+    table: () => [...unset, ...entries.map(([name, value]) => host.exportLine(name, value))].join('\n'),
     json: { variables },
     rows: entries.map(([name, value]) => ({ name, value })),
     content: 'data',

@@ -11,6 +11,7 @@ import { formatMs } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { Context } from '../context.ts';
 import { examples, path, usage } from '../options/parsers.ts';
+import { promptForStdin } from '../options/stdin.ts';
 import { clusterOf, countdown, targetNodeOf } from '../target.ts';
 import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
@@ -89,6 +90,8 @@ export function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: 
   try {
     value = JSON.parse(text);
   } catch {
+    if (/^(?:\{.*\}|\[.*\])$/s.test(text))
+      out.note('the value is not JSON, so it is stored as a string; the shell may have removed quotes');
     return JSON.stringify(text);
   }
   const number = text.trim();
@@ -105,7 +108,7 @@ export function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: 
 
 /** Removes one line feed at the end, as a shell does for `$(…)`. */
 async function readStdin({ stdin, out }: Context, cluster: Cluster): Promise<string> {
-  if (stdin.isTTY) out.note('reading the value from stdin; end it with Ctrl-D');
+  promptForStdin({ stdin, out }, 'the value');
   const { readStream, textOf } = await import('../../io/incoming.ts');
   const what = 'the value from stdin';
   const maxBytes = maxBytesOf(cluster);

@@ -7,6 +7,7 @@ import { PingReader } from '../../lib/ping-reader.ts';
 import { MAX_FOLLOWERS } from '../../store/core/quorum.ts';
 import type { Context } from '../context.ts';
 import { orUsage, usage } from './parsers.ts';
+import { promptForStdin } from './stdin.ts';
 
 /** Enough for a day of pings to each of 31 followers. */
 const MAX_BYTES = 256 * 1024 * 1024;
@@ -32,6 +33,6 @@ export async function delaysFromPing({ stdin, out, signal }: Pick<Context, 'stdi
 
 async function read({ stdin, out, signal }: Pick<Context, 'stdin' | 'out' | 'signal'>, file: string): Promise<string> {
   if (file !== '-') return textOf(await readFileWithin(file, MAX_BYTES, `to read the output of ping in ${file}`, { signal }), file);
-  if (stdin.isTTY) out.note('reading the output of ping from stdin; end it with Ctrl-D');
+  promptForStdin({ stdin, out }, 'the output of ping');
   return textOf(await readStream(stdin, 'the output of ping from stdin', MAX_BYTES, { signal }), 'the output of ping from stdin');
 }

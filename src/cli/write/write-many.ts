@@ -13,6 +13,7 @@ import { count } from '../../lib/text.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BulkWriter } from '../../store/client/bulk-writer.ts';
 import type { Context } from '../context.ts';
+import { promptForStdin } from '../options/stdin.ts';
 import { failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
 import { type Entry, EntryReader } from './read-entries.ts';
 import { isWithoutLeader, RETRY_MS, type WriteCommandOptions } from './write-one.ts';
@@ -32,7 +33,7 @@ export async function putAll(
   file: string,
 ): Promise<{ readonly keys: number; readonly elapsed_ms: number }> {
   const name = file === '-' ? 'stdin' : file;
-  if (file === '-' && context.stdin.isTTY) context.out.note('reading keys from stdin; end it with Ctrl-D');
+  if (file === '-') promptForStdin(context, 'keys');
   const input = file === '-' ? context.stdin : await openStream(file, `to read --from ${file}`);
   // After an error nothing more is read, also from a program that still writes.
   const writer = new Writer(context, options, { name, stop: () => void input.destroy() }, await targetNodeOf(context));

@@ -46,9 +46,9 @@ function findProcesses(pids: readonly number[]): ProcessFound[] {
     .flatMap((line) => parsePsLine(line) ?? []);
 }
 
-/** Parses a line like `  412 S    Thu Nov 20 21:04:05 2025`. More letters may follow the first one of the state. */
+/** Parses a line like `  412 S    Thu Nov 20 21:04:05 2025`. The state may have more letters, or be `?` or blank. */
 export function parsePsLine(line: string): ProcessFound | null {
-  const match = /^\s*(\d+)\s+([A-Za-z])\S*\s+(\S.*\S)\s*$/.exec(line);
+  const match = /^\s*(\d+)\s+(?:(\S)\S*\s+)?(\S+(?:\s+\S+){4})\s*$/.exec(line);
   if (match === null || match[2] === 'Z') return null;
   return { pid: Number(match[1]), start_time: `${match[3]}`.replace(/\s+/g, ' '), isPaused: match[2] === 'T' };
 }

@@ -10,6 +10,8 @@ export const posix = {
   timerTickMs: 0,
   quoteForShell: shellWord,
   withInputFile: (command, file) => `${command} < ${shellWord(file)}`,
+  exportLine: (name: string, value: string) => `export ${name}=${shellWord(value)}`,
+  endOfInputKey: 'Ctrl-D',
 
   // The kernel records the start time of every process.
   register: () => {},

@@ -109,4 +109,8 @@ export interface Host extends Processes, Files, Sockets {
   quoteForShell(word: string): string;
   /** Returns a line for that shell, which runs the command with the bytes of the file as its stdin. */
   withInputFile(command: string, file: string): string;
+  /** Returns a line for that shell, which sets an environment variable. */
+  exportLine(name: string, value: string): string;
+  /** The key that ends the input of a terminal; null if there is none. */
+  readonly endOfInputKey: string | null;
 }

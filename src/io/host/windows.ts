@@ -16,6 +16,9 @@ export const windows: Host = {
   quoteForShell,
   // PowerShell has no `<`, and its pipes change the encoding and the ends of lines.
   withInputFile: (command, file) => `cmd /c ${command} '<' ${quoteForShell(file)}`,
+  exportLine: (name, value) => `$env:${name} = ${singleQuoted(value)}`,
+  // https://github.com/nodejs/node/issues/61397
+  endOfInputKey: null,
 
   register,
   findProcesses,
@@ -63,7 +66,11 @@ function unavailable(): never {
  */
 function quoteForShell(word: string): string {
   if (/^[\w+=:./\\-]+$/.test(word)) return word;
-  return /[$`"%“-„]|\\$/.test(word) ? `'${word.replace(/['‘-‛]/g, '$&$&')}'` : `"${word}"`;
+  return /[$`"%“-„]|\\$/.test(word) ? singleQuoted(word) : `"${word}"`;
+}
+
+function singleQuoted(word: string): string {
+  return `'${word.replace(/['‘-‛]/g, '$&$&')}'`;
 }
 
 /** `process.ppid` does not change when the parent ends. Signal 0 only tests whether a process exists. */

@@ -1,4 +1,4 @@
-import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, truncate, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -151,6 +151,11 @@ describe('a run is found', () => {
     for (const [name, outcome] of Object.entries(endings)) await writeRunFolder(join(root, 'runs', name), { ...bench(), outcome });
     await new RunDirectory(dir, join(root, 'not-writable')).finish();
     expect(await Promise.all([undefined, 'latest', 'runs/latest'].map(findRun))).toEqual(Array(3).fill(await findRun(dir)));
+  });
+
+  test('by the name in an absolute link, after the directory was moved', async () => {
+    await symlink(join(root, 'before', 'runs', 'one'), join(root, 'runs', 'latest'));
+    expect(await findRun(undefined)).toBe(await findRun(dir));
   });
 
   test('or the message says what was looked for', async () => {

@@ -92,7 +92,7 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
     const volume = `--volume=${loadState(engine, home.path).nodes[0]?.data_dir}:/data`;
     docker('run', '--rm', '--network=none', volume, 'node:24-slim', 'mkdir', '-p', '/data/n1.replaced/earlier');
     await run('restart', 'n1', '--purge', '--wait-timeout', '100s');
-    expect(await copies()).toEqual([rejoined, ['earlier']]);
+    expect(await copies()).toEqual([rejoined, ['.reported', 'earlier']]);
   }
   // It gets its data from the others, which etcd's members first have to take in again (failure 98).
   if (engine === 'etcd') await run('restart', 'n3', '--purge', '--wait-timeout', '100s');

@@ -237,6 +237,17 @@ describe('mariadb', () => {
     }
   });
 
+  test('no node is emptied while the binary log cannot be checked', async () => {
+    const { variables } = JSON.parse(await cluster.must('env', '--admin', '-o', 'json'));
+    const session = await OPEN_SESSION.mariadb(cluster.addressOf(leader, variables));
+    onTestFinished(() => session.close());
+    // The gateway keeps its connection, and `restart` gets none.
+    for (const statement of ['set sql_log_bin = 0', 'alter user current_user() account lock']) await session.run(statement);
+    const { marked } = await cluster.run('restart', first, '--purge');
+    await session.run('alter user current_user() account unlock');
+    expect(marked).toContain(`nothing was deleted, because the log of ${leader} could not be checked`);
+  });
+
   test('after PURGE BINARY LOGS no node is emptied, and a stuck one gets the files of the primary', async () => {
     await cluster.app.write(3);
     await cluster.reset(0);

@@ -70,6 +70,8 @@ test('a line of ps gives the same', () => {
   });
   expect(parsePsLine('  412 T+   Thu Nov  2 21:04:05 2025')).toEqual({ pid: 412, start_time: 'Thu Nov 2 21:04:05 2025', isPaused: true });
   expect(parsePsLine('  412 Z    Thu Nov 20 21:04:05 2025')).toBeNull();
+  for (const state of ['?s', ' '])
+    expect(parsePsLine(`  412 ${state}  Thu Nov 20 21:04:05 2025`)?.start_time).toBe('Thu Nov 20 21:04:05 2025');
   expect(parsePsLine('')).toBeNull();
 });
 

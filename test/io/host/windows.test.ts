@@ -36,3 +36,7 @@ test('the owner of a port is read from netstat in any language', () => {
   ].join('\r\n');
   expect([8000, 8001, 8002].map((port) => parseNetstat(text, port)?.pid)).toEqual([412, 96, undefined]);
 });
+
+test('a variable is set to a literal text for PowerShell', () => {
+  expect(windows.exportLine('URL', "http://it's/$a")).toBe("$env:URL = 'http://it''s/$a'");
+});

@@ -2,6 +2,7 @@
 
 import { performance } from 'node:perf_hooks';
 import type Router from '@koa/router';
+import { totalSpunMs } from '../../../io/clock.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { DumpHeader, NodeStatus } from '../../api/api.ts';
 import { replicasOf } from '../../api/from-core.ts';
@@ -122,7 +123,7 @@ function notInQuorum({ runtime: { replica }, nodeName, config }: NodeContext): K
 }
 
 function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeContext): NodeStatus {
-  const { replica, store, clock } = runtime;
+  const { replica, store } = runtime;
   const status = replica.status(performance.now());
   const loop = performance.eventLoopUtilization();
   const cpu = process.cpuUsage();
@@ -170,8 +171,8 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
     pid: process.pid,
     uptime_ms: process.uptime() * 1000,
     loop: {
-      active_ms: Math.max(0, loop.active - clock.spunMs),
-      idle_ms: loop.idle + clock.spunMs,
+      active_ms: Math.max(0, loop.active - totalSpunMs()),
+      idle_ms: loop.idle + totalSpunMs(),
       cpu_user_ms: cpu.user / 1000,
       cpu_system_ms: cpu.system / 1000,
       rss_bytes: process.memoryUsage.rss(),
