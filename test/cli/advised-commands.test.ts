@@ -20,7 +20,7 @@ function advisedCommands(): Set<string> {
 function typed(command: string): string[] {
   return wordsOf(
     command
-      .replace(/ [<>|] .*/, '')
+      .replace(/ [<>|] (?!\d).*/, '')
       .replace(/\$?\bPORT\b|<number>|<id>/g, '9000')
       .replace(/\bCOMMAND\b/, 'put'),
   );

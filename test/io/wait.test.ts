@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { pollFor, retryUntilSuccess, until } from '../../src/io/wait.ts';
+import { pollFor, retryUntilSuccess, SYSTEM_TIME, until } from '../../src/io/wait.ts';
 
 const FOR_EVER = { withinMs: 3_600_000, everyMs: 1 };
 const NO_TIME = { withinMs: 0, everyMs: 1 };
@@ -22,7 +22,12 @@ test('without any time it asks once, and returns what it got', async () => {
 });
 
 test('asks once more when the time is over, however long the pauses are', async () => {
-  await expect(pollFor(answering('early', 'last'), () => false, { withinMs: 5, everyMs: 3_600_000 })).resolves.toBe('last');
+  let nowMs = 0;
+  const delay = async (ms: number): Promise<void> => {
+    nowMs += ms;
+  };
+  const time = { ...SYSTEM_TIME, now: () => nowMs, delay };
+  await expect(pollFor(time.now, () => false, { withinMs: 5, everyMs: 3_600_000, time })).resolves.toBe(5);
 });
 
 test('what fails is tried again, and its last error is thrown', async () => {
