@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, readdirSync, renameSync } from 'node:fs';
+import { createReadStream, existsSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { copyFile, open, readdir, stat, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { host } from '../io/host/host.ts';
@@ -60,6 +60,9 @@ export function notKeptMessage(id: string, cause: string): string {
   return `${id} may have writes that the primary lacks, and they could not be set aside (${cause}): make room for a copy`;
 }
 
+/** An empty file in a data directory; see `ReplacedData.markUnapplied`. */
+const UNAPPLIED = 'kvctl-unapplied';
+
 /** Copies the logs of servers that run. */
 export class ReplacedData {
   readonly #dataRoot: string | undefined;
@@ -85,6 +88,20 @@ export class ReplacedData {
     await copying.catch((cause: Error) => {
       throw new Error(notKeptMessage(`n${node + 1}`, cause.message), { cause });
     });
+    removePath(join(this.#dataDirOf(node), UNAPPLIED));
+  }
+
+  /** Records, until the next copy, that the node has received a log which it cannot apply. A server forgets that when it restarts. */
+  markUnapplied(node: number): void {
+    try {
+      if (this.isKept(node) && !this.hasUnapplied(node)) writeFileSync(join(this.#dataDirOf(node), UNAPPLIED), '');
+    } catch {
+      // The next observation of the node tries again.
+    }
+  }
+
+  hasUnapplied(node: number): boolean {
+    return this.isKept(node) && existsSync(join(this.#dataDirOf(node), UNAPPLIED));
   }
 
   #dataDirOf(node: number): string {

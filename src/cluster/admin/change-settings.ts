@@ -82,7 +82,7 @@ export async function promote(
   });
   if (request.dry_run || cluster.target === 'remote') return { response, warning: null };
   const failure = await changeState(cluster, { signal }, (state) =>
-    withLeader({ ...state, spec: { ...state.spec, quorum: response.write_quorum } }, response.node),
+    withLeader({ ...state, spec: { ...state.spec, quorum: request.quorum ?? state.spec.quorum } }, response.node),
   );
   // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
   if (!isDatabase(cluster.spec.store)) {

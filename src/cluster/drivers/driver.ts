@@ -88,11 +88,8 @@ export interface Driver {
    */
   requireRefill?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
 
-  /**
-   * Returns the stuck replicas that a restart of these nodes can repair with the leader's data. Of the other stuck ones, it copies the
-   * log that the restart would discard.
-   */
-  prepareReseeding?(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[]): Promise<readonly string[]>;
+  /** Returns the replicas that are stuck, and that a restart of these nodes can repair with a new copy of the leader's data. */
+  findStuck?(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[]): Promise<readonly string[]>;
 
   /** Moves the copies that these nodes have made themselves to the cluster's directory. */
   exportCopies?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;

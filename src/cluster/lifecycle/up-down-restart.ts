@@ -158,6 +158,7 @@ async function startCluster(request: ClusterStart, options: LaunchOptions): Prom
       // The nodes of a cluster with data keep running, because `promote` and `restart --purge` need them for a repair.
       if (reused !== null && reused.born_at !== null && isNotReady(error)) {
         await waitForSurvivors({ state: loadState(spec.name, paths.home), wanted: idsOf(reused), stoppedAt: null }, deadlineMs, options);
+        await exportNewCopies(planned, paths, options);
         // The error of the start says more than one of this attempt.
         if (request.isQuorumExplicit) await setQuorumIfOpen(loadState(spec.name, paths.home), options).catch(() => undefined);
         throw error;
@@ -177,7 +178,7 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   const leader = await untilReady(started, options);
   await sendSettingsAfterStart(started.state, idsOf(started.state));
   if (reused === null) return recordReady(started.state, leader, paths);
-  await exportNewCopies(started, paths, options);
+  await exportNewCopies(started.state, paths, options);
   // Nodes with data have stored a quorum, which takes precedence over their environment.
   if (isQuorumExplicit) await setSpecQuorum(started.state, leader);
   return recordReady(await withQuorumInForce(started.state, options), leader, paths);
@@ -189,9 +190,9 @@ async function setQuorumIfOpen(state: ClusterState, { signal }: LaunchOptions): 
 }
 
 /** A failure does not undo the start, because the copies are safe where they are. */
-async function exportNewCopies({ state, wanted }: Started, paths: ClusterPaths, { onLoss }: LaunchOptions): Promise<void> {
+async function exportNewCopies(state: ClusterState, paths: ClusterPaths, { onLoss }: LaunchOptions): Promise<void> {
   const warn = ({ message }: Error): void => onLoss?.(`the volumes may have copies that \`kvctl status\` does not list: ${message}`);
-  await (await driverOf(state)).exportCopies?.(state, paths, wanted).catch(warn);
+  await (await driverOf(state)).exportCopies?.(state, paths, idsOf(state)).catch(warn);
 }
 
 function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): void {
@@ -326,10 +327,9 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     driver.requireStartable?.(state, paths);
     if (options.purge) await driver.requireRefill?.(state, paths, wanted);
     const restarted = observed.filter(({ node }) => wanted.includes(node.id));
-    const stuck = options.purge ? [] : ((await driver.prepareReseeding?.(state, paths, restarted)) ?? []);
+    const stuck = options.purge ? [] : ((await driver.findStuck?.(state, paths, restarted)) ?? []);
     if (!options.purge && stuck.length < wanted.length) warnOfNoCopy(state, options);
-    // A purge would delete them, and a container of an earlier version would overwrite its copy.
-    await driver.exportCopies?.(state, paths, wanted);
+    await driver.exportCopies?.(state, paths, options.purge ? wanted : stuck);
     await stopNodes(state, wanted, options);
     if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
     if (options.purge) await driver.removeData(state, wanted);
@@ -342,8 +342,12 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     // Takes the lock and releases it at once, which waits for the command that holds it.
     waitForOtherCommands: () => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => undefined),
   };
+  const exportCopies = async (): Promise<void> => {
+    if ((await driverOf(started.state)).exportCopies === undefined) return;
+    await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, () => exportNewCopies(started.state, paths, options));
+  };
   const leader = await untilReady(started, options, shared).catch(async (error: unknown) => {
-    if (isNotReady(error)) await waitForSurvivors({ ...started, state: shared.current() }, deadlineMs, options);
+    if (isNotReady(error)) await waitForSurvivors({ ...started, state: shared.current() }, deadlineMs, options).then(exportCopies);
     // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
     if (!(options.purge && options.force && error instanceof KvctlError && error.detail.is_leaderless === true)) throw error;
     options.onLoss?.(error.message);
@@ -351,8 +355,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   });
   if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
   await sendSettingsAfterStart(loadState(name, paths.home), started.wanted);
-  if ((await driverOf(started.state)).exportCopies !== undefined)
-    await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, () => exportNewCopies(started, paths, options));
+  await exportCopies();
   if (started.state.born_at === null)
     await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
   return started.state.nodes.filter(({ id }) => started.wanted.includes(id));

@@ -130,6 +130,7 @@ export class MariadbEngine implements Engine {
   }
 
   async lead(node: number, { epoch, quorum, throwIfSuperseded }: LeadOrder): Promise<void> {
+    if (this.#replaced.hasUnapplied(node)) await this.#replaced.keep(node);
     await this.#connections.withControl(node, async (server) => {
       const { isReadOnly } = await roleOf(server);
       throwIfSuperseded();
@@ -138,8 +139,10 @@ export class MariadbEngine implements Engine {
     });
   }
 
-  #roleOf(node: number): Promise<Role> {
-    return this.#connections.withControl(node, (server) => roleOf(server, this.#appliers[node]?.isHeld));
+  async #roleOf(node: number): Promise<Role> {
+    const role = await this.#connections.withControl(node, (server) => roleOf(server, this.#appliers[node]?.isHeld));
+    if (role.link?.state === 'failed') this.#replaced.markUnapplied(node);
+    return role;
   }
 
   async #stepDown(node: number, server: Connection): Promise<void> {
@@ -294,7 +297,7 @@ export class MariadbEngine implements Engine {
       if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return;
       if (hasDiverged && !canRefill) return;
       // Starting both threads again discards what it has not applied.
-      if (hasDiverged || hasReplayFailed) {
+      if (hasDiverged || hasReplayFailed || this.#replaced.hasUnapplied(node)) {
         refusals.whyNotKept = await this.#replaced.keep(node).then(
           () => null,
           ({ message }: Error) => message,

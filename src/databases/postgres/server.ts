@@ -73,7 +73,7 @@ if [ -n "$theirs" ]; then
       number=1
       while [ -e "$PGDATA.replaced.$number" ]; do number=$((number + 1)); done
       mv "$PGDATA" "$PGDATA.replaced.$number" || exit
-      echo "the earlier data of this node were set aside"
+      echo "the earlier data of this node are in $PGDATA.replaced.$number, until kvctl moves them to the directory of the cluster"
     fi
     mv "$PGDATA.draft" "$PGDATA" || exit
   fi

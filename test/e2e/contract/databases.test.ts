@@ -172,20 +172,17 @@ describe('mariadb', () => {
     await cluster.expectAllWrites();
   });
 
-  test('a stuck replica that is restarted without a primary keeps a copy of its relay log', async () => {
+  test('a stuck replica keeps a copy of its relay log when it starts again, and does not prevent a new quorum', async () => {
     await cluster.breakReplay(first);
     await cluster.must('partition', second);
     await cluster.execute(leader, `insert into ids values ('only-relayed')`, `delete from ids where id = 'only-relayed'`);
-    await cluster.kill(leader);
-    await cluster.startUnready(first);
-    const relayLogs = globSync(`${(await cluster.rowOf(first))?.replaced_data}/relay.*`);
-    expect(relayLogs.some((file) => readFileSync(file).includes('only-relayed'))).toBe(true);
-
     await cluster.must('heal');
     await cluster.must('down');
     await cluster.run('up', '--quorum', '0', ...PATIENT);
     expect(await cluster.statusOf(leader)).toMatchObject({ write_quorum: 0 });
     await expect.poll(() => cluster.rowOf(first)).toHaveProperty('stuck');
+    const relayLogs = globSync(`${(await cluster.rowOf(first))?.replaced_data}/relay.*`);
+    expect(relayLogs.some((file) => readFileSync(file).includes('only-relayed'))).toBe(true);
     expect(await cluster.repairStuck()).toHaveLength(1);
   });
 

@@ -14,12 +14,12 @@ import { isAtLeast } from '../../../lib/program-version.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { planOf } from '../../spec/node-plan.ts';
-import { volumesOf } from '../compose/containers.ts';
+import { observeContainers, volumesOf } from '../compose/containers.ts';
 import { dockerInfo } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
 import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { endGateway, startGateway, untilListening } from './gateway-process.ts';
-import { prepareReseeding, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
+import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 import { exportCopies, setDataAside } from './volume-copies.ts';
 
 /** After this time the others are started without the primary, in ms. The code that waits for all nodes then reports what is missing. */
@@ -40,7 +40,7 @@ export function containerDriver(engine: EngineName): Driver {
       state.nodes.some(({ id }) => listCopies(join(paths.dataRoot, id)).length > 0) || composeDriver.hasData(state, paths),
     requireStartable: requireTerm,
     requireRefill,
-    prepareReseeding,
+    findStuck,
     setDataAside,
     ...(traitsOf(engine).copiesOldLeader && { exportCopies }),
     start,
@@ -88,11 +88,16 @@ async function startContainers(options: StartOptions): Promise<readonly StartedN
   const { state, paths, nodes } = options;
   if (nodes.length === 0) return [];
   const primary = nodes.find(({ id }) => id === primaryOf(state, paths).id);
-  if (!traitsOf(state.spec.store).copiesOldLeader || primary === undefined) return composeDriver.start(options);
+  if (!traitsOf(state.spec.store).copiesOldLeader) return composeDriver.start(options);
+  const others = nodes.filter((node) => node !== primary);
+  // A container that an earlier version has created would overwrite its copy.
+  const existing = (await observeContainers(state)).flatMap(({ node, container }) => (container === null ? [] : node.id));
+  const reused = others.flatMap(({ id }) => (existing.includes(id) ? id : []));
+  await exportCopies(state, paths, reused);
+  if (primary === undefined) return composeDriver.start(options);
   // A standby begins with a copy of the primary, which must run.
   const [first] = await composeDriver.start({ ...options, nodes: [primary] });
   await untilOpen(primary.url, first as StartedNode);
-  const others = nodes.filter((node) => node !== primary);
   return [first as StartedNode, ...(others.length === 0 ? [] : await composeDriver.start({ ...options, nodes: others }))];
 }
 

@@ -21,7 +21,7 @@ import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { identitiesOf, localDriver } from '../process/driver.ts';
 import { endProcesses, untilGone } from '../process/spawn.ts';
 import { endGateway, startGateway, untilListening } from './gateway-process.ts';
-import { prepareReseeding, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
+import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 
 /** How long the processes that a server has started may outlive it, in ms. */
 const CHILDREN_MS = 1_000;
@@ -37,7 +37,7 @@ export function engineDriver(engine: EngineName): Driver {
       DATABASES[engine].server.requireProgram?.(state.nodes);
     },
     requireRefill,
-    prepareReseeding,
+    findStuck,
     start,
     stop: async (living, graceMs, isPurged = false) => {
       const { end, shutdown } = DATABASES[engine].server;

@@ -72,33 +72,18 @@ export async function requireRefill(state: ClusterState, paths: ClusterPaths, id
   }
 }
 
-/** See `Driver.prepareReseeding`. */
-export async function prepareReseeding(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[]): Promise<string[]> {
+/** See `Driver.findStuck`. */
+export async function findStuck(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[]): Promise<string[]> {
   const [primary, client] = [primaryOf(state, paths), new KvClient({ timeoutMs: ANSWER_MS })];
   const isRestarted = (id: string): boolean => restarted.some(({ node }) => node.id === id);
   const replicas = restarted.filter((each) => each.state === 'running' && each.node.id !== primary.id);
   const statuses = await Promise.all(replicas.map(({ node }) => client.status(node.url).catch(() => null)));
-  const repairable = statuses.flatMap((status) =>
+  const ids = statuses.flatMap((status) =>
     status?.stuck?.next.flat().some(({ action, nodes }) => action === 'reseed' && nodes.every(isRestarted)) ? status.node : [],
   );
-  const isOpen = repairable.length > 0 && (await client.status(primary.url).catch(() => null))?.phase === 'open';
-  const reseeded = isOpen ? repairable : [];
-  if (isOpen && !isRestarted(primary.id)) await requireWholeLog(state, paths, reseeded);
-  for (const status of statuses) if (status?.stuck && !reseeded.includes(status.node)) await keepUnapplied(state, paths, status.node);
-  return reseeded;
-}
-
-/** A replica of MariaDB that starts discards what it has received and not applied, of which it may have the only copy. */
-async function keepUnapplied(state: ClusterState, paths: ClusterPaths, id: string): Promise<void> {
-  const options = { ...engineOptions(state, paths), dataRoot: paths.dataRoot, isTemporary: state.owner !== undefined };
-  const engine = new (await DATABASES[state.spec.store as EngineName].engine())(options);
-  try {
-    await engine.control?.keepUnapplied?.(state.nodes.findIndex((node) => node.id === id));
-  } catch (cause) {
-    throw new KvctlError('node_failed', (cause as Error).message, { nodes: [id] }, cause);
-  } finally {
-    engine.close();
-  }
+  if (ids.length === 0 || (await client.status(primary.url).catch(() => null))?.phase !== 'open') return [];
+  if (!isRestarted(primary.id)) await requireWholeLog(state, paths, ids);
+  return ids;
 }
 
 /** Accepts an unknown result only from a primary that is not open, because only a forced purge gets here without a leader. */

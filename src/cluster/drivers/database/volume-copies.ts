@@ -33,6 +33,7 @@ export async function setDataAside(state: ClusterState, { dataRoot }: ClusterPat
 
 /** See `Driver.exportCopies`. It uses containers of its own, because those of the nodes may be stopped or removed. */
 export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPaths, ids: readonly string[]): Promise<void> {
+  if (ids.length === 0) return;
   const existing = await volumesOf(state);
   const nodes = state.nodes.filter(({ id, data_dir: volume }) => ids.includes(id) && existing.includes(volume as string));
   if (nodes.length === 0) return;
@@ -48,7 +49,8 @@ export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPat
         await docker(['cp', `${reader}:/volumes/${id}/${name}/.`, temporary], { timeoutMs: COPY_MS });
         return temporary;
       }).finally(() => docker(['rm', '--force', '--volumes', reader], { timeoutMs: CHANGE_MS }));
-      await run('--entrypoint=rm', image, '-r', `/volumes/${id}/${name}`);
+      // After the rename, an interrupted removal leaves nothing that counts as a copy.
+      await run('--entrypoint=sh', `--workdir=/volumes/${id}`, image, '-c', `rm -rf exported && mv ${name} exported && rm -r exported`);
     }
   }
 }
