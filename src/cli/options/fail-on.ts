@@ -27,8 +27,8 @@ export interface RowLimit {
 
 const OPPOSITES: Readonly<Record<string, string>> = { '>': '<=', '>=': '<', '<': '>=', '<=': '>', '==': '!=', '!=': '==' };
 const EXAMPLES: Readonly<Record<LimitOption, string>> = {
-  '--expect': 'p(95)<200, mean{quorum=3}<20 or failed<1%',
-  '--fail-on': 'p(95)>200, mean{quorum=3}>20 or failed>1%',
+  '--expect': 'p(95) < 200, mean{quorum=3} < 20 or failed < 1%',
+  '--fail-on': 'p(95) > 200, mean{quorum=3} > 20 or failed > 1%',
 };
 
 /** Returns `--expect`. Its limits join those of `--fail-on`, in the member `failOn`. */

@@ -26,7 +26,7 @@ test.each([
 });
 
 test.each(['middle>200', 'p(95)', 'p(95)>200%', 'mean>0,5', '{quorum=3}', ''])('--fail-on %j is refused with examples', (text) => {
-  expect(parseRowLimit(text)).toMatchObject({ ok: false, message: expect.stringMatching(/^expected a limit like p\(95\)>200, /) });
+  expect(parseRowLimit(text)).toMatchObject({ ok: false, message: expect.stringMatching(/^expected a limit like p\(95\) > 200, /) });
 });
 
 test('a limit applies to every row, or to the one that it names, and one for no row is a mistake', () => {
