@@ -30,6 +30,8 @@ const LOOK_MS = 3_000;
 const SHORT_LOOK_MS = 700;
 /** Time that the client waits longer than the node, in ms, so that the node's own answer arrives. */
 const GRACE_MS = 1_000;
+/** For this long after `docker compose up`, a silent container counts as slow and not as hung. */
+const SLOW_START_MS = 5 * 60_000;
 
 /** Returns why no write can succeed now, and what helps; null if writes can. `quorum` is that of the write, by default the cluster's. */
 export async function diagnoseNodes(cluster: Cluster, quorum?: number): Promise<DiagnosisText | null> {
@@ -90,6 +92,7 @@ export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next
   // Force cannot replace the votes of a majority in etcd.
   const isElected = traitsOf(storeOf(cluster)).successor === 'elected';
   const status = await clusterStatus(cluster);
+  if (isStarting(cluster, status)) return error.shownAt(commandsFor(cluster), [[{ kind: 'status' }]]);
   const isLeaderSlow =
     cluster.target === 'local' && status.nodes.some(({ node, state }) => node === status.last_leader && state === 'unreachable');
   const possible = isElected || isLeaderSlow ? withoutForcedPromotion(next) : next;
@@ -140,11 +143,13 @@ function isFirstStart(cluster: Cluster, { nodes }: ClusterStatus): boolean {
   return nodes.every(({ head, is_blank: isBlank }) => head === null || (isBlank === true && parseVersion(head)?.epoch === 0));
 }
 
-/** Containers have no state file. They count as new while some node responds, and none has a write or a second epoch. */
+/** Returns true if all processes of a new cluster run, no fault is known, and a node is slow or nothing has been written yet. */
 function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean {
-  if (cluster.target !== 'remote') return cluster.born_at === null;
-  const heads = nodes.flatMap(({ head }) => head ?? []);
-  return cluster.compose !== undefined && heads.length > 0 && heads.every((head) => head === '0.0' || head === '1.0');
+  const isNew = cluster.target === 'remote' ? Date.now() - (cluster.compose?.startedAt ?? 0) < SLOW_START_MS : cluster.born_at === null;
+  const hasFault = ({ state, cut_from: cut }: NodeRow): boolean => ['stopped', 'paused', 'failed'].includes(state) || Boolean(cut?.length);
+  if (!isNew || nodes.some(hasFault)) return false;
+  const isSlow = (row: NodeRow): boolean => ['unreachable', 'cut off'].includes(conditionOfRow(row));
+  return nodes.some(isSlow) || nodes.every(({ head }) => head === '0.0' || head === '1.0');
 }
 
 /** The state file notes who led after the last command that changed it. */

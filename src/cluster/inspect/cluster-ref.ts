@@ -49,7 +49,12 @@ export interface RemoteCluster {
   /** See `optionOf`. */
   readonly option: string;
   /** Set for the containers of the Compose file in the current directory (compose-cluster.ts). */
-  readonly compose?: { readonly command: string; readonly processes: ReadonlyMap<string, ProcessState> };
+  readonly compose?: {
+    readonly command: string;
+    /** When the oldest running container was started, by Date.now(). */
+    readonly startedAt: number;
+    readonly processes: ReadonlyMap<string, ProcessState>;
+  };
 }
 
 /** Unless Docker reports its state, a node counts as running until it does not respond. */

@@ -149,7 +149,11 @@ export async function findComposeCluster(directory: string, query: ComposeQuery)
     entry: entry.node,
     lineage: answers.find(({ lineage }) => lineage !== null)?.lineage ?? null,
     failoverMs: entry.failover?.timeout_ms ?? 0,
-    compose: { command, processes: new Map(containers.map(({ id, url, process }) => [id, url === null ? 'stopped' : process])) },
+    compose: {
+      command,
+      startedAt: Math.min(...running.map(({ startedAt }) => startedAt)),
+      processes: new Map(containers.map(({ id, url, process }) => [id, url === null ? 'stopped' : process])),
+    },
   };
 }
 

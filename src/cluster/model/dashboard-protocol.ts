@@ -98,7 +98,7 @@ export interface WritesLine {
   readonly refused: readonly RefusedWrite[];
 }
 
-/** What src/bench/measure computes of a `WriteTrace` can be computed of it, too. */
+/** What src/bench/analysis computes of a `WriteTrace` can be computed of it, too. */
 export interface ShownWrite extends WriteTrace {
   /** When the leader accepted the write; its other times count from here. */
   readonly atMs: Ms;

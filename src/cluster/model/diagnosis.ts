@@ -86,7 +86,7 @@ export interface SeenCluster {
   readonly hasSuccessor?: boolean;
   /** True if the cluster has never had a leader. The first one needs every node, and no promotion. */
   readonly isFirstStart?: boolean;
-  /** True for a new cluster whose processes kvctl sees. A node that runs and does not respond is probably still starting. */
+  /** True if the nodes are probably still starting, so that no change helps. */
   readonly isStarting?: boolean;
 }
 
@@ -154,12 +154,11 @@ function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly N
 
 /** Returns null if the cluster can take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
-  const { leader, lastLeader, nodes, isStarting } = cluster;
+  const { leader, lastLeader, isStarting } = cluster;
   const seen = ignoringStuck(cluster);
   const diagnosis =
     leader === null ? markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), lastLeader) : diagnoseQuorum(cluster, leader);
-  const isOnlySlow = isStarting && nodes.every((node) => isAvailable(node) || (node.condition === 'unreachable' && !node.isCut));
-  return diagnosis !== null && isOnlySlow ? { ...diagnosis, plans: [[{ kind: 'status' }]] } : diagnosis;
+  return diagnosis !== null && isStarting ? { ...diagnosis, plans: [[{ kind: 'status' }]] } : diagnosis;
 }
 
 function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null {

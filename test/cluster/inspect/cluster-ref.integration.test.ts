@@ -125,6 +125,7 @@ goldenTests(import.meta, async () => {
       },
     }),
     stop: command({ args: { id: text }, run: ({ id }) => noteRunning(home.path, id, false) }),
+    'first-start': command({ run: () => changeClusterState(home.path, () => ({ born_at: null })) }),
     elsewhere: command({
       run: () =>
         changeClusterState(home.path, ({ nodes }) => ({

@@ -12,7 +12,7 @@ import {
 type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead';
 
 /** By default n1 leads n2 to n6 with quorum 3, and all run. */
-interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'store' | 'hasSuccessor' | 'isStarting'>> {
+interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'store' | 'hasSuccessor'>> {
   readonly size?: number;
   /** Of every node that runs. */
   readonly candidacy?: Candidacy['kind'];
@@ -35,9 +35,9 @@ function nodeOf(id: `n${number}`, situation: Situation): SeenNode {
 
 /** Returns the finding and the advice, and asserts what must be true of every advice. */
 function adviceFor(situation: Situation): string | null {
-  const { size = 6, leader = 'n1', quorum = 3, store = 'sqlite', hasSuccessor = false, isStarting = false } = situation;
+  const { size = 6, leader = 'n1', quorum = 3, store = 'sqlite', hasSuccessor = false } = situation;
   const nodes = Array.from({ length: size }, (_, index) => nodeOf(`n${index + 1}`, situation));
-  const cluster: SeenCluster = { nodes, leader, lastLeader: 'n1', quorum, store, hasSuccessor, isStarting };
+  const cluster: SeenCluster = { nodes, leader, lastLeader: 'n1', quorum, store, hasSuccessor };
   const diagnosis = diagnose(cluster);
   if (diagnosis === null) return null;
   const { finding, advice } = formatDiagnosis(cluster, diagnosis, { option: ' -n lab', hasProcesses: true });
@@ -79,15 +79,6 @@ test('there is no leader: a node that would lose nothing goes before one that mu
     "every write fails: there is no leader
     resume n1 with \`kvctl resume -n lab n1\`"
   `);
-});
-
-test('in a new cluster, a slow node is neither restarted nor replaced, and a stopped one is started', () => {
-  const look = '\nlook at the nodes with `kvctl status -n lab`';
-  expect(adviceFor({ isStarting: true, leader: null, candidacy: 'safe', n1: ['unreachable'] })).toBe(
-    `the last leader, n1, does not respond${look}`,
-  );
-  expect(adviceFor({ isStarting: true, quorum: 5, n6: ['unreachable'] })).toContain(look);
-  expect(adviceFor({ isStarting: true, quorum: 5, n6: ['stopped'] })).toContain('`kvctl restart -n lab n6`');
 });
 
 test('without a majority, no node can be promoted before more nodes restart', () => {
