@@ -42,7 +42,9 @@ async function newerNode(fallback = null) {
   if (cache === null) throw new Error('there is no cache directory of this user to download one to (XDG_CACHE_HOME)');
   const node = join(cache, file);
   if (!existsSync(node)) {
-    process.stderr.write(`kvctl: downloading Node.js ${binary.version} (${SIZE}, only once), because ${process.version} cannot run kvctl\n`);
+    process.stderr.write(
+      `kvctl: downloading Node.js ${binary.version} (${SIZE}, only once), because ${process.version} cannot run kvctl\n`,
+    );
     await require('./download-node.cjs').downloadNode(binary, cache, node);
   }
   return node;
