@@ -1,7 +1,7 @@
 /** `kvctl status`: shows the state of every node. A dead node is part of the result, not an error. */
 import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
-import { diagnoseStatus } from '../../cluster/inspect/advice.ts';
+import { diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
 import { adviceFor, commandsFor } from '../../cluster/inspect/cluster-ref.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
@@ -53,7 +53,8 @@ export function describe(command: Command): void {
     .addHelpText(
       'after',
       `
-state    running; catching up: it receives missed writes; cut off: from the leader; paused; stopped; \
+state    running; catching up: it receives missed writes; connecting: the leader of a new cluster has not reached it yet; \
+cut off: from the leader; paused; stopped; \
 unreachable: it does not respond; unknown: kvctl reaches neither this node nor its leader; \
 failed: it runs but accepts nothing until it is restarted; taking over: a candidate that takes no writes yet; \
 no data: it is new or was purged, and no leader fills it yet; \
@@ -98,7 +99,7 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   return {
     table: () =>
       [
-        renderStatus(context, status, diagnosis, { isWide, commands: commandsFor(cluster) }),
+        renderStatus(context, status, diagnosis, { isWide, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) }),
         ...rollbacks,
         ...formatCopies(copies),
         ...leftoverLines,
@@ -116,10 +117,12 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
 
 interface StatusView {
   readonly isWide: boolean;
+  readonly isStarting: boolean;
   readonly commands: CommandsFor;
 }
 
-function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: DiagnosisText | null, { isWide, commands }: StatusView): string {
+function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: DiagnosisText | null, view: StatusView): string {
+  const { isWide } = view;
   const { name, leader, epoch, write_quorum: quorum, nodes } = status;
   const hasLeader = nodes.some(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open');
   // A leader may exist if a node runs on another machine, or if the last known leader (without one: any node) is unreachable.
@@ -128,7 +131,8 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
   );
   const noLeaderText = isLeaderUnknown ? 'leader unknown' : 'no leader';
   const leaderText = !hasLeader ? noLeaderText : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
-  const stateCell = (row: NodeRow): string => out.paint(stateText(row) === row.state ? STYLES[row.state] : 'yellow', stateText(row));
+  const stateCell = (row: NodeRow): string =>
+    out.paint(stateText(row, view) === row.state ? STYLES[row.state] : 'yellow', stateText(row, view));
   const table = isWide
     ? out.table(
         ['node', 'role', 'state', 'phase/link', '>epoch', '>head', '>watermark', '>lag', '>age', '>pid', 'url'],
@@ -153,10 +157,16 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
   return [
     `cluster "${name}": ${leaderText}`,
     table,
-    ...(diagnosis === null ? [] : [out.paint('red', diagnosis.finding), diagnosis.advice]),
+    ...(diagnosis === null ? [] : [out.paint('red', diagnosis.finding), adviceLine(diagnosis, view)]),
     ...silentLeaderLines(status),
-    ...remarks(status, diagnosis, commands),
+    ...remarks(status, diagnosis, view),
   ].join('\n');
+}
+
+/** Where only waiting helps, the diagnosis refers to this command. */
+function adviceLine({ next, advice }: DiagnosisText, view: StatusView): string {
+  if (next[0]?.[0]?.kind !== 'status') return advice;
+  return `${view.isStarting ? 'the nodes are probably still starting: ' : ''}ask again in a moment`;
 }
 
 function silentLeaderLines({ failover }: ClusterStatus): string[] {
@@ -171,7 +181,7 @@ function roleText({ role, phase }: NodeRow): string | null {
 }
 
 /** Returns the state of the process, or for a running node what keeps it from working normally. */
-function stateText(row: NodeRow): string {
+function stateText(row: NodeRow, view: StatusView): string {
   const { state, role, phase, is_replaced: isReplaced } = row;
   if (state !== 'running') return state;
   if (isReplaced || phase === 'deposed') return 'replaced';
@@ -179,7 +189,8 @@ function stateText(row: NodeRow): string {
   if (row.is_outdated) return 'outdated';
   if (row.is_blocked) return 'blocked';
   if (role === 'leader') return phase === 'open' ? state : 'taking over';
-  return conditionOfRow(row);
+  const condition = conditionOfRow(row);
+  return view.isStarting && condition === 'cut off' ? 'connecting' : condition;
 }
 
 /** Returns one line for each reason why nodes wait. `hasAdvice` is true if a diagnosis of the cluster is printed, too. */
@@ -199,12 +210,13 @@ function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean, co
 }
 
 /** Returns the lines below the table: why nodes wait, and the command that repairs each abnormal state. */
-function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, commands: CommandsFor): string[] {
+function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: StatusView): string[] {
+  const { commands } = view;
   const { target, host, nodes } = status;
   /** Leaves out nodes that have a line with their reason, except failed ones with undamaged data, which a restart repairs. */
   const nodesInState = (condition: string): string[] => {
     const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (condition === 'failed' && damage === undefined);
-    return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
+    return nodes.filter((row) => stateText(row, view) === condition && needsCommand(row)).map(({ node }) => node);
   };
   const waiting = waitingReasons(status, diagnosis !== null, commands);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));

@@ -144,7 +144,7 @@ function isFirstStart(cluster: Cluster, { nodes }: ClusterStatus): boolean {
 }
 
 /** Returns true if all processes of a new cluster run, no fault is known, and a node is slow or nothing has been written yet. */
-function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean {
+export function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean {
   const isNew = cluster.target === 'remote' ? Date.now() - (cluster.compose?.startedAt ?? 0) < SLOW_START_MS : cluster.born_at === null;
   const hasFault = ({ state, cut_from: cut }: NodeRow): boolean => ['stopped', 'paused', 'failed'].includes(state) || Boolean(cut?.length);
   if (!isNew || nodes.some(hasFault)) return false;

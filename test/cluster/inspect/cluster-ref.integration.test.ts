@@ -1,4 +1,5 @@
 /** What commands make of responses that real nodes give only for a moment, or behind a broken network. Three scripted servers are the cluster. */
+
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -6,6 +7,8 @@ import { onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { partial } from 'zod/mini';
+import { diagnoseNodes } from '../../../src/cluster/inspect/advice.ts';
+import type { RemoteCluster } from '../../../src/cluster/inspect/cluster-ref.ts';
 import { nodeStatus } from '../../../src/store/api/api.ts';
 import { changeClusterState, noteRunning, writeStateOfServers } from '../../cli/cluster-state.ts';
 import { cliFixture } from '../../cli/fixture.ts';
@@ -29,6 +32,22 @@ async function balancer(urls: readonly string[]): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Returns the servers as containers that Docker reports to have run for this long. */
+function composeCluster(urls: readonly string[], ageMs: number): RemoteCluster {
+  return {
+    name: 'lab',
+    target: 'remote',
+    token: TOKEN,
+    store: 'sqlite',
+    nodes: urls.map((url, index) => ({ id: `n${index + 1}`, url, log: null })),
+    entry: 'n1',
+    lineage: null,
+    failoverMs: 0,
+    option: '',
+    compose: { command: 'docker compose', startedAt: Date.now() - ageMs, processes: new Map(IDS.map((id) => [id, 'running'])) },
+  };
 }
 
 /** What a node says beside the usual: members of its status, and how it behaves. */
@@ -126,6 +145,10 @@ goldenTests(import.meta, async () => {
     }),
     stop: command({ args: { id: text }, run: ({ id }) => noteRunning(home.path, id, false) }),
     'first-start': command({ run: () => changeClusterState(home.path, () => ({ born_at: null })) }),
+    'advice-for-containers': command({
+      args: { minutes: text },
+      run: async ({ minutes }) => (await diagnoseNodes(composeCluster(urls, Number(minutes) * 60_000)))?.advice ?? 'none',
+    }),
     elsewhere: command({
       run: () =>
         changeClusterState(home.path, ({ nodes }) => ({
