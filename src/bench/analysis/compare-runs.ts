@@ -222,7 +222,7 @@ export function parseLimit(text: string, option: Limit['option'] = '--fail-on'):
   if (isKnown && !(isShare && unit === 'ms')) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
   const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map(nameOfFigure)].join(', ');
   return fail(
-    `expected a limit like p(95)${expectedOperator}10% or mean{quorum=3}${expectedOperator}20ms, of one of ${names} (shares in % only), got ${jsonStart(text)}`,
+    `expected a limit like "p(95) ${expectedOperator} 10%" or "mean{quorum=3} ${expectedOperator} 20ms", of one of ${names} (shares in % only), got ${jsonStart(text)}`,
   );
 }
 

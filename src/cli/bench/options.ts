@@ -127,11 +127,11 @@ export function addBenchOptions(command: Command): void {
     .addOption(initialWarmUpOption())
     .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
     .option('--runs <n>', 'repeat the whole benchmark n times and show the spread between runs', integer(1, MAX_RUNS))
-    .addOption(expectOption('exit with 99 unless every row meets this, for example "p(95)<200" in ms (repeatable)', parseRowLimit))
+    .addOption(expectOption('exit with 99 unless every row meets this, for example "p(95) < 200" in ms (repeatable)', parseRowLimit))
     .addOption(
       repeatable(
         '--fail-on <limit>',
-        'exit with 99 if this is true of a row, for example "p(95)>200" in ms (repeatable)',
+        'exit with 99 if this is true of a row, for example "p(95) > 200" in ms (repeatable)',
         parsedBy(parseRowLimit),
       ),
     )

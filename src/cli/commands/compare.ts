@@ -35,9 +35,9 @@ export function describe(command: Command): void {
     .argument('<b>', 'the run to judge; `latest` is the newest')
     .addOption(new Option('--min-change <percent>', 'smallest relevant change').argParser(parsedBy(parsePercent)).default(0.01, '1%'))
     .addOption(
-      repeatable('--fail-on <limit>', 'exit with 99 if a value grew by more, for example "p(95)>10%" (repeatable)', parsedBy(parseLimit)),
+      repeatable('--fail-on <limit>', 'exit with 99 if a value grew by more, for example "p(95) > 10%" (repeatable)', parsedBy(parseLimit)),
     )
-    .addOption(expectOption('exit with 99 unless a value grew by less, for example "p(95)<10%" (repeatable)', parseLimit))
+    .addOption(expectOption('exit with 99 unless a value grew by less, for example "p(95) < 10%" (repeatable)', parseLimit))
     .addHelpText(
       'after',
       `${examples(

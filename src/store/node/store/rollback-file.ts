@@ -61,10 +61,7 @@ export class RollbackFile {
     for await (const line of this.#lines()) {
       number += 1;
       if (isChanged(line))
-        throw new StoreError(
-          `line ${number} of ${this.#file} was changed on disk, and no other node has it: ` +
-            `correct it, or remove it with \`sed -i.bak ${number}d ${this.#file}\``,
-        );
+        throw new StoreError(`line ${number} of ${this.#file} was changed on disk, and no other node has it: correct or delete that line`);
     }
     yield* withoutRepeats(this.#rows());
   }
