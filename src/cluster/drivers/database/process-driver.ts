@@ -3,6 +3,7 @@
  * API (src/databases/gateway). The processes are those of a local cluster in every respect but two: they are started by other commands, and
  * PostgreSQL's have children, which share the fate of their parent.
  */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { resolveEntry } from '#entry';
@@ -14,6 +15,7 @@ import { moveAside } from '../../../databases/replaced-data.ts';
 import type { Server } from '../../../databases/server.ts';
 import { findChildren, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import { planOf } from '../../spec/node-plan.ts';
 import type { ClusterState, ObservedNode } from '../../state/state-file.ts';
@@ -109,7 +111,10 @@ async function start(options: StartOptions): Promise<readonly StartedNode[]> {
     const owns = ownersIn(paths.stateFile);
     const index = all.findIndex(({ id }) => id === primary.id);
     const isManagedServer = (): boolean => owns(index, Number(primary.environment['PORT']));
-    await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined });
+    await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined }).catch((cause: unknown) => {
+      // Ctrl-C also ends programs like initdb.
+      throw options.signal?.aborted ? new KvctlError('interrupted', 'interrupted while preparing the data of the nodes', {}, cause) : cause;
+    });
     await untilListening(gateway, state, paths);
     // The primary comes last, so that the gateway finds the processes of the replicas, and waits for their logs.
     const ordered = nodes.toSorted((a, b) => Number(a.id === primary.id) - Number(b.id === primary.id));
