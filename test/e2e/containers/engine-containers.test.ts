@@ -10,6 +10,7 @@ import type { Copy } from '../../../src/cluster/inspect/replaced-data.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { DATABASES } from '../../../src/databases/databases.ts';
+import { findInPath } from '../../../src/io/find-in-path.ts';
 import { ENGINES } from '../../../src/store/api/store.ts';
 import { succeed } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
@@ -64,6 +65,16 @@ afterAll(async () => {
   home[Symbol.dispose]();
 });
 
+/** Puts a copy without a number into the volume of n1, as earlier versions did, and kills kvctl when it begins to export that copy. */
+async function killDuringExport(): Promise<void> {
+  const volume = `--volume=${loadState('postgres', home.path).nodes[0]?.data_dir}:/data`;
+  docker('run', '--rm', '--network=none', volume, 'node:24-slim', 'mkdir', '-p', '/data/n1.replaced/earlier');
+  const script = `#!/bin/sh\nif [ "$1" = cp ]; then kill -KILL $PPID; else exec '${findInPath('docker')}' "$@"; fi\n`;
+  writeFileSync(join(home.path, 'docker'), script, { mode: 0o755 });
+  const env = { PATH: `${home.path}:${process.env['PATH']}` };
+  expect(await home.kvctl(['restart', '-n', 'postgres', 'n1', '--purge'], { env })).toMatchObject({ signal: 'SIGKILL' });
+}
+
 /** These tests show only what containers can break; engines.test.ts tests the verbs with databases that run as processes. */
 test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 }, async (engine) => {
   const run = (verb: string, ...args: string[]) => succeed(home, verb, '-n', engine, ...args);
@@ -88,9 +99,7 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
       JSON.parse(await run('status', '-o', 'json')).copies.map(({ directory }: Copy) => readdirSync(directory));
     const rejoined = expect.arrayContaining(['PG_VERSION']);
     expect(await copies()).toEqual([rejoined]);
-    // Earlier versions left a copy without a number in the volume.
-    const volume = `--volume=${loadState(engine, home.path).nodes[0]?.data_dir}:/data`;
-    docker('run', '--rm', '--network=none', volume, 'node:24-slim', 'mkdir', '-p', '/data/n1.replaced/earlier');
+    await killDuringExport();
     await run('restart', 'n1', '--purge', '--wait-timeout', '100s');
     expect(await copies()).toEqual([rejoined, ['.reported', 'earlier']]);
   }
@@ -122,6 +131,7 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
   }
   if (engine === 'mariadb')
     expect(readdirSync(JSON.parse(await run('status', '-o', 'json')).copies[0].directory)).toContain('binlog.index');
+  if (engine === 'postgres') await killDuringExport();
   await run('down', '--purge');
   expect(belongingsOf(clusterPaths(engine, home.path).project)).toEqual([]);
 });

@@ -20,7 +20,7 @@ import { composeDriver } from '../compose/driver.ts';
 import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { endGateway, startGateway, untilListening } from './gateway-process.ts';
 import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
-import { exportCopies, setDataAside } from './volume-copies.ts';
+import { exportCopies, removeReaders, setDataAside } from './volume-copies.ts';
 
 /** After this time the others are started without the primary, in ms. The code that waits for all nodes then reports what is missing. */
 const PRIMARY_MS = 30_000;
@@ -55,6 +55,7 @@ export function containerDriver(engine: EngineName): Driver {
     },
     release: async (state, paths, purge) => {
       await endGateway(state);
+      if (traitsOf(engine).copiesOldLeader) await removeReaders(state);
       await composeDriver.release(state, paths, purge);
     },
   };

@@ -8,7 +8,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
 import type { ClusterState } from '../../state/state-file.ts';
-import { ASK_MS, CHANGE_MS, observeContainers, volumesOf } from '../compose/containers.ts';
+import { ASK_MS, CHANGE_MS, observeContainers, projectOf, volumesOf } from '../compose/containers.ts';
 import { docker } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
 
@@ -34,6 +34,7 @@ export async function setDataAside(state: ClusterState, { dataRoot }: ClusterPat
 /** See `Driver.exportCopies`. It uses containers of its own, because those of the nodes may be stopped or removed. */
 export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPaths, ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
+  await removeReaders(state);
   const existing = await volumesOf(state);
   const nodes = state.nodes.filter(({ id, data_dir: volume }) => ids.includes(id) && existing.includes(volume as string));
   if (nodes.length === 0) return;
@@ -43,14 +44,25 @@ export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPat
   const names = (await run('--entrypoint=ls', image, ...nodes.map(({ id }) => `/volumes/${id}`))).split('\n');
   for (const { id } of nodes) {
     for (const name of selectCopies(id, names)) {
-      // It ends by itself if kvctl is killed.
-      const reader = (await run('--detach', '--entrypoint=sleep', image, `${COPY_MS / 1000}`)).trim();
+      const reader = (
+        await docker(['create', ...options, `--label=${readerLabel(state)}`, image, 'true'], { timeoutMs: CHANGE_MS })
+      ).trim();
       await addCopy(join(dataRoot, id), async (temporary) => {
         await docker(['cp', `${reader}:/volumes/${id}/${name}/.`, temporary], { timeoutMs: COPY_MS });
         return temporary;
-      }).finally(() => docker(['rm', '--force', '--volumes', reader], { timeoutMs: CHANGE_MS }));
+      }).finally(() => removeReaders(state));
       // After the rename, an interrupted removal leaves nothing that counts as a copy.
       await run('--entrypoint=sh', `--workdir=/volumes/${id}`, image, '-c', `rm -rf exported && mv ${name} exported && rm -r exported`);
     }
   }
+}
+
+/** Removes the containers from which `exportCopies` reads. A killed kvctl leaves one behind, and Docker removes no volume that it mounts. */
+export async function removeReaders(state: ClusterState): Promise<void> {
+  const ids = await docker(['ps', '--all', '--quiet', `--filter=label=${readerLabel(state)}`], { timeoutMs: ASK_MS });
+  if (ids !== '') await docker(['rm', '--volumes', ...ids.split('\n')], { timeoutMs: CHANGE_MS });
+}
+
+function readerLabel(state: ClusterState): string {
+  return `kvctl.copy-reader=${projectOf(state)}`;
 }
