@@ -97,8 +97,8 @@ function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteRespo
 function fateOfLostWrites(cluster: Cluster): string {
   const { hasGateway, successor, copiesOldLeader } = traitsOf(storeOf(cluster));
   if (!hasGateway) return `${suggest('list --rolled-back --node NODE')} shows what a node kept of them`;
-  if (cluster.target === 'compose' && copiesOldLeader) return `a node sets them aside when it rejoins, and ${suggest('logs')} shows where`;
-  const isKept = cluster.target === 'local' && cluster.owner === undefined && successor !== 'elected';
+  const isKept =
+    cluster.target === 'compose' ? copiesOldLeader : cluster.target === 'local' && cluster.owner === undefined && successor !== 'elected';
   return isKept ? `a node sets them aside when it rejoins, and ${suggest('status')} shows where` : 'a node discards them when it rejoins';
 }
 

@@ -96,17 +96,12 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   );
   const copies = await findCopies(cluster);
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
+  const view = { isWide, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
   return {
-    table: () =>
-      [
-        renderStatus(context, status, diagnosis, { isWide, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) }),
-        ...rollbacks,
-        ...formatCopies(copies),
-        ...leftoverLines,
-      ].join('\n'),
+    table: () => [renderStatus(context, status, diagnosis, view), ...rollbacks, ...formatCopies(copies), ...leftoverLines].join('\n'),
     json: {
       ...status,
-      trouble: diagnosis && { ...diagnosis, next: encodePlans(diagnosis.next) },
+      trouble: diagnosis && { ...diagnosis, advice: adviceLine(diagnosis, view), next: encodePlans(diagnosis.next) },
       left_by_run: leftovers,
       ...(copies.length > 0 && { copies }),
     },

@@ -20,7 +20,7 @@ import {
   withPartitions,
 } from '../model/diagnosis.ts';
 import { type ClusterState, lacksGateway } from '../state/state-file.ts';
-import { accessTo, type Cluster, commandsFor, storeOf } from './cluster-ref.ts';
+import { accessTo, areProcessesKnown, type Cluster, commandsFor, storeOf } from './cluster-ref.ts';
 import { type DryRun, dryRunAt } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
 
@@ -93,9 +93,9 @@ export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next
   const isElected = traitsOf(storeOf(cluster)).successor === 'elected';
   const status = await clusterStatus(cluster);
   if (isStarting(cluster, status)) return error.shownAt(commandsFor(cluster), [[{ kind: 'status' }]]);
-  const isLeaderSlow =
-    cluster.target === 'local' && status.nodes.some(({ node, state }) => node === status.last_leader && state === 'unreachable');
-  const possible = isElected || isLeaderSlow ? withoutForcedPromotion(next) : next;
+  const leaderState = status.nodes.find(({ node }) => node === status.last_leader)?.state;
+  const mayLeaderReturn = areProcessesKnown(cluster) && (leaderState === 'unreachable' || leaderState === 'paused');
+  const possible = isElected || mayLeaderReturn ? withoutForcedPromotion(next) : next;
   return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, status)));
 }
 
