@@ -61,7 +61,9 @@ export class RollbackFile {
     for await (const line of this.#lines()) {
       number += 1;
       if (isChanged(line))
-        throw new StoreError(`line ${number} of ${this.#file} was changed on disk, and no other node has it: correct or delete that line`);
+        throw new StoreError(
+          `line ${number} of ${this.#file} was changed on disk, and no other node has it: copy the file, then correct or delete that line`,
+        );
     }
     yield* withoutRepeats(this.#rows());
   }
@@ -76,6 +78,7 @@ export class RollbackFile {
       try {
         const lines = new LineSplitter({ isStrict: false });
         for await (const piece of handle.createReadStream({ autoClose: false })) yield* lines.push(piece as Buffer);
+        yield lines.end();
       } finally {
         await handle.close();
       }

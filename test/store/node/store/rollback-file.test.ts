@@ -88,3 +88,10 @@ test.each(STORES)('a %s store counts each unseen rollback once, and forgets the 
   await store.commit({ records: [], replacements: [replaced(b)] });
   expect(store.unseenRollbacks()).toBe(1);
 });
+
+test('a complete last line is read although an editor has removed its line feed', async () => {
+  const { path, file } = await empty();
+  await file.append([replaced(record('k', version(7)))]);
+  await writeFile(path, (await readFile(path, 'utf8')).trimEnd());
+  expect(await allOf(file.read())).toHaveLength(1);
+});
