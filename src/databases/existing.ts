@@ -4,9 +4,11 @@
  *
  * Replicas get the ids n2, n3 and so on, like followers, because their own names may have any characters and may occur twice.
  */
+
 import { readFileSync } from 'node:fs';
 import { fileError } from '../io/file-error.ts';
 import { retryUntilSuccess } from '../io/wait.ts';
+import { decodeLeniently } from '../lib/decode.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
 import type { DatabaseName } from '../store/api/store.ts';
@@ -203,7 +205,7 @@ export function openError(error: unknown, { shown }: Pick<Address, 'shown'>): Kv
 /** Returns the text of a file that an option or variable names. Throws `io`. */
 export function readNamed(name: string, file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return decodeLeniently(readFileSync(file));
   } catch (error) {
     throw fileError(`${name}: expected a file that can be read`, error);
   }

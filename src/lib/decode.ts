@@ -16,3 +16,8 @@ export function decodeText(bytes: Uint8Array): Result<string> {
     return fail(encoding === 'utf-8' ? 'bytes that are not UTF-8' : 'a damaged text in UTF-16');
   }
 }
+
+/** Like `decodeText`, for the file of another program, which may have a comment in another encoding. Replaces bytes that are not text. */
+export function decodeLeniently(bytes: Uint8Array): string {
+  return new TextDecoder(encodingOf(bytes)).decode(bytes);
+}

@@ -56,3 +56,14 @@ test('option files that each include the next one ten times are refused', () => 
   writeFileSync(fileOf(9), '[client]\nuser=bench\n');
   expect(() => optionsIn(fileOf(0), /^client$/)).toThrow('more than 1000 files');
 });
+
+test.each([
+  ['utf16le', '\ufeff'],
+  ['utf8', '\ufeff'],
+  ['latin1', '# Zoë\r\n'],
+] as const)('an option file in %s is read', (encoding, start) => {
+  using home = new Home();
+  const file = join(home.path, 'my.cnf');
+  writeFileSync(file, `${start}[client]\r\nuser=bench\r\n`, encoding);
+  expect(optionsIn(file, /^client$/)).toEqual([['user', 'bench']]);
+});

@@ -9,6 +9,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findInPath } from '../../io/find-in-path.ts';
 import { pollFor } from '../../io/wait.ts';
+import { decodeLeniently } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
@@ -31,7 +32,7 @@ const POLLING = { everyMs: 200, slowingToMs: 1_000 };
 export function composeFileOfKvctl(directory: string): string | null {
   const isOfKvctl = (file: string): boolean => {
     try {
-      return statSync(file).isFile() && /\bPUBLIC_URLS: "?n1=/.test(readFileSync(file, 'utf8'));
+      return statSync(file).isFile() && /\bPUBLIC_URLS: "?n1=/.test(decodeLeniently(readFileSync(file)));
     } catch {
       return false;
     }

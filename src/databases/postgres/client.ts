@@ -8,12 +8,14 @@
  * Sources: PostgreSQL's manual on libpq, "Connection Strings", "Environment Variables", "The Password File", "The Connection
  * Service File" and "SSL Support".
  */
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { ConnectionOptions } from 'node:tls';
 import { Client, type ClientConfig, DatabaseError } from 'pg';
+import { decodeLeniently } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Address, ONE_HOST } from '../address.ts';
@@ -206,7 +208,7 @@ function tlsOptions({ host = '', hostaddr, sslrootcert, sslcert, sslkey }: Param
 
 function readIfThere(file: string): string | null {
   try {
-    return readFileSync(file, 'utf8');
+    return decodeLeniently(readFileSync(file));
   } catch {
     return null;
   }
