@@ -1,10 +1,12 @@
 /** The commands that docs/applications.md shows for Rails, on an application that Rails has generated. */
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, type TestContext, test } from 'vitest';
 import { packageRoot } from '#entry';
+import { SHELL_GUARDS } from '../docs/guarded-shell.ts';
 import { home, homePerTest } from '../e2e/home-per-test.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
 
@@ -30,8 +32,8 @@ function requireRails(ctx: TestContext): void {
 }
 
 function shell(script: string, cwd: string) {
-  const env = home.env({ PATH: `${join(packageRoot, 'bin')}${delimiter}${process.env['PATH']}` });
-  return execa('sh', ['-ec', script], { cwd, env, extendEnv: false, reject: false });
+  const env = home.env({ HOME: home.path, PATH: `${join(packageRoot, 'bin')}${delimiter}${process.env['PATH']}` });
+  return execa('sh', ['-ec', `${SHELL_GUARDS}\n${script}`], { timeout: 600_000, cwd, env, extendEnv: false, reject: false });
 }
 
 test('a generated application with fixtures that refer to each other passes all its tests', async (ctx) => {

@@ -1,4 +1,5 @@
 /** Pastes the `curl` lines of the 401, of `kvctl quorum --help` and of the manual into real shells, and checks the quorum afterwards. */
+
 import { execFile, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -10,6 +11,7 @@ import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { runHere } from '../../cli/here.ts';
 import { type Home, KVCTL } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { SHELL_GUARDS } from '../../docs/guarded-shell.ts';
 import { startHere } from '../../support/nodes-here.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homeOfTest } from '../home-per-test.ts';
@@ -25,8 +27,9 @@ interface Target {
 }
 
 async function paste(shell: string, line: string, { home, variables }: Target): Promise<unknown> {
-  const env = home.env({ PATH: `${dirname(KVCTL)}${delimiter}${process.env['PATH']}`, no_proxy: '*', ...variables });
-  return JSON.parse((await promisify(execFile)(shell, ['-c', line], { env })).stdout);
+  const env = home.env({ PATH: `${dirname(KVCTL)}${delimiter}${process.env['PATH']}`, HOME: home.path, no_proxy: '*', ...variables });
+  const options = { env, cwd: home.path, timeout: 60_000 };
+  return JSON.parse((await promisify(execFile)(shell, ['-c', `${SHELL_GUARDS}\n${line}`], options)).stdout);
 }
 
 /** Returns the line of the 401 as curl prints it, and as a program decodes it. */
