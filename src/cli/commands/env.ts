@@ -22,7 +22,8 @@ export function describe(command: Command): void {
     'after',
     `${examples('eval "$(kvctl env)"', 'kvctl env -n two -o json')}
 
-DATABASE_URL leads to the leader, and REPLICA_DATABASE_URL to a follower. See docs/applications.md.`,
+DATABASE_URL leads to the leader, and REPLICA_DATABASE_URL to a follower. See docs/applications.md. \
+On Windows, the lines are for PowerShell: \`kvctl env | Invoke-Expression\`.`,
   );
 }
 

@@ -35,7 +35,7 @@ export function describe(command: Command): void {
 
 After --force with a lower quorum, a promotion may lose writes.
 
-The same as \`kvctl quorum 2\` with curl, in a cluster of \`kvctl up\`:
+The same as \`kvctl quorum 2\` with curl and bash or zsh, in a cluster of \`kvctl up\`:
   ${curlIn(DEFAULT_NAME)}
 In a cluster of \`docker compose up\`:
   ${curlIn(null)}
