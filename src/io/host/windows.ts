@@ -65,7 +65,8 @@ function unavailable(): never {
  * for PowerShell, which also treats typographic quotes as quotes.
  */
 function quoteForShell(word: string): string {
-  if (/^[\w+=:./\\-]+$/.test(word)) return word;
+  // PowerShell splits a word like -a.b into two arguments.
+  if (/^[\w+=:./\\-]+$/.test(word) && !/^-\w.*[.:]/.test(word)) return word;
   return /[$`"%“-„]|\\$/.test(word) ? singleQuoted(word) : `"${word}"`;
 }
 

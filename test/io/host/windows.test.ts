@@ -9,6 +9,7 @@ test.each([
   ['runs\\first', 'runs\\first'],
   ["C:\\Zoë O'Neil\\x", `"C:\\Zoë O'Neil\\x"`],
   ['a,b', '"a,b"'],
+  ['-a.b', '"-a.b"'],
   ['@a', '"@a"'],
   ["it's $5", "'it''s $5'"],
   ['“a’', "'“a’’'"],
