@@ -5,7 +5,7 @@
  * A name is certain if the sources read it from the environment, or a Dockerfile sets it. Others are guesses from the conventions
  * of frameworks, and no submission is accused for not obeying them.
  */
-import { parseAllDocuments } from 'yaml';
+import { isMap, isScalar, isSeq, parseAllDocuments } from 'yaml';
 
 export interface SourceFile {
   /** Its name without the directory. */
@@ -76,11 +76,17 @@ function springSettings({ name, text }: SourceFile): string[] {
   if (!/^application[\w-]*\.(properties|ya?ml)$/.test(name)) return [];
   const pairs = name.endsWith('.properties')
     ? [...text.matchAll(/^[ \t]*([\w.-]+)[ \t]*[=:][ \t]*(.*)/gm)].map(([, key = '', value = '']) => [key, value] as const)
-    : parseAllDocuments(text).flatMap((document) => flat(document.errors.length === 0 ? document.toJS() : null));
+    : parseAllDocuments(text).flatMap((document) => flat(document.errors.length === 0 ? document.contents : null));
   return pairs.map(([key, value]) => /\$\{([A-Z][A-Z0-9_]*)/.exec(value)?.[1] ?? key.replace(/[.-]/g, '_').toUpperCase());
 }
 
-function flat(value: unknown, path = ''): (readonly [key: string, value: string])[] {
-  if (typeof value !== 'object' || value === null) return [[path, String(value)]];
-  return Object.entries(value).flatMap(([name, each]) => flat(each, path === '' ? name : `${path}.${name}`));
+/** Returns the scalars of a YAML node with their paths. An alias counts as a scalar, because its expansion may be endless. */
+function flat(node: unknown, path: readonly unknown[] = []): (readonly [key: string, value: string])[] {
+  if (isMap(node)) return node.items.flatMap(({ key, value }) => flat(value, [...path, textOf(key)]));
+  if (isSeq(node)) return node.items.flatMap((item, index) => flat(item, [...path, index]));
+  return [[path.join('.'), textOf(node)]];
+}
+
+function textOf(node: unknown): string {
+  return isScalar(node) ? String(node.value) : '';
 }
