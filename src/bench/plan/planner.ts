@@ -138,9 +138,9 @@ export class Planner {
       this.#apply(action);
     }
     const delayMs = this.latencyMs(this.quorum);
-    const hasFailover = this.#cluster.kind === 'temporary' && specFailoverMs(this.#cluster.spec) > 0;
-    const isWritable = this.quorum <= this.#delays().length && (hasFailover || !this.#unavailable.has(this.#leader));
-    const prediction = { quorum: this.quorum, network: this.#network(), modelMs: isWritable ? delayMs : null };
+    // After an automatic failover, the leader and thus the delays are unknown.
+    const isPredictable = this.quorum <= this.#delays().length && !this.#unavailable.has(this.#leader);
+    const prediction = { quorum: this.quorum, network: this.#network(), modelMs: isPredictable ? delayMs : null };
     const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
     const settlingMs = Math.max(0, this.settlingMs() - delayMs);

@@ -108,7 +108,8 @@ export function factsOf(result: BenchResult): Facts {
     noiseMs,
     expectedChangeMs,
     expectsRise,
-    largestStep: isQuorumSweep && trend === 'rising' ? largestStepOf(compared, result.cluster) : null,
+    largestStep:
+      isQuorumSweep && trend === 'rising' && compared.length === measured.length ? largestStepOf(compared, result.cluster) : null,
   };
 }
 

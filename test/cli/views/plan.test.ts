@@ -91,3 +91,8 @@ test.each([
   );
   expect(planDocument(plan).steps.at(-1)?.model_ms).toEqual(modelMs && expect.closeTo(modelMs));
 });
+
+test('no latency is predicted after an automatic failover, because the next leader is unknown', () => {
+  const { plan } = planned('name: x\ncluster: { failover: 1s }\nsteps: [{ kill: leader }, { load: { writes: 20 } }]');
+  expect(planDocument(plan).steps.at(-1)?.model_ms).toBeNull();
+});
