@@ -34,7 +34,7 @@ export function describe(command: Command): void {
       'kvctl put user:1 \'{"name":"Ada"}\'',
       'kvctl put zip 01234 --string',
       'kvctl put -- options -Xmx2g',
-      'cat notes.txt | kvctl put notes -',
+      'kvctl put notes - < notes.txt',
       'kvctl put greeting bye --if-version 1.42',
       'kvctl put --from keys.ndjson --quorum 1',
     ),
