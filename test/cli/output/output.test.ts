@@ -73,6 +73,14 @@ describe('a line that is too long for the terminal', () => {
     expect(shown(command)).toEqual([command]);
   });
 
+  test.each(['node bin/kvctl', 'docker compose', 'docker-compose'])('is not broken within a command of `%s`', (program) => {
+    expect(shown(`the leader is stopped, so writes fail: \`${program} restart n1\``)[1]).toBe(`\`${program} restart n1\``);
+  });
+
+  test('is not broken if it is a command in a clone', () => {
+    expect(shown(`  node bin/kvctl put key ${'x'.repeat(50)}`)).toHaveLength(1);
+  });
+
   test('is unchanged in a pipe, and if it is a stored value', () => {
     const text = 'more and more `kvctl status` '.repeat(9).trimEnd();
     expect(shown(text, false)).toEqual([text]);
