@@ -29,7 +29,7 @@ export function describe(command: Command): void {
 
 export async function run(context: Context, options: RestartFlags, selectors: readonly string[]): Promise<void> {
   const name = context.clusterName;
-  context.setCleanUpMessage(`some nodes may have been restarted; ${suggest('status', nameOption(name))} shows their state`);
+  context.setCleanUpMessage(`some nodes may have been restarted; see ${suggest('status', nameOption(name))}`);
   const ids = selectors.length === 0 ? null : await resolveNodes(loadState(name), selectors.join(','));
   const { waitTimeout: waitTimeoutMs, purge = false, force = false } = options;
   const nodes = await context.out.step(`restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`, (progress) =>
