@@ -1,4 +1,5 @@
 /** The fixture of golden tests of kvctl's HTTP API in front of real databases. n1 leads at first, and n2 and n3 follow. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, rmSync } from 'node:fs';
@@ -27,6 +28,7 @@ import { httpCommands } from '../store/node/http-commands.ts';
 import { command, text } from '../support/datadriven/command.ts';
 import { DATABASE_SERVER, GATEWAY, MEASURED } from '../support/datadriven/masks.ts';
 import type { Fixture } from '../support/datadriven/run.ts';
+import { freeze } from '../support/gate.ts';
 import { RawConnection, requestText } from '../support/raw-http.ts';
 import { requireEngine } from '../support/require.ts';
 import { sendPast } from './other-client.ts';
@@ -62,7 +64,9 @@ export async function startBehindGateway(name: EngineName) {
   };
   const signal = async (id: string, sent: NodeJS.Signals) => {
     const parent = processes.get(id);
-    if (!parent?.kill(sent === 'SIGCONT' ? sent : 'SIGSTOP')) return;
+    if (!parent?.kill(sent === 'SIGCONT' ? sent : 0)) return;
+    // A frozen parent starts no more children.
+    if (sent !== 'SIGCONT') await freeze(parent.pid as number);
     const children = findChildren(parent.pid as number);
     for (const child of children) signalProcess(child, sent);
     if (sent !== 'SIGKILL' || !parent.kill(sent)) return;

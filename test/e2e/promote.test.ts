@@ -5,6 +5,7 @@
  * A promotion that was not forced must lose no acknowledged write, and an old leader must not answer a write with success. Writes that
  * the new leader does not have are rolled back on every node and kept in a file.
  */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -12,7 +13,7 @@ import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';
 import { allOf } from '../support/all-of.ts';
 import { failureOf } from '../support/failure-of.ts';
-import { HELD } from '../support/gate.ts';
+import { freeze, HELD } from '../support/gate.ts';
 import { RealCluster, type RealNode, TOKEN } from '../support/real-node.ts';
 import { areEqual } from './shown.ts';
 
@@ -125,7 +126,7 @@ test('an old leader that was cut off gets no success; what only it holds is roll
 test('an old leader that was frozen steps down when it goes on (failure 11)', async () => {
   const [leader, a] = await roles();
   await client.put(leader.url, 'a', '1');
-  process.kill(leader.pid, 'SIGSTOP');
+  await freeze(leader.pid);
   // The socket accepts the request, but the paused process does not read it.
   const waiting = failureOf(client.put(leader.url, 'a', '2', { timeoutMs: 20_000 }));
   expect(await client.promote(a.url, {})).toMatchObject({ missing: [leader.id] });
