@@ -175,6 +175,8 @@ export interface PrimaryControl {
   incarnationOf(node: number): Promise<string>;
   /** Rejects while one of the two does not respond, or still reads its log. */
   compareLog(node: number, other: number): Promise<LogRelation>;
+  /** Returns true if the server has started, and rejects a new connection. Absent if a replica accepts them without its primary's log. */
+  isStarting?(node: number): Promise<boolean>;
   /**
    * Ends the writes of the primary, also on open connections, until the next `lead`. When it returns, the primary's position
    * includes every write that was acknowledged, and replicas can still read its log.

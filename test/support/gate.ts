@@ -17,8 +17,8 @@ export async function freeze(pid: number): Promise<void> {
 
 /** Stops a process while `act` runs, so that it stores and acknowledges nothing before `act` has ended. */
 export async function whileFrozen<T>({ pid }: { readonly pid: number }, act: () => Promise<T>): Promise<T> {
-  await freeze(pid);
   try {
+    await freeze(pid);
     return await act();
   } finally {
     process.kill(pid, 'SIGCONT');

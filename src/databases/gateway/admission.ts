@@ -15,7 +15,6 @@ const POLL_MS: Ms = 5;
 export async function admitsReplica(context: Context, opening: Opening, node: number): Promise<boolean> {
   const { leadership, replicas, servers, engine, time } = context;
   if (node === leadership.roles.source) return false;
-  opening.asksForLog(node);
   const isServed = (): boolean => leadership.transfer?.receivers.includes(node) ?? leadership.phase.name === 'open';
   await awaitDecision(context, isServed);
   const { phase, roles, transfer } = leadership;

@@ -161,6 +161,7 @@ export class Gateway {
   }
 
   async #admitsReplica(node: number): Promise<boolean> {
+    await this.#opening.asksForLog(node).catch(() => undefined);
     await this.#backoff.wait(node);
     if (!(await admitsReplica(this.#context, this.#opening, node).catch(() => false))) return false;
     if (!this.#context.network.isCut(node, this.roles.source)) this.#context.replicas.connects(node);

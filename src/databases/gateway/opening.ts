@@ -6,7 +6,6 @@
 import { within } from '../../io/wait.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { LogRelation } from '../engine.ts';
 import type { Context } from './context.ts';
 import type { Phase } from './leadership.ts';
 
@@ -18,8 +17,6 @@ const REPLICAS_MS: Ms = 20_000;
 export class Opening {
   readonly #context: Context;
   readonly #comparisons = new Map<number, { readonly phase: Phase; readonly done: Promise<void> }>();
-  /** The replicas that have asked for the primary's log since its start, so they have read their own. */
-  readonly #asking = new Set<number>();
   #obstacle: string | null = null;
   #version = { incarnation: null as string | null, text: '' };
 
@@ -62,12 +59,17 @@ export class Opening {
     const { leadership, servers, replicas, time } = this.#context;
     const { phase, roles } = leadership;
     if (phase.name === 'promoting' || !leadership.primaryStarted(phase, await servers.incarnationOf(roles.primary), time.now())) return;
-    this.#asking.clear();
     for (const node of servers.all) replicas.needsComparison(node);
   }
 
-  asksForLog(node: number): void {
-    this.#asking.add(node);
+  /**
+   * Call it as soon as a replica connects to its link, which shows that it has read its own log. If it still accepts no queries then, it
+   * cannot be compared before it has received more. A new copy of a running PostgreSQL is in that state.
+   */
+  async asksForLog(node: number): Promise<void> {
+    const { engine, replicas, time } = this.#context;
+    const isStarting = replicas.mayFollow(node) ? undefined : engine.control?.isStarting?.(node);
+    if (isStarting !== undefined && (await within(COMPARE_MS, isStarting, time))) replicas.compared(node, null, 'unknown', false);
   }
 
   /** Compares a replica that is not known to fit the primary. One that was excluded may have got a new copy. */
@@ -88,10 +90,8 @@ export class Opening {
   async #compare(node: number, phase: Phase): Promise<void> {
     const { engine, leadership, replicas, servers } = this.#context;
     const { primary } = leadership.roles;
-    // A standby of PostgreSQL may reject queries until it has received more of the log.
-    const needsLog = (error: unknown): LogRelation | null => (this.#asking.has(node) && engine.isServerError(error) ? 'unknown' : null);
     const compared = await servers.incarnationOf(node).catch(() => null);
-    const relation = await (engine.control?.compareLog(node, primary).catch(needsLog) ?? 'contained');
+    const relation = await (engine.control?.compareLog(node, primary).catch(() => null) ?? 'contained');
     const incarnation = await servers.incarnationOf(primary).catch(() => null);
     if (phase !== leadership.phase) return;
     this.#comparisons.delete(node);

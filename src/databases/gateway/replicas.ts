@@ -32,6 +32,11 @@ export class Replicas {
     return this.ahead.filter((node) => this.#diverged.value.includes(node));
   }
 
+  /** True if the replica had diverged, and was not compared since. It may have got other data meanwhile. */
+  mayHaveDiverged(node: number): boolean {
+    return !this.isCompared(node) && this.#diverged.value.includes(node);
+  }
+
   /** True if a promotion can still recover what the primary has lost. */
   get isPrimaryOutdated(): boolean {
     return this.ahead.length > this.diverged.length;
@@ -60,6 +65,9 @@ export class Replicas {
 
   /** @param hasPrimaryOpened true if the primary may have taken writes since its start */
   compared(node: number, incarnation: string | null, relation: LogRelation, hasPrimaryOpened: boolean): void {
+    // The primary has removed the part of its log that showed the divergence, and the replica still has the same data.
+    const isSame = incarnation !== null && incarnation === this.#comparedIncarnations.get(node);
+    if (relation === 'unknown' && isSame && this.diverged.includes(node)) return;
     this.#relations.set(node, relation);
     this.#comparedIncarnations.set(node, incarnation);
     const diverged = this.#diverged.value;

@@ -21,7 +21,9 @@ export async function survey(context: Context, order: SurveyOrder, asked: readon
     return asked.includes(node) && !network.isCut(candidate, node) ? servers.tryObserve(node, statusMs) : null;
   };
   const seen = await Promise.all(servers.all.map(observe));
-  const first = assess(context, order, seen, replicas.diverged);
+  // The record stands in only for a node that cannot be compared, so that an outdated one never changes the source.
+  const recorded = servers.except(leadership.roles.primary).filter((node) => seen[node] === null && replicas.mayHaveDiverged(node));
+  const first = assess(context, order, seen, [...replicas.diverged, ...recorded]);
   const assessment = assess(context, order, seen, [...first.diverged, ...(await findDiverged(context, order, first))]);
   if (assessment.isLossless) return assessment;
   if (force) return { ...assessment, source: await sourceOfForced(context, order, assessment) };

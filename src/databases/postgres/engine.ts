@@ -64,6 +64,8 @@ const POLL_MS = 5;
 /** The commits of the control connection do not wait for standbys, because these may not be there yet. */
 const LOCAL_COMMITS = 'set synchronous_commit = local';
 
+/** The SQLSTATE of a server that starts or shuts down. Only the message tells which, and kvctl's servers do not translate it. */
+const CANNOT_CONNECT_NOW = '57P03';
 /** The database has no locale (server.ts), so its order is that of bytes, and the primary key's index has it. */
 const LIST = `
 select key, value, seq::float8 from kv where key > $1 and key >= $2 and starts_with(key, $2) and value is not null order by key limit $3`;
@@ -107,6 +109,7 @@ export class PostgresEngine implements Engine {
   readonly control: PrimaryControl = {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
+    isStarting: (node) => this.#isStarting(node),
     fence: (node) => this.#fence(node),
     maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
     whyReplayIsBlocked: async (node) =>
@@ -170,6 +173,16 @@ export class PostgresEngine implements Engine {
       (text, values) => this.#query(node, text, values),
       (text, values) => this.#query(other, text, values),
     );
+  }
+
+  /** An attempt of the control connection may have begun before this call, so it opens another one. */
+  async #isStarting(node: number): Promise<boolean> {
+    try {
+      await (await this.#connect(node, CONTROL_CONNECT_MS)).client.end();
+      return false;
+    } catch (error) {
+      return error instanceof DatabaseError && error.code === CANNOT_CONNECT_NOW && !error.message.includes('shutting down');
+    }
   }
 
   async version(node: number): Promise<string> {

@@ -27,22 +27,8 @@ from pg_ls_dir('pg_wal') name where length(name) = 24 and right(name, 16) = $1 o
 /** Several records, each of which has a checksum and the LSN of the one before. */
 const COMPARED_BYTES = 1024;
 
-/** The SQLSTATE of a standby that needs more of the log before it accepts connections. */
-const CANNOT_CONNECT_NOW = '57P03';
-
-/** See `PrimaryControl.compareLog`. Rejects with an error of the server only if the node accepts no connections yet. */
-export function compareWal(node: Query, other: Query): Promise<LogRelation> {
-  const fail = (cause: Error): never => {
-    throw new Error(cause.message, { cause });
-  };
-  return compare(
-    <Row extends object>(text: string, values?: readonly unknown[]) =>
-      node<Row>(text, values).catch((error) => (error.code === CANNOT_CONNECT_NOW ? Promise.reject(error) : fail(error))),
-    <Row extends object>(text: string, values?: readonly unknown[]) => other<Row>(text, values).catch(fail),
-  );
-}
-
-async function compare(node: Query, other: Query): Promise<LogRelation> {
+/** See `PrimaryControl.compareLog`. */
+export async function compareWal(node: Query, other: Query): Promise<LogRelation> {
   // The node is asked first, because the other one may be a primary that writes.
   const [ours] = (await node<LogEnd>(LOG_END)) as [LogEnd];
   if (ours.received === null) throw new Error('it still reads its log');

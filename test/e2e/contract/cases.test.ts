@@ -119,7 +119,8 @@ describe.each(STORES)('%s', (store) => {
     await cluster.expectAllWrites();
   });
 
-  test('a follower that returns with writes which the leader has lost keeps them, and is not in sync', async (context) => {
+  /** Afterwards the leader and the first follower each have writes that the other lacks. */
+  async function diverge(context: TestContext): Promise<void> {
     skipFor(context, 'rolls back with a record');
     await cluster.must('partition', second);
     const restore = await cluster.snapshot(leader);
@@ -131,10 +132,14 @@ describe.each(STORES)('%s', (store) => {
     await cluster.must('heal');
     // The leader's log becomes the longer one.
     await cluster.app.use(async (session) => {
-      for (let write = 0; write < 20; write += 1) await session.add(`later${write}`, 1);
+      for (let write = 0; write < 20; write += 1) await session.add(`later${cluster.app.total}_${write}`, 1);
     });
     await cluster.startUnready(first);
     await expect.poll(async () => (await cluster.run('parity')).marked).toContain(`${first} has writes that ${leader} has lost`);
+  }
+
+  test('a follower that returns with writes which the leader has lost keeps them, and is not in sync', async (context) => {
+    await diverge(context);
     expect((await cluster.run('parity')).exitCode).toBe(3);
     await cluster.must('down');
     await cluster.run('up', '--wait-timeout', '10s');
@@ -143,6 +148,13 @@ describe.each(STORES)('%s', (store) => {
     await cluster.must('promote', first, '--force', '--gather', 'none');
     await cluster.expectAllWrites();
     await cluster.must('restart', second, '--purge', '--force', ...PATIENT);
+  });
+
+  test('a follower that has diverged is in sync after the advised repair', async (context) => {
+    await diverge(context);
+    expect(await cluster.repairStuck()).toEqual([`${first} has writes that ${leader} has lost`]);
+    await cluster.must('parity', '--wait', '60s');
+    await cluster.app.acceptLosses();
   });
 
   test('a partition that is healed while both of its nodes are down stays healed', async () => {

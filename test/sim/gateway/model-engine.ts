@@ -153,7 +153,9 @@ export class ModelEngine implements Engine {
   }
 
   async #compareLog(node: number, other: number): Promise<LogRelation> {
-    const last = await this.#call(node, ({ log }) => log.at(-1));
+    const [last, incomparable] = await this.#call(node, ({ log, incomparable }) => [log.at(-1), incomparable] as const);
+    if (incomparable === 'rejects') throw new ModelError('the server is shutting down');
+    if (incomparable === 'unknown') return 'unknown';
     return this.#call(other, (server) => {
       if (last === undefined || server.has(last)) return 'contained';
       return last.epoch < server.epoch ? 'replaced' : 'ahead';

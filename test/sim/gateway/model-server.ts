@@ -49,6 +49,8 @@ export class ModelServer {
   isBlocked = false;
   /** It cannot catch up until it gets new data. MariaDB's applier has failed, and PostgreSQL's primary has removed the log that it lacks. */
   isStuck = false;
+  /** Why its log cannot be compared: it rejects queries while it starts or shuts down, or the primary has removed their common part. */
+  incomparable: 'rejects' | 'unknown' | null = null;
   /** The logs that were set aside. */
   readonly copies: (readonly LogRecord[])[] = [];
   /** The longest extra time of a call, and the probability that its connection breaks. */
