@@ -1,6 +1,6 @@
 /**
  * Finds the cluster and the nodes that a command works on. A cluster of this machine is read from its state file, one elsewhere from the node
- * that --leader names, and that of the Compose file from Docker. Who leads is asked each time, because it may have changed.
+ * that --leader names, and that of the Compose file from Docker. The leader is looked up each time, because it may have changed.
  */
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
@@ -9,7 +9,7 @@ import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspe
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
-import { type ClusterState, loadState, type ObservedNode, readState } from '../cluster/state/state-file.ts';
+import { type ClusterState, loadState, readState } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';
@@ -45,22 +45,26 @@ interface Wanted {
  */
 export async function clusterOf(context: Context, timeoutMs?: number): Promise<Cluster> {
   if (context.remote !== null) return discover(context.remote, timeoutMs);
+  if (context.isClusterNamed) return loadState(context.clusterName);
   const state = readState(clusterPaths(context.clusterName));
-  if (context.isClusterNamed || (state !== null && !(await isStopped(state)))) return state ?? loadState(context.clusterName);
+  if (state !== null && !(await isStopped(state))) return state;
   const { composeClusterOf } = await import('./compose-target.ts');
-  return (await composeClusterOf(context, { timeoutMs })) ?? loadState(context.clusterName);
+  const containers = await composeClusterOf(context, { timeoutMs });
+  return containers ?? loadState(context.clusterName);
 }
 
 /** Returns the default cluster if it is selected and stopped, for a command that works in that state. Names any running containers. */
 export async function stoppedClusterOf(context: Context): Promise<ClusterState | null> {
   const state = context.isClusterNamed ? null : readState(clusterPaths(context.clusterName));
   if (state === null || !(await isStopped(state))) return null;
-  await (await import('./compose-target.ts')).noteUnusedContainers(context);
+  const { noteUnusedContainers } = await import('./compose-target.ts');
+  await noteUnusedContainers(context);
   return state;
 }
 
 async function isStopped(cluster: ClusterState): Promise<boolean> {
-  return (await observeNodes(cluster)).every(({ state }) => state === 'stopped');
+  const observed = await observeNodes(cluster);
+  return observed.every(({ state }) => state === 'stopped');
 }
 
 /**
@@ -70,28 +74,52 @@ async function isStopped(cluster: ClusterState): Promise<boolean> {
 export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promise<TargetNode> {
   const { selector = 'leader', left, readFrom } = wanted;
   const cluster = wanted.cluster ?? (await clusterOf(context, left?.()));
-  const leader = async () => [await requireLeader(cluster, await awaitFailover(context, cluster, left?.()))];
-  const ids = await (selector === 'leader' ? leader() : resolveNodes(cluster, selector)).catch(async (error: unknown) => {
-    throw readFrom === undefined ? error : await withFollower(error, cluster, readFrom);
-  });
-  const node = cluster.nodes.find(({ id }) => id === ids[0]);
-  if (ids.length !== 1 || node === undefined) {
-    throw usage(`--node: expected one node, got ${JSON.stringify(selector)}, which is ${ids.join(', ') || 'none'}`);
+  let node: TargetNode['node'];
+  try {
+    node = selector === 'leader' ? await leaderNode(context, cluster, left?.()) : await selectedNode(cluster, selector);
+  } catch (error) {
+    if (readFrom === undefined) throw error;
+    throw await withFollower(error, cluster, readFrom);
   }
-  if (selector === 'leader') {
-    // It has just answered, so it can be reached.
-    if (cluster.target === 'remote' && cluster.compose === undefined && node.id !== cluster.entry)
-      context.out.note(`${cluster.entry} at ${cluster.name} does not lead: asking ${node.id} at ${node.url}`);
-  } else if (cluster.target === 'remote') {
-    if (node.id !== cluster.entry) await reach(cluster, node.id);
-  } else {
-    const isAway = (item: ObservedNode) => item.node.id === node.id && item.state !== 'elsewhere';
-    const { requireRunning } = await import('../cluster/inspect/liveness.ts');
-    requireRunning(cluster.name, (await observeNodes(cluster)).filter(isAway));
+  // The leader has just responded.
+  if (selector !== 'leader') await requireReachable(cluster, node.id);
+  return { cluster, node, client: clientOf(cluster, left?.()) };
+}
+
+async function leaderNode(context: Context, cluster: Cluster, timeoutMs: number | undefined): Promise<TargetNode['node']> {
+  const leadership = await awaitFailover(context, cluster, timeoutMs);
+  const id = await requireLeader(cluster, leadership);
+  const node = onlyNode(cluster, [id], 'leader');
+  if (cluster.target === 'remote' && cluster.compose === undefined && id !== cluster.entry)
+    context.out.note(`${cluster.entry} at ${cluster.name} does not lead: asking ${id} at ${node.url}`);
+  return node;
+}
+
+async function selectedNode(cluster: Cluster, selector: string): Promise<TargetNode['node']> {
+  const ids = await resolveNodes(cluster, selector);
+  return onlyNode(cluster, ids, selector);
+}
+
+function onlyNode({ nodes }: Cluster, ids: readonly string[], selector: string): TargetNode['node'] {
+  const node = nodes.find(({ id }) => id === ids[0]);
+  if (ids.length === 1 && node !== undefined) return node;
+  throw usage(`--node: expected one node, got ${JSON.stringify(selector)}, which is ${ids.join(', ') || 'none'}`);
+}
+
+async function requireReachable(cluster: Cluster, id: string): Promise<void> {
+  if (cluster.target === 'remote') {
+    if (id !== cluster.entry) await reach(cluster, id);
+    return;
   }
-  const timeoutMs = left?.();
-  const client = new KvClient({ ...accessTo(cluster), ...(timeoutMs === undefined ? {} : { timeoutMs }) });
-  return { cluster, client, node };
+  const { requireRunning } = await import('../cluster/inspect/liveness.ts');
+  const observed = await observeNodes(cluster);
+  const onThisMachine = observed.filter(({ node, state }) => node.id === id && state !== 'elsewhere');
+  requireRunning(cluster.name, onThisMachine);
+}
+
+function clientOf(cluster: Cluster, timeoutMs: number | undefined): KvClient {
+  const access = accessTo(cluster);
+  return new KvClient(timeoutMs === undefined ? access : { ...access, timeoutMs });
 }
 
 /** Waits for a slow leader, or for an automatic failover that is under way, and says so. */
@@ -112,7 +140,7 @@ export function interactiveQuery({ out, signal }: Context): LeaderQuery {
   return { signal, onRetry: (nodes) => out.once('note', `waiting for a response from ${nodes.join(', ')}`) };
 }
 
-/** Returns how much time is left of this one, which begins now: at least 1 ms, and undefined if there is no limit. */
+/** Starts a timeout. The function returns the time left: at least 1 ms, and undefined if there is no limit. */
 export function countdown(ms: number | undefined): () => number | undefined {
   if (ms === undefined) return () => undefined;
   const endMs = performance.now() + ms;
@@ -127,9 +155,9 @@ export function failoverTimeoutMs(cluster: Cluster): number {
 /** Without a leader nothing can be written, but any node that runs can be read: adds the command for that to the error. */
 async function withFollower(error: unknown, cluster: Cluster, readFrom: (id: string) => string): Promise<unknown> {
   if (!(error instanceof KvctlError) || error.code !== 'node_failed' || cluster.target === 'remote') return error;
-  const running = (await observeNodes(cluster)).find(
-    ({ node, state }) => state === 'running' && ![error.detail.missing].flat().includes(node.id),
-  );
+  const silent = [error.detail.missing].flat();
+  const observed = await observeNodes(cluster);
+  const running = observed.find(({ node, state }) => state === 'running' && !silent.includes(node.id));
   if (running === undefined) return error;
   const advice = `followers can still be read: \`${readFrom(running.node.id)}\``;
   return new KvctlError(
