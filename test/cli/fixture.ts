@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { down } from '../../src/cluster/lifecycle/down.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { readableStates } from '../../src/cluster/state/state-file.ts';
 import { assignmentsOf, type Command, type Commands, command, number, text } from '../support/datadriven/command.ts';

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { down } from '../../src/cluster/lifecycle/down.ts';
 import { planCluster } from '../../src/cluster/spec/node-plan.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';

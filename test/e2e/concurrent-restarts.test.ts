@@ -1,7 +1,8 @@
 /** `restart` releases the cluster's lock before it waits, so another command may restart a node meanwhile. */
 import { expect, test } from 'vitest';
 import { kill } from '../../src/cluster/faults/process-faults.ts';
-import { restart, up } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { restart } from '../../src/cluster/lifecycle/restart.ts';
+import { up } from '../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { freePorts, makeHome, until } from '../cluster/sandbox.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { down } from '../../src/cluster/lifecycle/down.ts';
 import { listNames, readableStates } from '../../src/cluster/state/state-file.ts';
 import { findProcesses } from '../../src/io/process.ts';
 import { sleep } from '../../src/io/wait.ts';

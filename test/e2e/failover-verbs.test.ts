@@ -1,7 +1,7 @@
 /** `kvctl up --failover`: what the verbs say and do while a leader is missing, and that `put` waits for the next one. */
 import { expect, test } from 'vitest';
 import type { ClusterStatus } from '../../src/cluster/inspect/status.ts';
-import { up } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { up } from '../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';

@@ -1,6 +1,6 @@
 /** State directories for tests. In the end their clusters are stopped, and they are removed. */
 import { afterAll, afterEach, beforeEach, onTestFinished } from 'vitest';
-import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { down } from '../../src/cluster/lifecycle/down.ts';
 import { listNames } from '../../src/cluster/state/state-file.ts';
 import { Home } from '../cli/kvctl.ts';
 

@@ -5,7 +5,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { kill } from '../../src/cluster/faults/process-faults.ts';
-import { restart } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { restart } from '../../src/cluster/lifecycle/restart.ts';
 import { type BenchmarkCluster, WRITE_CONNECTIONS, withCluster, writeKeys } from './cluster.ts';
 
 const KEYS = 100_000;

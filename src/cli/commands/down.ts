@@ -1,7 +1,7 @@
 /** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
 
 import type { Command } from 'commander';
-import { type DownOutcome, down } from '../../cluster/lifecycle/up-down-restart.ts';
+import { type DownOutcome, down } from '../../cluster/lifecycle/down.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';

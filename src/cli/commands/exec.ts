@@ -11,7 +11,9 @@ import {
   prepareApplication,
 } from '../../cluster/admin/application.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
-import { DEFAULT_WAIT_MS, removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts';
+import { removeTemporary } from '../../cluster/lifecycle/down.ts';
+import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
+import { up } from '../../cluster/lifecycle/up.ts';
 import { watchCluster } from '../../cluster/lifecycle/watchdog.ts';
 import { type ClusterSpec, followersNamed, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
 import { stateHome } from '../../cluster/state/paths.ts';

@@ -5,7 +5,8 @@
 import type { Command } from 'commander';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
-import { DEFAULT_WAIT_MS, restart } from '../../cluster/lifecycle/up-down-restart.ts';
+import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
+import { restart } from '../../cluster/lifecycle/restart.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
 import { suggest } from '../../lib/suggested-command.ts';

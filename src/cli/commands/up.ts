@@ -10,7 +10,7 @@ import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { adopt } from '../../cluster/lifecycle/adopt.ts';
 import { makeWritable, type WritableOutcome } from '../../cluster/lifecycle/make-writable.ts';
 import { planUp, resolveSpec } from '../../cluster/lifecycle/prepare.ts';
-import { type UpOutcome, up } from '../../cluster/lifecycle/up-down-restart.ts';
+import { type UpOutcome, up } from '../../cluster/lifecycle/up.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, specFailoverMs } from '../../cluster/spec/spec.ts';

@@ -1,6 +1,6 @@
 /** The options that describe a cluster, for `up` and `exec`. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/up-down-restart.ts';
+import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
 import { TARGETS } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { BUILTIN_STORES } from '../../store/api/store.ts';

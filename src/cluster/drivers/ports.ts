@@ -8,6 +8,7 @@
 import { createServer } from 'node:net';
 import { host } from '../../io/host/host.ts';
 import { isListening } from '../../io/listening.ts';
+import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { DEFAULT_BASE_PORT } from '../spec/spec.ts';
 
@@ -87,4 +88,18 @@ function canListen(port: number): Promise<boolean> {
     server.once('error', () => resolve(false));
     server.listen({ host: HOST, port, exclusive: true }, () => server.close(() => resolve(true)));
   });
+}
+
+const PORT_POLL_MS = 20;
+
+/** Throws `port_taken` unless all ports are free within `timeoutMs`. */
+export async function requireFreePorts(ports: readonly number[], timeoutMs: number, advice = 'stop that first'): Promise<void> {
+  let taken: number | undefined;
+  const areFree = async () => {
+    const free = await Promise.all(ports.map(isPortFree));
+    taken = ports.find((_, index) => free[index] === false);
+    return taken === undefined;
+  };
+  await until(areFree, { withinMs: timeoutMs, everyMs: PORT_POLL_MS });
+  if (taken !== undefined) throw portTaken(taken, advice);
 }

@@ -14,7 +14,7 @@ import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
 import { type LeaderTracker, PROMOTION_TIMEOUT_MS } from '../admin/leader-tracker.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import { restart } from '../lifecycle/up-down-restart.ts';
+import { restart } from '../lifecycle/restart.ts';
 import { type Action, describeAction } from '../model/action.ts';
 import { cutChangeOf, type Pair, pairsOf } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';

@@ -12,7 +12,7 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { recordedSettings } from '../admin/change-settings.ts';
 import { accessTo, adviceFor, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
 import { requireRunning } from '../inspect/liveness.ts';
-import type { LifecycleOptions } from '../lifecycle/up-down-restart.ts';
+import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { nameOption } from '../spec/names.ts';
 import { type CutChange, cutsAt, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';

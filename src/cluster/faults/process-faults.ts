@@ -6,7 +6,7 @@ import type { Driver } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { requireRunning } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
-import type { LifecycleOptions } from '../lifecycle/up-down-restart.ts';
+import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { withLock } from '../state/lock.ts';
 import { clusterPaths } from '../state/paths.ts';
 import { type ClusterState, loadState, type ObservedNode, type ProcessState } from '../state/state-file.ts';

@@ -8,7 +8,9 @@ import { commandsFor } from '../inspect/cluster-ref.ts';
 import { type ClusterStatus, clusterStatus } from '../inspect/status.ts';
 import { type DiagnosisText, isAvailable } from '../model/diagnosis.ts';
 import { type ClusterState, loadState, withLeader } from '../state/state-file.ts';
-import { DEFAULT_WAIT_MS, type LaunchOptions, restart, type UpOutcome } from './up-down-restart.ts';
+import { DEFAULT_WAIT_MS, type LaunchOptions } from './options.ts';
+import { restart } from './restart.ts';
+import type { UpOutcome } from './up.ts';
 
 export interface WritableOutcome extends UpOutcome {
   readonly restarted: readonly string[];

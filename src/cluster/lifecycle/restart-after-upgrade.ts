@@ -12,7 +12,7 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import { findLeaderAmong } from '../inspect/leader-rules.ts';
 import { type ClusterState, loadState, type NodeState } from '../state/state-file.ts';
-import { restart } from './up-down-restart.ts';
+import { restart } from './restart.ts';
 
 const ANSWER_MS = 5_000;
 

@@ -412,3 +412,15 @@ export function withProcess(state: ClusterState, id: string, identity: ProcessId
 export function isRunAlive({ run, machine }: ClusterState): boolean {
   return run !== undefined && (!isThisMachine(machine) || sameProcess(run) !== null);
 }
+
+export function withoutProcesses(state: ClusterState): ClusterState {
+  return [...nodeIdsOf(state), GATEWAY].reduce((next, id) => withProcess(next, id, null), state);
+}
+
+export function nodeIdsOf(state: ClusterState): string[] {
+  return state.nodes.map(({ id }) => id);
+}
+
+export function idsIn(observed: readonly ObservedNode[], wanted: ProcessState): string[] {
+  return observed.filter(({ state }) => state === wanted).map(({ node }) => node.id);
+}

@@ -7,7 +7,7 @@ import { kill, pause, resume } from '../../cluster/faults/process-faults.ts';
 import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
-import { restart } from '../../cluster/lifecycle/up-down-restart.ts';
+import { restart } from '../../cluster/lifecycle/restart.ts';
 import { nodesOf, type PageAction } from '../../cluster/model/action.ts';
 import { delayAction, formatAction, parseAction } from '../../cluster/model/action-text.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';

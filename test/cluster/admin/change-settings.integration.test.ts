@@ -1,6 +1,7 @@
 /** Changes of a running cluster that cannot be recorded in its state file. */
 import { expect, onTestFinished, test } from 'vitest';
-import { down, up } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import { down } from '../../../src/cluster/lifecycle/down.ts';
+import { up } from '../../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { withLock } from '../../../src/cluster/state/lock.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';

@@ -6,7 +6,7 @@ import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { imageName } from '../../../src/cluster/drivers/compose/image.ts';
 import { kill, pause, resume } from '../../../src/cluster/faults/process-faults.ts';
 import { type ClusterStatus, clusterStatus } from '../../../src/cluster/inspect/status.ts';
-import { restart } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import { restart } from '../../../src/cluster/lifecycle/restart.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { runHere } from '../../cli/here.ts';

@@ -5,7 +5,8 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { restart, up } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import { restart } from '../../../src/cluster/lifecycle/restart.ts';
+import { up } from '../../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { type ClusterState, loadState } from '../../../src/cluster/state/state-file.ts';
 import type { EngineName } from '../../../src/store/api/store.ts';

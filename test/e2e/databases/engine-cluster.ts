@@ -4,7 +4,7 @@ import { createClient } from '@redis/client';
 import { expect } from 'vitest';
 import { heal, partition } from '../../../src/cluster/faults/partitions.ts';
 import { kill } from '../../../src/cluster/faults/process-faults.ts';
-import { restart } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import { restart } from '../../../src/cluster/lifecycle/restart.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import type { EngineName } from '../../../src/store/api/store.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';

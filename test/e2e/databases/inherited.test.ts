@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileS
 import { readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { up as upHere } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import { up as upHere } from '../../../src/cluster/lifecycle/up.ts';
 import { parseSpec, portCount } from '../../../src/cluster/spec/spec.ts';
 import { KVCTL, NODE, type Ran } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';

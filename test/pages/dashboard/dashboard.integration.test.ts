@@ -3,7 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { down, up } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import { down } from '../../../src/cluster/lifecycle/down.ts';
+import { up } from '../../../src/cluster/lifecycle/up.ts';
 import type { ActionResponse, DashboardLine, ShownCluster } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { withLock } from '../../../src/cluster/state/lock.ts';

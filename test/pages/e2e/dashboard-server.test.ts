@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { clusterStatus } from '../../../src/cluster/inspect/status.ts';
-import { up } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import { up } from '../../../src/cluster/lifecycle/up.ts';
 import type { ActionResponse, DashboardLine, ShownCluster, ShownWrite } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { up } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import { up } from '../../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../../src/io/process.ts';

@@ -10,7 +10,8 @@
  */
 
 import { driverOf, observeNodes } from '../../../cluster/drivers/select-driver.ts';
-import { type NodeEnvironments, restart } from '../../../cluster/lifecycle/up-down-restart.ts';
+import type { NodeEnvironments } from '../../../cluster/lifecycle/options.ts';
+import { restart } from '../../../cluster/lifecycle/restart.ts';
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { loadState } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';

@@ -1,0 +1,29 @@
+/** The options that `up`, `down` and `restart` share. */
+
+import type { DriverOptions, StartOptions } from '../drivers/driver.ts';
+import type { PortOptions } from '../drivers/ports.ts';
+
+export interface LifecycleOptions extends DriverOptions {
+  /** The directory in which kvctl keeps its state. Defaults to stateHome(). */
+  readonly home?: string | undefined;
+}
+
+export interface LaunchOptions extends LifecycleOptions, Pick<StartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
+  /** How long the nodes may take to become ready once they are started, in ms. Defaults to 30 s. */
+  readonly waitTimeoutMs?: number | undefined;
+  /** Extra environment variables of single nodes, for this start only: later restarts do not have them. Only for clusters of processes. */
+  readonly environment?: NodeEnvironments | undefined;
+  /**
+   * True if this process will remove the new cluster itself. If it is killed first, other
+   * commands can tell that the cluster was left over.
+   */
+  readonly isTemporary?: boolean | undefined;
+  /** True if the quorum of the spec was asked for. Otherwise a cluster that has data keeps the one that its nodes have stored. */
+  readonly isQuorumExplicit?: boolean | undefined;
+  /** Called with a warning about data that may be lost, before that happens. */
+  readonly onLoss?: (warning: string) => void;
+}
+
+export type NodeEnvironments = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+export const DEFAULT_WAIT_MS = 30_000;

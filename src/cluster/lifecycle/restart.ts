@@ -1,0 +1,152 @@
+import { KvctlError } from '../../lib/errors.ts';
+import { count } from '../../lib/text.ts';
+import { sendSettingsAfterStart } from '../admin/change-settings.ts';
+import { driverOf } from '../drivers/select-driver.ts';
+import { adviceOnDamage } from '../inspect/advice.ts';
+import { waitForLeader } from '../inspect/leader.ts';
+import { observeForChange } from '../inspect/preconditions.ts';
+import { crashedNodes } from '../inspect/status.ts';
+import { withLock } from '../state/lock.ts';
+import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
+import { type ClusterState, idsIn, lacksGateway, loadState, type NodeState } from '../state/state-file.ts';
+import { DEFAULT_WAIT_MS, type LaunchOptions } from './options.ts';
+import {
+  deadlineOf,
+  exportNewCopies,
+  isNotReady,
+  LEADER_POLL_MS,
+  recordReady,
+  type Started,
+  startGateway,
+  startNodes,
+  untilReady,
+  waitForSurvivors,
+  warnOfNoCopy,
+} from './start-nodes.ts';
+import { stopNodes } from './stop-nodes.ts';
+
+/** How many damaged keys a warning names. */
+const SHOWN_KEYS = 20;
+
+export interface RestartOptions extends LaunchOptions {
+  /** Removes the nodes' data first; the leader then sends them everything again. */
+  readonly purge?: boolean;
+  /**
+   * Restarts even if that loses data: with `purge`, with data in memory, and with data that was changed on disk and that no
+   * other node has.
+   */
+  readonly force?: boolean;
+}
+
+/**
+ * Stops the given nodes and starts them with the same data, port and environment. If `ids` is null, these are the stopped and
+ * failed nodes or, if there are none, the gateway of a database. Returns them when a leader accepts writes and they have caught
+ * up. A database's replica that is stuck sets its data aside, and gets those of the leader.
+ *
+ * Throws `not_ready` with the missing nodes, but leaves running what it started; and `node_failed` if data would be lost. The
+ * lock is released before the waiting, because a leader may need followers that only another `restart` will start.
+ */
+export async function restart(name: string, ids: readonly string[] | null, options: RestartOptions = {}): Promise<readonly NodeState[]> {
+  const paths = clusterPaths(name, options.home);
+  const deadlineMs = deadlineOf(options);
+  const started = await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => {
+    const state = loadState(name, paths.home);
+    const observed = await observeForChange(state);
+    const stopped = idsIn(observed, 'stopped');
+    const wanted = ids ?? [...stopped, ...(await crashedNodes(state, observed))];
+    if (wanted.length === 0) return lacksGateway(state) ? startGateway(state, observed, paths, options) : null;
+    const inMemory = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
+    // A restart empties a running node that has its data in memory.
+    const emptied = options.purge ? wanted : inMemory;
+    if (emptied.length > 0) await checkDataLoss(state, emptied, options);
+    const driver = await driverOf(state);
+    driver.requireStartable?.(state, paths);
+    if (options.purge) await driver.requireRefill?.(state, paths, wanted);
+    const restarted = observed.filter(({ node }) => wanted.includes(node.id));
+    const stuck = options.purge ? [] : ((await driver.findStuck?.(state, paths, restarted)) ?? []);
+    if (!options.purge && stuck.length < wanted.length) warnOfNoCopy(state, options);
+    await driver.exportCopies?.(state, paths, options.purge ? wanted : stuck);
+    await stopNodes(state, wanted, options);
+    if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
+    if (options.purge) await driver.removeData(state, wanted);
+    return options.force && !options.purge
+      ? startWithDamagedData(state, wanted, paths, options)
+      : startNodes(state, wanted, paths, options);
+  });
+  if (started === null) return [];
+  // The lock is released, so other commands may start further nodes while this one waits.
+  const shared = {
+    current: () => loadState(name, paths.home),
+    // Takes the lock and releases it at once, which waits for the command that holds it.
+    waitForOtherCommands: () => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => undefined),
+  };
+  const exportCopies = async (): Promise<void> => {
+    if ((await driverOf(started.state)).exportCopies === undefined) return;
+    await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, () => exportNewCopies(started.state, paths, options));
+  };
+  const leader = await untilReady(started, options, shared).catch(async (error: unknown) => {
+    if (isNotReady(error)) await waitForSurvivors({ ...started, state: shared.current() }, deadlineMs, options).then(exportCopies);
+    // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
+    if (!(options.purge && options.force && error instanceof KvctlError && error.detail.is_leaderless === true)) throw error;
+    options.onLoss?.(error.message);
+    return null;
+  });
+  if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
+  await sendSettingsAfterStart(loadState(name, paths.home), started.wanted);
+  await exportCopies();
+  if (started.state.born_at === null)
+    await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
+  return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
+}
+
+/** Throws `node_failed` if the cluster cannot do without the data of these nodes, unless that is forced. */
+async function checkDataLoss(state: ClusterState, ids: readonly string[], { purge, force, onLoss }: RestartOptions): Promise<void> {
+  if (force && onLoss === undefined) return;
+  const { dataLossRisk } = await import('../inspect/data-loss-check.ts');
+  const risk = await dataLossRisk(state, ids);
+  if (risk === null) return;
+  if (force) return onLoss?.(`--force continues, and ${risk.loss}`);
+  const message = `${purge ? '--purge' : 'the data is in memory'}: expected ${risk.expected}; --force continues anyway, and ${risk.loss}`;
+  throw new KvctlError('node_failed', message, { nodes: ids });
+}
+
+/**
+ * Starts stopped nodes although the data of some were changed on disk. Throws `not_ready` instead if other nodes have every
+ * acknowledged write, because a changed value would be served, and a promotion could spread it. The intact nodes are started first,
+ * since they may be those.
+ */
+async function startWithDamagedData(
+  state: ClusterState,
+  ids: readonly string[],
+  paths: ClusterPaths,
+  options: RestartOptions,
+): Promise<Started> {
+  const driver = await driverOf(state);
+  const changed = (await driver.changedData?.(state, ids)) ?? [];
+  if (changed.length === 0) return startNodes(state, ids, paths, options);
+  const intact = ids.filter((id) => !changed.includes(id));
+  const first = intact.length === 0 ? null : await startNodes(state, intact, paths, options);
+  const current = first?.state ?? state;
+  const { waitTimeoutMs: withinMs = DEFAULT_WAIT_MS, signal, onStep, onLoss } = options;
+  const names = changed.join(', ');
+  onStep?.(`looking for nodes that have the data of ${names}`);
+  await waitForLeader(current, { during: 'start', withinMs, everyMs: LEADER_POLL_MS, signal });
+  const advice = await adviceOnDamage(current, changed);
+  if (advice !== null) {
+    const message = `--force does not accept the damaged data of ${names} while other nodes may have intact ones: ${advice}`;
+    throw new KvctlError('not_ready', message, { missing: changed });
+  }
+  for (const id of changed) {
+    const keys = (await driver.acceptData?.(current, id)) ?? [];
+    onLoss?.(describeAcceptedDamage(id, keys));
+  }
+  const rest = await startNodes(current, changed, paths, options);
+  return { ...rest, wanted: ids, started: [...(first?.started ?? []), ...rest.started], stoppedAt: (first ?? rest).stoppedAt };
+}
+
+function describeAcceptedDamage(id: string, keys: readonly string[]): string {
+  if (keys.length === 0) return `${id} goes on with damaged data: it is unknown which keys are wrong or missing`;
+  const shown = keys.slice(0, SHOWN_KEYS).map((key) => JSON.stringify(key));
+  const more = keys.length > SHOWN_KEYS ? ` and ${keys.length - SHOWN_KEYS} more` : '';
+  return `${id} goes on with ${count(keys.length, 'damaged key')}, whose ${keys.length === 1 ? 'value' : 'values'} may be wrong: ${shown.join(', ')}${more}`;
+}

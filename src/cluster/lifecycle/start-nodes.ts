@@ -1,0 +1,139 @@
+import { traitsOf } from '../../databases/traits.ts';
+import type { ProcessIdentity } from '../../io/host/types.ts';
+import { thisMachine } from '../../io/process.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import { requireFreePorts } from '../drivers/ports.ts';
+import { driverOf, observeNodes } from '../drivers/select-driver.ts';
+import { failoverMsOf } from '../inspect/cluster-ref.ts';
+import { waitForLeader } from '../inspect/leader.ts';
+import { noCopyWarning } from '../inspect/replaced-data.ts';
+import { nameOption } from '../spec/names.ts';
+import { planOf } from '../spec/node-plan.ts';
+import type { ClusterPaths } from '../state/paths.ts';
+import {
+  type ClusterState,
+  idsIn,
+  lacksGateway,
+  nodeIdsOf,
+  type ObservedNode,
+  withLeader,
+  withProcess,
+  writeState,
+} from '../state/state-file.ts';
+import { DEFAULT_WAIT_MS, type LaunchOptions } from './options.ts';
+import { type ReadinessOptions, waitUntilReady } from './readiness.ts';
+
+export const LEADER_POLL_MS = 100;
+/** After a node fails to start, wait this long for the others before reporting the error. */
+export const SURVIVORS_READY_TIMEOUT_MS = 8_000;
+
+/** `wanted` has the ids of the nodes that must become ready; `started` has only the processes that this command has launched. */
+export type Started = Pick<ReadinessOptions, 'state' | 'wanted' | 'started' | 'stoppedAt'>;
+
+/** Starts the nodes and records each process in the state file at once. */
+export async function startNodes(
+  planned: ClusterState,
+  wanted: readonly string[],
+  paths: ClusterPaths,
+  options: LaunchOptions,
+): Promise<Started> {
+  const plan = planOf(planned, paths);
+  let state: ClusterState = { ...planned, machine: thisMachine() };
+  const { signal, onStep, entry, environment = {} } = options;
+  const nodes = plan.nodes
+    .filter(({ id }) => wanted.includes(id))
+    .map((node) => ({ ...node, environment: { ...node.environment, ...environment[node.id] } }));
+  await requireFreePorts(listeningPorts(planned, nodes), 0, portHint(planned));
+  onStep?.(`starting ${wanted.join(', ') || 'the process in front of the database'}`);
+  const onStarted = (id: string, identity: ProcessIdentity) => {
+    state = withProcess(state, id, identity);
+    writeState(paths, state);
+  };
+  // The last moment at which the nodes were still stopped. What the leader heard from them earlier came from their old processes.
+  const stoppedAt = performance.now();
+  const started = await (await driverOf(planned)).start({ state: planned, paths, nodes, entry, signal, onStep, onStarted });
+  return { state, wanted, started, stoppedAt };
+}
+
+/** Starts the gateway of a database whose nodes run, and returns those nodes as `wanted`. */
+export async function startGateway(
+  state: ClusterState,
+  observed: readonly ObservedNode[],
+  paths: ClusterPaths,
+  options: LaunchOptions,
+): Promise<Started> {
+  return { ...(await startNodes(state, [], paths, options)), wanted: idsIn(observed, 'running') };
+}
+
+/** Returns the id of the leader. */
+export function untilReady(started: Started, options: LaunchOptions, shared?: ReadinessOptions['shared']): Promise<string> {
+  const { waitTimeoutMs: timeoutMs = DEFAULT_WAIT_MS, signal, onStep } = options;
+  return waitUntilReady({ ...started, shared, timeoutMs, signal, onStep });
+}
+
+export function recordReady(state: ClusterState, leader: string, paths: ClusterPaths): ClusterState {
+  const ready = { ...withLeader(state, leader), born_at: state.born_at ?? new Date().toISOString() };
+  writeState(paths, ready);
+  return ready;
+}
+
+/** After a node has failed, waits until the others are ready, so that the next command finds them and their leader. */
+export async function waitForSurvivors(
+  { state, wanted, stoppedAt }: Pick<Started, 'state' | 'wanted' | 'stoppedAt'>,
+  deadlineMs: number,
+  { signal, onStep }: LaunchOptions,
+): Promise<void> {
+  const untilMs = Math.min(deadlineMs, performance.now() + SURVIVORS_READY_TIMEOUT_MS);
+  const leftMs = () => Math.max(0, untilMs - performance.now());
+  const isLeaderRunning = (await observeNodes(state)).some((item) => item.node.role === 'leader' && item.state === 'running');
+  // Without failover, no other node takes the leader's place.
+  if (!isLeaderRunning && failoverMsOf(state) === 0) return;
+  onStep?.('a node failed: waiting until the others are ready');
+  const found = await waitForLeader(state, {
+    during: 'start',
+    withinMs: leftMs(),
+    timeoutMs: leftMs(),
+    everyMs: LEADER_POLL_MS,
+    signal,
+  }).catch(() => null);
+  if (found?.leader?.phase !== 'open' || leftMs() === 0) return;
+  const others = idsIn(await observeNodes(state), 'running').filter((id) => wanted.includes(id));
+  await waitUntilReady({ state, wanted: others, started: [], stoppedAt, timeoutMs: leftMs(), signal, onStep }).catch(() => null);
+}
+
+export function isNotReady(error: unknown): boolean {
+  return error instanceof KvctlError && error.code === 'not_ready';
+}
+
+/** Returns when the nodes have to be ready, by performance.now(). */
+export function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): number {
+  return performance.now() + waitTimeoutMs;
+}
+
+/** A failure does not undo the start, because the copies are safe where they are. */
+export async function exportNewCopies(state: ClusterState, paths: ClusterPaths, { onLoss }: LaunchOptions): Promise<void> {
+  const warn = ({ message }: Error): void => onLoss?.(`the volumes may have copies that \`kvctl status\` does not list: ${message}`);
+  await (await driverOf(state)).exportCopies?.(state, paths, nodeIdsOf(state)).catch(warn);
+}
+
+export function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): void {
+  const warning = noCopyWarning(state);
+  if (warning !== null) onLoss?.(warning);
+}
+
+function portHint({ name, spec }: ClusterState): string | undefined {
+  if (traitsOf(spec.store).storesPorts) return undefined;
+  return `stop that first, or move the stopped cluster with its data: ${suggest('up --port PORT', nameOption(name))}`;
+}
+
+/**
+ * Returns the ports at which the processes that are to be started will listen. A database's servers use the block of ports after
+ * the gateway's. The gateway's ports are included unless it already runs.
+ */
+function listeningPorts(state: ClusterState, wanted: readonly { readonly port: number }[]): number[] {
+  const { spec, nodes, gateway } = state;
+  if (!traitsOf(spec.store).hasGateway) return wanted.map(({ port }) => port);
+  const gatewayNodes = gateway === undefined || lacksGateway(state) ? nodes : [];
+  return [...gatewayNodes.map(({ port }) => port), ...wanted.map(({ port }) => port + nodes.length)];
+}

@@ -1,0 +1,181 @@
+/**
+ * Starts a cluster, or completes the start of one that runs.
+ *
+ * Invariant: a first start that fails leaves no data, because the first start needs every node to be empty.
+ */
+
+import { KvctlError } from '../../lib/errors.ts';
+import { sendSettingsAfterStart, setSpecQuorum } from '../admin/change-settings.ts';
+import { driverOf, observeNodes } from '../drivers/select-driver.ts';
+import { findLeader } from '../inspect/leader.ts';
+import { hasRunningNodes } from '../inspect/liveness.ts';
+import { observeForChange } from '../inspect/preconditions.ts';
+import type { ClusterSpec } from '../spec/spec.ts';
+import { withLock } from '../state/lock.ts';
+import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
+import {
+  type ClusterState,
+  idsIn,
+  lacksGateway,
+  loadState,
+  nodeIdsOf,
+  readState,
+  withLeader,
+  withoutProcesses,
+  writeState,
+} from '../state/state-file.ts';
+import type { LaunchOptions } from './options.ts';
+import { discard, requireSame, reserve, reusableState } from './prepare.ts';
+import {
+  deadlineOf,
+  exportNewCopies,
+  isNotReady,
+  recordReady,
+  SURVIVORS_READY_TIMEOUT_MS,
+  startGateway,
+  startNodes,
+  untilReady,
+  waitForSurvivors,
+  warnOfNoCopy,
+} from './start-nodes.ts';
+
+export interface UpOutcome {
+  readonly state: ClusterState;
+  /** True if the cluster was running before; then nothing was changed. */
+  readonly isAlreadyRunning: boolean;
+  /** Ids of the nodes that do not run, in a cluster that was already running. */
+  readonly stopped: readonly string[];
+  readonly paused: readonly string[];
+}
+
+/** The same for a cluster that never became ready and so has no client requests to finish, in ms. */
+const ABORT_GRACE_MS = 1_000;
+/** How often to choose ports again when another program took them between the choice and the start. */
+const PORT_ATTEMPTS = 5;
+/** How many more free blocks of ports each new attempt chooses among, so that two commands that collided do not collide again. */
+const PORT_SPREAD = 6;
+
+/**
+ * Starts a cluster. Returns when its leader accepts writes and all followers have caught up. Calling it again with the
+ * same spec changes nothing. Throws `cluster_differs`, `port_taken`, `io` or `no_engine`; and `not_ready` or
+ * `interrupted` after stopping everything that it had started. Nodes with data of an earlier start go on running after `not_ready`.
+ */
+export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promise<UpOutcome> {
+  const paths = clusterPaths(spec.name, options.home);
+  const deadlineMs = deadlineOf(options);
+  return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
+    const existing = readState(paths);
+    // A quorum that differs from the one in the state file counts as asked for, too.
+    const isQuorumExplicit = options.isQuorumExplicit || existing?.spec.quorum !== spec.quorum;
+    if (existing !== null && hasRunningNodes(await observeForChange(existing))) {
+      const running = await withQuorumInForce(existing, options);
+      requireSame(running, isQuorumExplicit ? spec : { ...spec, quorum: running.spec.quorum });
+      return reuseRunning(running, paths, options);
+    }
+    const reused = await reusableState(spec, paths);
+    await (await driverOf(spec)).prepare(spec, options);
+    if (reused !== null) warnOfNoCopy(reused, options);
+    const shouldPurge = reused === null;
+    if (existing !== null) await (await driverOf(existing)).release(existing, paths, shouldPurge);
+    if (shouldPurge) discard(paths);
+    const state = await startCluster({ spec, reused, paths, isQuorumExplicit, deadlineMs }, options);
+    return { state, isAlreadyRunning: false, stopped: [], paused: [] };
+  });
+}
+
+interface ClusterStart {
+  readonly spec: ClusterSpec;
+  /** The state of a stopped cluster whose data are used again; null for a new cluster. */
+  readonly reused: ClusterState | null;
+  readonly paths: ClusterPaths;
+  readonly isQuorumExplicit: boolean;
+  /** When the nodes have to be ready, by performance.now(). */
+  readonly deadlineMs: number;
+}
+
+/** Starts all nodes. If another program takes a port between its choice and the start, chooses other ports. */
+async function startCluster(request: ClusterStart, options: LaunchOptions): Promise<ClusterState> {
+  const { spec, reused, paths, deadlineMs } = request;
+  const hasFixedPorts = reused !== null || spec.port !== null;
+  for (let attempt = 1; ; attempt += 1) {
+    const skip = Math.floor(Math.random() * PORT_SPREAD * (attempt - 1));
+    const planned = await reserve(spec, reused, paths, { ...options, skip });
+    try {
+      return await startAndConfigure(planned, request, options);
+    } catch (error) {
+      // The nodes of a cluster with data keep running, because `promote` and `restart --purge` need them for a repair.
+      if (reused !== null && reused.born_at !== null && isNotReady(error)) {
+        await waitForSurvivors(
+          { state: loadState(spec.name, paths.home), wanted: nodeIdsOf(reused), stoppedAt: null },
+          deadlineMs,
+          options,
+        );
+        await exportNewCopies(planned, paths, options);
+        // The error of the start says more than one of this attempt.
+        if (request.isQuorumExplicit) await setQuorumIfOpen(loadState(spec.name, paths.home), options).catch(() => undefined);
+        throw error;
+      }
+      options.onStep?.('stopping what was started');
+      await stopAfterFailure(paths, reused === null);
+      const isPortTaken = error instanceof KvctlError && error.code === 'port_taken';
+      if (!isPortTaken || hasFixedPorts || attempt === PORT_ATTEMPTS) throw error;
+      options.onStep?.('others took the ports that were chosen: choosing again');
+    }
+  }
+}
+
+async function startAndConfigure(planned: ClusterState, request: ClusterStart, options: LaunchOptions): Promise<ClusterState> {
+  const { reused, paths, isQuorumExplicit } = request;
+  const started = await startNodes(planned, nodeIdsOf(planned), paths, options);
+  const leader = await untilReady(started, options);
+  await sendSettingsAfterStart(started.state, nodeIdsOf(started.state));
+  if (reused === null) return recordReady(started.state, leader, paths);
+  await exportNewCopies(started.state, paths, options);
+  // Nodes with data have stored a quorum, which takes precedence over their environment.
+  if (isQuorumExplicit) await setSpecQuorum(started.state, leader);
+  return recordReady(await withQuorumInForce(started.state, options), leader, paths);
+}
+
+async function setQuorumIfOpen(state: ClusterState, { signal }: LaunchOptions): Promise<void> {
+  const { leader } = await findLeader(state, { timeoutMs: SURVIVORS_READY_TIMEOUT_MS, signal });
+  if (leader?.phase === 'open') await setSpecQuorum(state, leader.node);
+}
+
+/** Returns the state with the quorum that the nodes have in force, which an administrator may have changed over HTTP. */
+async function withQuorumInForce(state: ClusterState, { waitTimeoutMs, signal }: LaunchOptions): Promise<ClusterState> {
+  const { leader } = await findLeader(state, { timeoutMs: waitTimeoutMs, signal });
+  return leader?.phase === 'open' ? { ...state, spec: { ...state.spec, quorum: leader.write_quorum } } : state;
+}
+
+async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options: LaunchOptions): Promise<UpOutcome> {
+  const observed = await observeNodes(existing);
+  const stopped = idsIn(observed, 'stopped');
+  const paused = idsIn(observed, 'paused');
+  // The `up` that started this cluster was killed half-way, so this one continues it. The first start needs every node.
+  if (existing.born_at === null && paused.length === 0) {
+    const { state, started } =
+      stopped.length === 0 ? { state: existing, started: [] } : await startNodes(existing, stopped, paths, options);
+    const leader = await untilReady({ state, wanted: nodeIdsOf(state), started, stoppedAt: null }, options);
+    return { state: recordReady(state, leader, paths), isAlreadyRunning: true, stopped: [], paused };
+  }
+  if (lacksGateway(existing)) {
+    const started = await startGateway(existing, observed, paths, options);
+    const leader = await untilReady(started, options);
+    await sendSettingsAfterStart(started.state, started.wanted);
+    return { state: recordReady(started.state, leader, paths), isAlreadyRunning: true, stopped, paused };
+  }
+  // The state file may name an earlier leader, because a failover does not update it.
+  const { leader } = await findLeader(existing, { timeoutMs: options.waitTimeoutMs, signal: options.signal });
+  return { state: leader === null ? existing : withLeader(existing, leader.node), isAlreadyRunning: true, stopped, paused };
+}
+
+async function stopAfterFailure(paths: ClusterPaths, isNew: boolean): Promise<void> {
+  const state = readState(paths);
+  if (state === null) return;
+  const driver = await driverOf(state);
+  const alive = (await driver.observe(state)).filter((item) => item.state !== 'stopped');
+  await driver.stop(alive, ABORT_GRACE_MS);
+  await driver.release(state, paths, isNew);
+  if (isNew) discard(paths);
+  else writeState(paths, withoutProcesses(state));
+}
