@@ -5,7 +5,7 @@
  * with or without a mark, or UTF-16 with its mark, as PowerShell writes it. Anything else is refused, because a damaged text
  * would be stored or judged as if it were meant.
  */
-import { constants, createReadStream, fstatSync, openSync, statSync } from 'node:fs';
+import { constants, createReadStream, fstatSync, openSync, realpathSync, statSync } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { decodeText } from '../lib/decode.ts';
 import { KvctlError } from '../lib/errors.ts';
@@ -71,6 +71,11 @@ export async function openStream(file: string, expected: string): Promise<Readab
 
 /** The stream closes the descriptor. */
 async function open(file: string): Promise<Readable> {
+  const pipe = namedPipeAt(file);
+  if (pipe !== null) {
+    const { readNamedPipe } = await import('./named-pipe.ts');
+    return readNamedPipe(pipe);
+  }
   // Without O_NONBLOCK, opening a pipe blocks this process, and its signal handlers, until another program opens it.
   const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
   const found = fstatSync(descriptor);
@@ -80,6 +85,19 @@ async function open(file: string): Promise<Readable> {
     if (isatty(descriptor)) return new ReadStream(descriptor);
   }
   return createReadStream('', { fd: descriptor });
+}
+
+/** Returns the real path of a named pipe; null for other files, and for a descriptor of this process, as in `<(command)`. */
+function namedPipeAt(file: string): string | null {
+  if (!statSync(file).isFIFO()) return null;
+  try {
+    const path = realpathSync.native(file);
+    return path.startsWith('/') && !path.startsWith('/dev/fd/') ? path : null;
+  } catch (error) {
+    // On Linux, the link of a descriptor leads nowhere if its pipe has no name.
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
 }
 
 /** Throws `usage` for bytes that are not valid text. */

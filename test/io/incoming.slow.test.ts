@@ -60,3 +60,9 @@ test('a named pipe is read to its end, up to the largest size', async () => {
   const refused = expect(readFileWithin(pipe, 5, 'a text')).rejects.toThrow(`${pipe}: expected at most 5 bytes, got more`);
   await Promise.all([refused, write('longer')]);
 });
+
+test('a named pipe whose writer writes nothing is empty', async () => {
+  const pipe = makePipe('empty');
+  const [content] = await Promise.all([readFileWithin(pipe, 5, 'a text'), writerOf(pipe).then(closeSync)]);
+  expect(content).toHaveLength(0);
+});

@@ -1,0 +1,23 @@
+/**
+ * Reads a pipe of `mkfifo` through `cat`. Node cannot do that itself on every system: on macOS, its event loop is not told that the
+ * writer has ended (https://github.com/golang/go/issues/24164), and a thread that waits for a writer would keep kvctl from exiting.
+ */
+import { accessSync, constants } from 'node:fs';
+import { PassThrough, type Readable } from 'node:stream';
+import { execa } from 'execa';
+
+/** The stream ends only if the whole pipe was read. Destroying it ends `cat`. */
+export function readNamedPipe(absolutePath: string): Readable {
+  accessSync(absolutePath, constants.R_OK);
+  const content = new PassThrough();
+  const reader = execa('cat', [absolutePath], { stdin: 'ignore', stderr: 'ignore', buffer: false });
+  reader.stdout.pipe(content, { end: false });
+  reader.then(
+    () => content.end(),
+    (error: Error) => content.destroy(error),
+  );
+  return content.once('close', () => {
+    reader.kill();
+    reader.stdout.destroy();
+  });
+}
