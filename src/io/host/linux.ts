@@ -5,6 +5,7 @@
  * Before that, other threads of the dying process may still hold its ports.
  */
 import { constants, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { fileError } from '../file-error.ts';
 import { readText } from '../read-text.ts';
 import { readCpuQuota } from './linux-cpu-quota.ts';
 import { allPids, findOpenFile } from './linux-open-files.ts';
@@ -23,9 +24,9 @@ export const linux: Host = {
   cpuQuota: readCpuQuota,
 
   findProcesses: (pids) => pids.flatMap((pid) => readProc(pid) ?? []),
-  childrenOf: (pid) => readText(`/proc/${pid}/task/${pid}/children`).trim().split(' ').filter(Boolean).map(Number),
+  childrenOf: (pid) => readProcessFile(pid, `task/${pid}/children`).trim().split(' ').filter(Boolean).map(Number),
   // The name of the program is in parentheses, and may contain anything.
-  processGroupOf: (pid) => /^.*\) \S \d+ (\d+)/s.exec(readText(`/proc/${pid}/stat`))?.[1] ?? '',
+  processGroupOf: (pid) => /^.*\) \S \d+ (\d+)/s.exec(readProcessFile(pid, 'stat'))?.[1] ?? '',
   isUnderNohup,
   inheritedFiles,
 
@@ -37,10 +38,22 @@ export const linux: Host = {
   isPeerStartedWith,
 };
 
+/** Returns an empty text if there is no such process. Throws `io` for any other error, because the process may still run. */
+function readProcessFile(pid: number, name: string): string {
+  const path = `/proc/${pid}/${name}`;
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ESRCH') return '';
+    throw fileError(`expected to read ${path}`, error);
+  }
+}
+
 let bootId: string | undefined;
 
 function readProc(pid: number): ProcessFound | null {
-  const stat = readText(`/proc/${pid}/stat`);
+  const stat = readProcessFile(pid, 'stat');
   if (stat === '') return null;
   bootId ??= readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   return parseProcStat(pid, stat, bootId);

@@ -12,7 +12,7 @@ export const macos: Host = {
 
   findProcesses,
   childrenOf,
-  processGroupOf: (pid) => outputOf('ps', ['-o', 'pgid=', '-p', `${pid}`]).trim(),
+  processGroupOf: (pid) => requireOutputOf('/bin/ps', ['-o', 'pgid=', '-p', `${pid}`]).trim(),
   isUnderNohup: () => false,
   // Node passes on only the files that `spawn` names.
   inheritedFiles: () => [],
@@ -54,7 +54,7 @@ export function parsePsLine(line: string): ProcessFound | null {
 }
 
 function childrenOf(parent: number): number[] {
-  const lines = outputOf('ps', ['-A', '-o', 'pid=', '-o', 'ppid=']).split('\n');
+  const lines = requireOutputOf('/bin/ps', ['-A', '-o', 'pid=', '-o', 'ppid=']).split('\n');
   const pairs = lines.map((line) => line.trim().split(/\s+/).map(Number));
   return pairs.flatMap(([pid, ppid]) => (pid !== undefined && ppid === parent ? pid : []));
 }

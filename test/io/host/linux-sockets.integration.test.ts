@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { findInode, isPeerStartedWith } from '../../../src/io/host/linux-sockets.ts';
+import { needs } from '../../support/capabilities.ts';
 
 const TOKEN = 'a-token-of-this-test';
 const VARIABLE = `CLUSTER_TOKEN=${TOKEN}`;
@@ -31,7 +32,7 @@ async function connectTo(port: number, host = '127.0.0.1'): Promise<Socket> {
 }
 
 describe('on Linux', () => {
-  beforeEach((ctx) => ctx.skip(process.platform !== 'linux', 'other systems have no /proc'));
+  beforeEach((ctx) => needs(ctx, '/proc'));
 
   test.each(['127.0.0.1', '::'])('a process that listens at %s is found, before and after it accepts the connection', async (ADDRESS) => {
     const { child, pid, port } = await listen({ ADDRESS, CLUSTER_TOKEN: TOKEN });

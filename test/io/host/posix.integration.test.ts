@@ -1,11 +1,12 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { parseProcStat } from '../../../src/io/host/linux.ts';
+import { linux, parseProcStat } from '../../../src/io/host/linux.ts';
 import { macos, parseHardware, parsePsLine } from '../../../src/io/host/macos.ts';
 import { findChildren, findProcess, signalProcess } from '../../../src/io/process.ts';
 import { until } from '../../cluster/sandbox.ts';
+import { needs } from '../../support/capabilities.ts';
 
 function startSleeper(): ChildProcess & { pid: number } {
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
@@ -21,7 +22,8 @@ test('a stopped process is seen as paused until it goes on', async () => {
   await until('it runs', () => findProcess(identity.pid)?.isPaused === false);
 });
 
-test.runIf(process.platform === 'linux')('a zombie that was not reaped counts as gone', async () => {
+test('a zombie that was not reaped counts as gone', async (context) => {
+  needs(context, '/proc');
   // The shell is replaced by another program, which does not know of the child and never reaps it.
   const parent = spawn('sh', ['-c', 'sleep 0.1 & echo $!; exec sleep 60'], { stdio: ['ignore', 'pipe', 'ignore'] });
   onTestFinished(() => void parent.kill('SIGKILL'));
@@ -31,17 +33,38 @@ test.runIf(process.platform === 'linux')('a zombie that was not reaped counts as
   expect(findProcess(pid)).toBeNull();
 });
 
-test('the children of a process are found, with and without /proc', async () => {
+test('a process that cannot be examined does not count as gone', (context) => {
+  needs(context, 'ulimit');
+  const program = `
+    import { openSync } from 'node:fs';
+    import { host } from ${JSON.stringify(import.meta.resolve('../../../src/io/host/host.ts'))};
+    const { stdout, pid } = process;
+    const codeOf = (work) => { try { work(); } catch (error) { return error.code; } };
+    while (codeOf(() => openSync('/dev/null')) === undefined);
+    stdout.write([() => host.findProcesses([pid]), () => host.childrenOf(pid), () => host.processGroupOf(pid)].map(codeOf).join());`;
+  const limited = ['-c', 'ulimit -n 64 && exec "$@"', 'sh', process.execPath, '--input-type=module', '--eval', program];
+  const { stdout, stderr } = spawnSync('sh', limited, { encoding: 'utf8' });
+  expect(stdout, stderr).toBe('io,io,io');
+});
+
+test.for([
+  ['/proc', linux],
+  ['ps', macos],
+] as const)('the children of a process are found with %s', async ([capability, host], context) => {
+  needs(context, capability);
   const parent = spawn('sh', ['-c', 'sleep 60 & sleep 60 & echo $!; wait'], { stdio: ['ignore', 'pipe', 'ignore'] });
-  const children = () => findChildren(parent.pid as number).map(({ pid }) => pid);
+  const children = () => host.childrenOf(parent.pid as number);
   onTestFinished(() => {
     for (const pid of [...children(), parent.pid as number]) process.kill(pid, 'SIGKILL');
   });
   const [line] = (await once(parent.stdout, 'data')) as [Buffer];
   expect(children()).toHaveLength(2);
   expect(children()).toContain(Number(line.toString()));
-  const byPs = macos.childrenOf(parent.pid as number);
-  expect(byPs.sort()).toEqual(children().sort());
+  expect(
+    findChildren(parent.pid as number)
+      .map(({ pid }) => pid)
+      .sort(),
+  ).toEqual(children().sort());
 });
 
 describe('a line of /proc', () => {

@@ -1,0 +1,27 @@
+/** What a system may lack. Each is detected by trying it, so a container or a mount can imitate a system without it. */
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import type { TestContext } from 'vitest';
+
+const CAPABILITIES = {
+  '/proc': () => existsSync('/proc/self/stat'),
+  ps: () => succeeds('/bin/ps', '-o', 'ppid=', '-p', `${process.pid}`),
+  root: () => process.getuid?.() === 0,
+  // The shell of Git for Windows has `ulimit` too, which does not limit Node.
+  ulimit: () => process.getuid !== undefined && succeeds('sh', '-c', 'ulimit -n 64'),
+} satisfies Record<string, () => boolean>;
+
+type Capability = keyof typeof CAPABILITIES;
+
+export function has(capability: Capability): boolean {
+  return CAPABILITIES[capability]();
+}
+
+/** Skips the test, with the reason, if the capability is missing. */
+export function needs(context: Pick<TestContext, 'skip'>, capability: Capability): void {
+  context.skip(!has(capability), `needs ${capability}`);
+}
+
+function succeeds(program: string, ...args: readonly string[]): boolean {
+  return spawnSync(program, args, { stdio: 'ignore' }).status === 0;
+}
