@@ -12,16 +12,20 @@ export interface ExecCommand {
   readonly user: { readonly uid: number; readonly gid: number } | null;
   /** The directory to open as stdin; null for none. */
   readonly stdin: string | null;
-  /** Variables in addition to those of every node. */
-  readonly environment?: Readonly<Record<string, string>>;
 }
+
+/**
+ * The locale of every server, because that of the shell may not be installed. Redis 7.2 then does not start, and PostgreSQL on macOS
+ * ends with "postmaster became multithreaded during startup".
+ */
+export const SERVER_LOCALE = { LC_ALL: 'C' } as const;
 
 /** The variable with the command as JSON text. */
 export const EXEC_VARIABLE = 'KVCTL_EXEC';
 
 const { [EXEC_VARIABLE]: text = '', ...environment } = process.env;
 if (text !== '') {
-  const { file, args, user, stdin, environment: added } = JSON.parse(text) as ExecCommand;
+  const { file, args, user, stdin } = JSON.parse(text) as ExecCommand;
   if (stdin !== null) {
     closeSync(0);
     // A new file gets the lowest number that is free.
@@ -33,5 +37,5 @@ if (text !== '') {
     process.setuid?.(user.uid);
   }
   process.chdir('/');
-  process.execve?.(file, [file, ...args], { ...environment, ...added });
+  process.execve?.(file, [file, ...args], { ...environment, ...SERVER_LOCALE });
 }

@@ -8,6 +8,7 @@ import { appendFileSync, chownSync, mkdtempSync, readFileSync, realpathSync, rmS
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Client, type ClientConfig } from 'pg';
+import { SERVER_LOCALE } from '../../src/databases/exec.ts';
 import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
@@ -46,14 +47,15 @@ const SETTINGS = [
 export async function startPostgres({ standbys, settings = [] }: Options) {
   const names = Object.keys(standbys);
   const user = postgresUser();
-  const root = mkdtempSync(join(tmpdir(), 'own-postgres-'));
+  // The path of a socket may have 103 bytes on macOS, where the temporary directory of a run takes 67.
+  const root = mkdtempSync(join(tmpdir(), 'pg-'));
   if (user !== null) chownSync(root, user.uid, user.gid);
   const programs = dirname(realpathSync(findProgram('postgres')));
   const primary = join(root, 'primary');
   const secret = join(root, 'password');
   writeFileSync(secret, PASSWORD);
   if (user !== null) chownSync(secret, user.uid, user.gid);
-  const as = { cwd: root, stdio: 'pipe', env: { PATH: process.env.PATH }, ...(user ?? {}) } as const;
+  const as = { cwd: root, stdio: 'pipe', env: { PATH: process.env.PATH, ...SERVER_LOCALE }, ...(user ?? {}) } as const;
   const kind = ['--username=postgres', '--auth=scram-sha-256', `--pwfile=${secret}`, '--no-locale', '--encoding=UTF8', '--no-sync'];
   execFileSync(join(programs, 'initdb'), [...kind, '--wal-segsize=1', '--pgdata', primary], as);
   appendFileSync(join(primary, 'postgresql.conf'), `${SETTINGS.join('\n')}\n`);

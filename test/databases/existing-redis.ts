@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SERVER_LOCALE } from '../../src/databases/exec.ts';
 import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { clientOf } from '../../src/databases/redis/client.ts';
@@ -24,7 +25,10 @@ export async function startRedis(delays: readonly number[], settings: readonly s
     // CONFIG REWRITE needs a file.
     const file = join(root, `${at}.conf`);
     appendFileSync(file, '');
-    const child = spawn(findProgram('redis'), [file, '--appenddirname', `${at}.aof`, ...common, ...secret, ...more], { stdio: 'ignore' });
+    const child = spawn(findProgram('redis'), [file, '--appenddirname', `${at}.aof`, ...common, ...secret, ...more], {
+      env: { ...process.env, ...SERVER_LOCALE },
+      stdio: 'ignore',
+    });
     return killAtExit(child);
   };
   const portOf = (replica: number) => port + 1 + replica;

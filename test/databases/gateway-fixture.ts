@@ -12,6 +12,7 @@ import { type NodePlan, planCluster } from '../../src/cluster/spec/node-plan.ts'
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { DATABASES } from '../../src/databases/databases.ts';
+import { SERVER_LOCALE } from '../../src/databases/exec.ts';
 import { Gateway } from '../../src/databases/gateway/gateway.ts';
 import { processesIn } from '../../src/databases/gateway/owners.ts';
 import { openRecords } from '../../src/databases/gateway/records.ts';
@@ -52,7 +53,10 @@ export async function startBehindGateway(name: EngineName) {
     for (const node of wanted) {
       const { file, args, user, stdin } = server.commandOf(node, nodes, born_at === null);
       const data = stdin === null ? null : openSync(stdin, 'r');
-      processes.set(node.id, spawn(file, args, { ...user, stdio: [data ?? 'ignore', 'ignore', 'ignore'] }));
+      processes.set(
+        node.id,
+        spawn(file, args, { ...user, env: { ...process.env, ...SERVER_LOCALE }, stdio: [data ?? 'ignore', 'ignore', 'ignore'] }),
+      );
       if (data !== null) closeSync(data);
     }
     return [];

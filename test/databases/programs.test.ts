@@ -7,6 +7,7 @@ import { containerDriver } from '../../src/cluster/drivers/database/container-dr
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { findProgram, serverUserOf, versionOf } from '../../src/databases/programs.ts';
 import { makeHome } from '../cluster/sandbox.ts';
+import { requireEngine } from '../support/require.ts';
 
 /** Makes a program that tells its version as a database does. */
 function install(name: string, words: string): { readonly directory: string; readonly file: string } {
@@ -59,7 +60,9 @@ test('existing data get the major version of PostgreSQL that created them, even 
   expect(() => findProgram('postgres', '96')).toThrow(`need PostgreSQL 96, found only 98.1 (${newer.file}), 97.4`);
 });
 
-test.skipIf(serverUserOf('postgres') === null)('as root, a PostgreSQL that its user cannot reach is passed over, or named', () => {
+test('as root, a PostgreSQL that its user cannot reach is passed over, or named', (context) => {
+  context.skip(serverUserOf('postgres') === null, 'needs root');
+  requireEngine(context, 'postgres');
   const hidden = install('postgres', 'postgres (PostgreSQL) 95.1');
   setPath(hidden.directory);
   expect(() => findProgram('postgres', '95')).toThrow(`the user postgres may not run ${hidden.file}`);

@@ -22,7 +22,7 @@ import { readText } from '../../io/read-text.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import type { ExecCommand } from '../exec.ts';
+import { type ExecCommand, SERVER_LOCALE } from '../exec.ts';
 import { findProgram, serverUserOf } from '../programs.ts';
 import { moveAside, notKeptMessage } from '../replaced-data.ts';
 import type { PrepareOptions, Server, ServerNode } from '../server.ts';
@@ -39,9 +39,6 @@ const COPY_ATTEMPTS = 8;
 const COPY_PAUSE_MS = 200;
 
 type User = NonNullable<ExecCommand['user']>;
-
-/** Without a valid locale, PostgreSQL on macOS ends with "postmaster became multithreaded during startup". Its databases use none. */
-const LOCALE = { LC_ALL: 'C' };
 
 const POSTGRES_DATA = '/var/lib/postgresql/data';
 
@@ -100,7 +97,7 @@ export const postgresServer: Server = {
     // the directory is opened as stdin before the user changes (exec.ts), and the server reaches it through that descriptor.
     const dataDir = user === null ? dataDirOf(node) : '/proc/self/fd/0';
     const args = ['-D', dataDir, '-p', `${node.environment['PORT']}`];
-    return { file: programFor([node]), args, user, stdin: user === null ? null : dataDirOf(node), environment: LOCALE };
+    return { file: programFor([node]), args, user, stdin: user === null ? null : dataDirOf(node) };
   },
   requireProgram: (nodes) => void programFor(nodes),
   adoptCopiedData: async (node) => {
@@ -269,7 +266,7 @@ async function copyOnce(node: ServerNode, primary: ServerNode, isRunning: boolea
   const client = isRunning ? await connectTo(primary) : null;
   try {
     await client?.query(`select pg_backup_start('kvctl', fast => true)`);
-    await execa('cp', ['-Rp', dataDirOf(primary), draft], { env: LOCALE });
+    await execa('cp', ['-Rp', dataDirOf(primary), draft], { env: SERVER_LOCALE });
     if (!isControlFileWhole(draft)) throw new Error('its file global/pg_control was written meanwhile');
     const result = await client?.query<{ labelfile: string }>('select labelfile from pg_backup_stop(wait_for_archive => false)');
     if (result !== undefined) writeAsUser(join(draft, 'backup_label'), result.rows[0]?.labelfile ?? '', postgresUser());
@@ -309,7 +306,7 @@ async function runInitdb(directory: string, password: string, user: User | null)
   const secret = user === null ? password : '/proc/self/fd/4';
   const child = execa(file, ['--username=postgres', ...INITDB_OPTIONS, `--pwfile=${secret}`, `--pgdata=${data}`], {
     cwd: '/',
-    env: { PATH: process.env['PATH'], ...LOCALE },
+    env: { PATH: process.env['PATH'], ...SERVER_LOCALE },
     extendEnv: false,
     stdio: ['ignore', 'ignore', 'pipe', ...(files as 3[])],
     reject: false,

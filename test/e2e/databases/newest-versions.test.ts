@@ -49,7 +49,9 @@ function pathWithNewest(ctx: TestContext, engine: keyof typeof ENGINES): { reado
 test.for(['postgres', 'mariadb', 'redis'] as const)('%s: its own client, a hold, a promotion and a restart', async (engine, ctx) => {
   const { version, functions } = ENGINES[engine];
   const options = ['--engine', engine, '--hold', '--wait-timeout', '100s'];
-  const ran = await home.kvctl(['exec', ...options, '--', 'sh', '-ec', functions + LIFE_CYCLE], { env: pathWithNewest(ctx, engine) });
+  // No system has this locale, and servers must start anyway.
+  const env = { ...pathWithNewest(ctx, engine), LC_ALL: 'xx_XX.UTF-8' };
+  const ran = await home.kvctl(['exec', ...options, '--', 'sh', '-ec', functions + LIFE_CYCLE], { env });
   expect(ran).toMatchObject({ exitCode: 0, stdout: '\none\n\ntwo\n', stderr: expect.stringMatching(version) });
 });
 
