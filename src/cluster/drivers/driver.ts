@@ -79,6 +79,9 @@ export interface Driver {
   /** Takes the nodes off their network or puts them back. Off the network, a node reaches no other node, and clients cannot reach it. */
   setConnected(state: ClusterState, nodes: readonly ObservedNode[], isConnected: boolean): Promise<void>;
 
+  /** Returns a likely reason outside the nodes why they are not ready, with what to do; null if there is none. */
+  explainNotReady?(state: ClusterState): Promise<string | null>;
+
   /** Throws if `start` would refuse the cluster. A restart calls it before it stops a node. */
   requireStartable?(state: ClusterState, paths: ClusterPaths): void;
 

@@ -284,7 +284,10 @@ async function isCutOff(state: ClusterState, id: string, leader: NodeStatus | nu
 
 async function notReadyError({ state }: ReadinessOptions, id: string, what: string, exitCode: number | null): Promise<KvctlError> {
   const node = state.nodes.find((item) => item.id === id) as NodeState;
-  const { tails } = await (await driverOf(state)).logs(state, [id], LAST_LINES);
+  const driver = await driverOf(state);
+  const { tails } = await driver.logs(state, [id], LAST_LINES);
+  const reason = await driver.explainNotReady?.(state);
+  const advice = reason ? `\n${reason}` : '';
   const logLines = tails.flat().map(renderLogLine);
   const tail =
     logLines.length === 0
@@ -292,7 +295,7 @@ async function notReadyError({ state }: ReadinessOptions, id: string, what: stri
       : `the end of its log, ${node.log}:\n${logLines.map((line) => `  ${line}`).join('\n')}`;
   // Databases use other exit codes for a port that is taken, but all of them log these words.
   const isTaken = exitCode === NODE_EXIT_PORT_TAKEN || (exitCode !== null && logLines.some((line) => /address already in use/i.test(line)));
-  return new KvctlError(isTaken ? 'port_taken' : 'not_ready', `${what}; ${tail}`, {
+  return new KvctlError(isTaken ? 'port_taken' : 'not_ready', `${what}; ${tail}${advice}`, {
     node: id,
     exit_code: exitCode,
     log: node.log,

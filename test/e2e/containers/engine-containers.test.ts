@@ -135,3 +135,22 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
   await run('down', '--purge');
   expect(belongingsOf(clusterPaths(engine, home.path).project)).toEqual([]);
 });
+
+test('the error on a Docker Desktop without host networking names that setting', async () => {
+  await using stack = new AsyncDisposableStack();
+  const desktop = stack.use(new Home());
+  stack.defer(async () => void (await desktop.kvctl(['down', '--purge'])));
+  // It has the name of Docker Desktop, and its containers have a loopback of their own.
+  for (const program of ['docker', 'docker-compose']) {
+    const script = `#!/bin/sh
+case "$*" in
+  *OperatingSystem*) echo 'Docker Desktop' ;;
+  *'--file - '*) sed '/network_mode/s/host/none/' | '${findInPath(program)}' "$@" ;;
+  *) exec '${findInPath(program)}' "$@" ;;
+esac`;
+    writeFileSync(join(desktop.path, program), script, { mode: 0o755 });
+  }
+  const up = `up --engine redis --target compose --followers 1 --wait-timeout 1s --port ${await freePorts(8)}`;
+  const ran = await desktop.kvctl(up.split(' '), { env: { PATH: `${desktop.path}:${process.env['PATH']}` } });
+  expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('select "Enable host networking"') });
+});

@@ -10,6 +10,7 @@ const VERSION = '28.0.0';
 const INFO = {
   '.ServerVersion': VERSION,
   '.SecurityOptions': '[name=seccomp]',
+  '.OperatingSystem': 'Debian GNU/Linux',
   '.MemTotal': 8_000_000_000,
   '.NCPU': 4,
   '.CPUCfsQuota': true,

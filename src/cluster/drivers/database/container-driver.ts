@@ -7,13 +7,15 @@ import { join } from 'node:path';
 import { DATABASES } from '../../../databases/databases.ts';
 import { listCopies } from '../../../databases/replaced-data.ts';
 import { traitsOf } from '../../../databases/traits.ts';
+import { isListening } from '../../../io/listening.ts';
 import { makePrivateDirectory } from '../../../io/private-files.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isAtLeast } from '../../../lib/program-version.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
-import { planOf } from '../../spec/node-plan.ts';
+import { databasePortOf, planOf } from '../../spec/node-plan.ts';
+import type { ClusterState } from '../../state/state-file.ts';
 import { observeContainers, volumesOf } from '../compose/containers.ts';
 import { dockerInfo } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
@@ -39,6 +41,7 @@ export function containerDriver(engine: EngineName): Driver {
     hasData: async (state, paths) =>
       state.nodes.some(({ id }) => listCopies(join(paths.dataRoot, id)).length > 0) || composeDriver.hasData(state, paths),
     requireStartable: requireTerm,
+    explainNotReady,
     requireRefill,
     findStuck,
     setDataAside,
@@ -72,6 +75,21 @@ async function requireHostNetwork(): Promise<void> {
     'expected a Docker whose containers can have the network of this machine, ' +
     `but Docker ${version} is rootless, and theirs is another: omit --target, or use a Docker that is not rootless`;
   throw new KvctlError('no_engine', message);
+}
+
+/** Docker Desktop accepts `network_mode: host` even if host networking is off, and gives containers the network of its virtual machine. */
+async function explainNotReady(state: ClusterState): Promise<string | null> {
+  const system = await dockerInfo('{{.OperatingSystem}}');
+  if (!system.includes('Docker Desktop')) return null;
+  const containers = await observeContainers(state);
+  if (!containers.some((container) => container.state === 'running')) return null;
+  const ports = state.nodes.map(({ port }) => databasePortOf(port, state.nodes.length));
+  const reached = await Promise.all(ports.map(isListening));
+  if (reached.includes(true)) return null;
+  return (
+    'The containers are unreachable from this machine. In Docker Desktop 4.34 or newer, ' +
+    'select "Enable host networking" in Settings > Resources > Network, or omit --target.'
+  );
 }
 
 async function start(options: StartOptions): Promise<readonly StartedNode[]> {
