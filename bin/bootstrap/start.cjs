@@ -13,7 +13,8 @@ const ROOT = dirname(dirname(__dirname));
 function start() {
   process.on('exit', leaveLostTerminal);
   Object.assign(process.env, system.variables);
-  if (isBare()) return refuse(`expected a clone with its packages, got one without: run \`npm ci --include=dev\` in ${ROOT}`);
+  if (isBare())
+    return refuse(`expected a clone with its packages, got one without: run \`${system.typedNpm} ci --include=dev\` in ${ROOT}`);
   if (isNewEnough()) return run();
   return newerNode().then(runWith, refuseOldNode);
 }

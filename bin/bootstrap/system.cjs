@@ -10,6 +10,7 @@ const { dirname, isAbsolute, join, relative } = require('node:path');
  * @property {number[]} brokenMajors newer major versions that do not
  * @property {Record<string, string>} variables set for every command
  * @property {string} nodeFile the name of Node's program
+ * @property {string} typedNpm how a user starts npm
  * @property {boolean} hasSignals true if a process can replace its program, and forward signals
  * @property {(environment: NodeJS.ProcessEnv) => string} cacheDirectory
  * @property {(stats: import('node:fs').Stats) => boolean} isPrivate
@@ -23,6 +24,7 @@ const POSIX = {
   brokenMajors: [],
   variables: {},
   nodeFile: 'node',
+  typedNpm: 'npm',
   hasSignals: true,
   cacheDirectory: ({ XDG_CACHE_HOME, HOME }) =>
     join(absolute(XDG_CACHE_HOME) ?? join(absolute(HOME) ?? userInfo().homedir, '.cache'), 'kvctl'),
@@ -40,6 +42,8 @@ const WINDOWS = {
   // Otherwise a `docker.exe` in the current directory would be preferred to the one in PATH.
   variables: { NoDefaultCurrentDirectoryInExePath: '1' },
   nodeFile: 'node.exe',
+  // By default, PowerShell refuses to run npm.ps1.
+  typedNpm: 'npm.cmd',
   hasSignals: false,
   cacheDirectory: ({ LOCALAPPDATA }) => join(absolute(LOCALAPPDATA) ?? join(userInfo().homedir, 'AppData', 'Local'), 'kvctl', 'cache'),
   // The access control list of a user's profile excludes other users.
