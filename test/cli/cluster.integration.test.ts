@@ -7,6 +7,7 @@ import { listNames, loadState } from '../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
+import { has } from '../support/capabilities.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
 import { COMPARED_BY, MEASURED, VERSIONS } from '../support/datadriven/masks.ts';
 import { benchWith, rowText, watch } from './experiment/watched.ts';
@@ -18,7 +19,7 @@ goldenTests(import.meta, async () => {
   const { home, names, env } = fixture;
   Object.assign(names, namesOfNodes(await freePorts(3)));
   // Local clusters need neither Docker nor any other program.
-  if (process.platform === 'linux') env['PATH'] = home.path;
+  if (has('/proc')) env['PATH'] = home.path;
   const pids = new Set<number>();
   return {
     ...fixture,

@@ -93,10 +93,11 @@ describe('the result', () => {
   });
 
   test('that cannot be written is an error', async () => {
-    const child = spawn('sh', ['-c', '"$0" "$1" completion bash >/dev/full', NODE, KVCTL], { env: home.env() });
+    // Its stdout is open only for reading.
+    const child = spawn('sh', ['-c', '"$0" "$1" completion bash 1</dev/null', NODE, KVCTL], { env: home.env() });
     expect(await finished(child)).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringMatching(/^kvctl: expected to write the result to stdout, got ENOSPC/),
+      stderr: expect.stringMatching(/^kvctl: expected to write the result to stdout, got EBADF/),
     });
   });
 });

@@ -5,7 +5,7 @@
  */
 
 import { spawn } from 'node:child_process';
-import { chmodSync, mkdtempSync } from 'node:fs';
+import { chmodSync, mkdtempSync, realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -17,7 +17,8 @@ export function setup(): void {
   // Vitest calls this once for each project.
   if (process.env[MARK] !== undefined) return;
   const { TMPDIR: _own, ...environment } = process.env;
-  const directory = mkdtempSync(join(tmpdir(), 'kvt-'));
+  // kvctl prints real paths. The temporary directory is behind a link on macOS, and may have a short name like RUNNER~1 on Windows.
+  const directory = realpathSync.native(mkdtempSync(join(tmpdir(), 'kvt-')));
   // PostgreSQL does not run as root, so kvctl starts it as another user, who needs access to this directory.
   chmodSync(directory, 0o711);
   const sweeper = spawn(process.execPath, [fileURLToPath(new URL('./sweeper.mjs', import.meta.url)), directory], {

@@ -7,6 +7,7 @@ import { page } from '../../../src/bench/report/html.ts';
 import { mustTakePage, mustTakeReport, writePage } from '../../../src/bench/run-folder/overwrite-guard.ts';
 import { readFileWithin } from '../../../src/io/incoming.ts';
 import { makeHome } from '../../cluster/sandbox.ts';
+import { needs } from '../../support/capabilities.ts';
 
 /** The user id of `nobody`, as an example of another user. */
 const NOBODY = 65_534;
@@ -42,7 +43,8 @@ describe('a page', () => {
     expect([readFileSync(there('victim'), 'utf8'), readFileSync(there('page.html'), 'utf8')]).toEqual(['mine', 'new']);
   });
 
-  test.skipIf(process.getuid?.() !== 0)('replaces a link of another user, and not the page that it points to', async () => {
+  test('replaces a link of another user, and not the page that it points to', async (context) => {
+    needs(context, 'root');
     put('mine.html', page('mine', []));
     symlinkSync('mine.html', there('link'));
     lchownSync(there('link'), NOBODY, NOBODY);

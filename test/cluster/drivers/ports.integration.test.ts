@@ -18,9 +18,12 @@ test('a server that is too busy to accept a connection does not answer, and has 
   const server = spawn(process.execPath, ['-e', busy], { stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => void server.kill('SIGKILL'));
   await once(server.stdout, 'data');
-  // The system accepts two connections for it.
+  // These fill its backlog: Linux accepts both connections for it, and macOS one.
   const waiting = [1, 2].map(() => connect(port, '127.0.0.1').on('error', () => undefined));
-  await Promise.all(waiting.map((socket) => once(socket, 'connect')));
+  onTestFinished(() => {
+    for (const socket of waiting) socket.destroy();
+  });
+  await Promise.any(waiting.map((socket) => once(socket, 'connect')));
   expect([await isListening(port), await isPortFree(port)]).toEqual([false, false]);
 });
 

@@ -18,6 +18,7 @@ import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { type ClusterState, loadState, observe } from '../../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../../src/io/process.ts';
 import { sharedHome } from '../../e2e/home-per-test.ts';
+import { has } from '../../support/capabilities.ts';
 import { isWindows } from '../../support/windows.ts';
 import { freePorts, makeHome, until } from '../sandbox.ts';
 
@@ -129,7 +130,7 @@ describe('a cluster', () => {
     for (const { pid, log, data_dir } of isWindows ? [] : state.nodes) {
       expect(statSync(log).mode & 0o777).toBe(0o600);
       expect(statSync(data_dir!).mode & 0o777).toBe(0o700);
-      if (process.platform !== 'linux') continue;
+      if (!has('/proc')) continue;
       const environment = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
       expect(environment).toContain(`CLUSTER_TOKEN=${state.token}`);
       expect(environment).toContain(`NODE_COMPILE_CACHE=${compileCache(process.env)}`);

@@ -82,7 +82,8 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     expect((await bench(url, '--dry-run')).stdout).not.toContain('is missing');
   });
 
-  test.runIf(kind === 'mariadb')('a server that waits has only its measured latency, to which limits apply', async () => {
+  test('a server that waits has only its measured latency, to which limits apply', async ({ skip }) => {
+    skip(kind !== 'mariadb', 'runs only with mariadb');
     const acknowledge = (value: number) =>
       server
         .query(`set global rpl_semi_sync_slave_enabled = ${value}; stop slave; start slave`, server.standbyPorts[0])
@@ -100,7 +101,8 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     expect([exitCode, resultOf().expectations]).toMatchObject([99, [{ step: 'semi_sync=on', is_met: false }]]);
   });
 
-  test.runIf(kind === 'mariadb')('a replica is timed only if kvctl has no shortcut to it, and if commits would not queue', async () => {
+  test('a replica is timed only if kvctl has no shortcut to it, and if commits would not queue', async ({ skip }) => {
+    skip(kind !== 'mariadb', 'runs only with mariadb');
     const link = server.links[1] as ProxyLink;
     const estimateOf = async (port: number | undefined, ...more: string[]) => {
       await bench(`${urlOf()}?replicas=127.0.0.1:${port}`, '--writes', '3', '--initial-warmup', '0', ...more);
@@ -146,20 +148,18 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     expect(ran).toMatchObject({ exitCode: 4, stderr: expect.stringContaining(`127.0.0.1:${port}`) });
   });
 
-  test.runIf(kind === 'mysql')(
-    'a first login without TLS works on the socket, and over TCP if the key of the server is accepted',
-    async () => {
-      const [{ socket = '' } = {}] = await server.query<{ socket?: string }>('select concat(@@datadir, @@socket) as socket');
-      const plan = async (options: string) => {
-        // This empties the cache of logins.
-        await server.query('flush privileges');
-        return runHere(home, ['bench', '--dry-run', '--database', `${urlOf()}?ssl-mode=DISABLED${options}`], { env });
-      };
-      expect((await plan('')).stderr).toContain('add `?get-server-public-key=1`');
-      expect(await plan(`&socket=${socket}`)).toMatchObject({ exitCode: 0 });
-      expect((await plan('&get-server-public-key=1')).stdout).toMatch(/n3 \S+ semi-synchronous/);
-    },
-  );
+  test('a first login without TLS works on the socket, and over TCP if the key of the server is accepted', async ({ skip }) => {
+    skip(kind !== 'mysql', 'runs only with mysql');
+    const [{ socket = '' } = {}] = await server.query<{ socket?: string }>('select concat(@@datadir, @@socket) as socket');
+    const plan = async (options: string) => {
+      // This empties the cache of logins.
+      await server.query('flush privileges');
+      return runHere(home, ['bench', '--dry-run', '--database', `${urlOf()}?ssl-mode=DISABLED${options}`], { env });
+    };
+    expect((await plan('')).stderr).toContain('add `?get-server-public-key=1`');
+    expect(await plan(`&socket=${socket}`)).toMatchObject({ exitCode: 0 });
+    expect((await plan('&get-server-public-key=1')).stdout).toMatch(/n3 \S+ semi-synchronous/);
+  });
 
   test('a server that kvctl did not start on the port of a node gets no login', async () => {
     const engine = new MariadbEngine({ ports: [server.port], linkPorts: [], password: 'token', isManagedServer: () => false });

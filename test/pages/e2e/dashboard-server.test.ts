@@ -143,28 +143,26 @@ describe('on a cluster that runs', () => {
   });
   afterAll(() => dashboard.interrupt());
 
-  test.skipIf(process.platform === 'darwin')(
-    '--open gives the browser an address, because it may see other files, and no token, which others could see',
-    async () => {
-      const [opener, given] = [join(home.path, 'browser'), join(home.path, 'given')];
-      writeFileSync(opener, `#!/bin/sh\nprintf %s "$*" >${given}.part && /bin/mv ${given}.part ${given}\n`, { mode: 0o755 });
-      // Without xdg-open, as in WSL.
-      const env = { PATH: home.path, BROWSER: `no-such-browser:${opener} %s` };
-      const child = home.start(['dashboard', '--open', '--port', `${await freePorts(1)}`, '-o', 'json'], { env });
-      const ended = finished(child);
-      try {
-        await until('the browser is called', () => existsSync(given), TIMEOUT_MS);
-        const address = readFileSync(given, 'utf8');
-        const answer = await fetch(address, { redirect: 'manual' });
-        child.kill('SIGINT');
-        const { hash } = new URL((JSON.parse((await ended).stdout) as { url: string }).url);
-        expect(answer.headers.get('location')).toBe(`/${hash}`);
-        expect(address).not.toContain(hash.slice(1));
-      } finally {
-        child.kill('SIGINT');
-      }
-    },
-  );
+  test('--open gives the browser an address, because it may see other files, and no token, which others could see', async ({ skip }) => {
+    skip(process.platform === 'darwin', 'needs a BROWSER that is a program, and not an application');
+    const [opener, given] = [join(home.path, 'browser'), join(home.path, 'given')];
+    writeFileSync(opener, `#!/bin/sh\nprintf %s "$*" >${given}.part && /bin/mv ${given}.part ${given}\n`, { mode: 0o755 });
+    // Without xdg-open, as in WSL.
+    const env = { PATH: home.path, BROWSER: `no-such-browser:${opener} %s` };
+    const child = home.start(['dashboard', '--open', '--port', `${await freePorts(1)}`, '-o', 'json'], { env });
+    const ended = finished(child);
+    try {
+      await until('the browser is called', () => existsSync(given), TIMEOUT_MS);
+      const address = readFileSync(given, 'utf8');
+      const answer = await fetch(address, { redirect: 'manual' });
+      child.kill('SIGINT');
+      const { hash } = new URL((JSON.parse((await ended).stdout) as { url: string }).url);
+      expect(answer.headers.get('location')).toBe(`/${hash}`);
+      expect(address).not.toContain(hash.slice(1));
+    } finally {
+      child.kill('SIGINT');
+    }
+  });
 
   test('it sends nothing unless it is asked', async () => {
     await until('three seconds have passed', () => dashboard.lines.filter(({ kind }) => kind === 'time').length > 3, TIMEOUT_MS);

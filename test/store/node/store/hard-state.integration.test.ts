@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { HardState } from '../../../../src/store/core/record.ts';
 import { HardStateFile } from '../../../../src/store/node/store/hard-state.ts';
+import { needs } from '../../../support/capabilities.ts';
 import { makeTempDirectory } from './model.ts';
 
 const STATE: HardState = {
@@ -96,13 +97,11 @@ await saved;
 console.log('saved');
 `;
 
-test.skipIf(process.platform === 'win32')(
-  'a save waits until the process may open files again, because the node would end otherwise',
-  async () => {
-    const directory = await makeTempDirectory();
-    const limited = ['-c', 'ulimit -n 64 && exec "$@"', 'sh', process.execPath, '--input-type=module', '--eval', CROWDED];
-    const { stdout, stderr } = spawnSync('sh', [...limited, directory, JSON.stringify(STATE)], { encoding: 'utf8' });
-    expect(stdout, stderr).toBe('EMFILE\nsaved\n');
-    expect(await new HardStateFile(directory).load()).toEqual(STATE);
-  },
-);
+test('a save waits until the process may open files again, because the node would end otherwise', async (context) => {
+  needs(context, 'ulimit');
+  const directory = await makeTempDirectory();
+  const limited = ['-c', 'ulimit -n 64 && exec "$@"', 'sh', process.execPath, '--input-type=module', '--eval', CROWDED];
+  const { stdout, stderr } = spawnSync('sh', [...limited, directory, JSON.stringify(STATE)], { encoding: 'utf8' });
+  expect(stdout, stderr).toBe('EMFILE\nsaved\n');
+  expect(await new HardStateFile(directory).load()).toEqual(STATE);
+});

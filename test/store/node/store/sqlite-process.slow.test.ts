@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { openSqliteStore } from '../../../../src/store/node/store/sqlite.ts';
 import type { Store } from '../../../../src/store/node/store/store.ts';
+import { needs } from '../../../support/capabilities.ts';
 import { contentOf, makeTempDirectory, record, scanAll, version } from './model.ts';
 
 const COMMITTER = fileURLToPath(new URL('./committer.ts', import.meta.url));
@@ -69,21 +70,18 @@ describe.each([
     expect(rows.map((row) => row.version.seq)).toEqual(Array.from({ length: 10 }, (_, i) => watermark.seq - 9 + i));
   });
 
-  test.skipIf(process.platform === 'win32')(
-    'a disk that takes no more rejects that commit and every later one',
-    { timeout: TIMEOUT_MS },
-    async () => {
-      const dataDir = await makeTempDirectory();
-      const limited = ['sh', '-c', 'ulimit -f 4096 && exec "$@"', 'sh'];
-      const lines = await runCommitter([dataDir, '20000'], () => {}, limited);
-      expect(lines.at(-2)).toMatch(/^failed expected to write .*data\.sqlite, got ".+" because the disk .+: .+, then restart the node/);
-      expect(lines.at(-1)).toMatch(/^again expected to write/);
-      const store = await open(dataDir);
-      expect(store.position().watermark.seq).toBeGreaterThanOrEqual(lastAcked(lines));
-      await store.commit({ records: [record('mended', version(1_000_000))] });
-      expect(store.get('mended')).not.toBeNull();
-    },
-  );
+  test('a disk that takes no more rejects that commit and every later one', { timeout: TIMEOUT_MS }, async (context) => {
+    needs(context, 'ulimit');
+    const dataDir = await makeTempDirectory();
+    const limited = ['sh', '-c', 'ulimit -f 4096 && exec "$@"', 'sh'];
+    const lines = await runCommitter([dataDir, '20000'], () => {}, limited);
+    expect(lines.at(-2)).toMatch(/^failed expected to write .*data\.sqlite, got ".+" because the disk .+: .+, then restart the node/);
+    expect(lines.at(-1)).toMatch(/^again expected to write/);
+    const store = await open(dataDir);
+    expect(store.position().watermark.seq).toBeGreaterThanOrEqual(lastAcked(lines));
+    await store.commit({ records: [record('mended', version(1_000_000))] });
+    expect(store.get('mended')).not.toBeNull();
+  });
 
   test('a second process on the same directory is refused and told which one holds it', { timeout: TIMEOUT_MS }, async () => {
     const dataDir = await makeTempDirectory();
@@ -95,7 +93,8 @@ describe.each([
     expect((await open(dataDir)).get('a')).not.toBeNull();
   });
 
-  test.skipIf(!canTrace())('one commit is one sync, however many records it has', { timeout: TIMEOUT_MS }, async () => {
+  test('one commit is one sync, however many records it has', { timeout: TIMEOUT_MS }, async (context) => {
+    context.skip(!canTrace(), 'needs strace, and the right to trace');
     const dataDir = await makeTempDirectory();
     const trace = join(dataDir, 'trace');
     const syncs = async (commits: string) => {
