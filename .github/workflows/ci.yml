@@ -27,8 +27,9 @@ jobs:
         with:
           # The tests of upgrades install earlier commits.
           fetch-depth: 0
-      # The tests of containers need the image that the nodes are built from.
-      - run: docker pull node:24-slim
+      # Without the official images of the databases, the tests of containers use stand-ins.
+      - run: .ci/images | xargs -n 1 docker pull
+        shell: bash
         if: matrix.part == 'containers'
       - run: .ci/run ${{ matrix.part }}
 

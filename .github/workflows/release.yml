@@ -33,8 +33,9 @@ jobs:
           node-version: 24
           check-latest: true
           package-manager-cache: false
-      # The tests of containers need the image that the nodes are built from.
-      - run: docker pull node:24-slim
+      # Without the official images of the databases, the tests of containers use stand-ins.
+      - run: .ci/images | xargs -n 1 docker pull
+        shell: bash
       - run: npm ci
       - name: Log in and release
         env:
