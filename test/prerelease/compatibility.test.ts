@@ -13,7 +13,7 @@ import { freePorts } from '../cluster/sandbox.ts';
 import { hasCommit, pack, packOfToday, unpack } from '../support/packed.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
 
-const RELEASED = ['108c129', 'de57c11', '7dde95c'];
+const RELEASED = ['108c129', 'de57c11', '7dde95c', '43dcb5b'];
 const STORES = ['sqlite', 'postgres', 'mariadb', 'redis', 'etcd'] as const;
 type Store = (typeof STORES)[number];
 

@@ -6,7 +6,7 @@ import { Installation } from '../support/installation.ts';
 import { hasCommit, pack, packOfToday } from '../support/packed.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
 
-const RELEASED = ['9ffc147', '73e7965', '86ef929', 'e8ae87c', 'b4417dc', '108c129', 'de57c11', '7dde95c'];
+const RELEASED = ['9ffc147', '73e7965', '86ef929', 'e8ae87c', 'b4417dc', '108c129', 'de57c11', '7dde95c', '43dcb5b'];
 
 test.for(RELEASED)('a running cluster of %s survives the upgrade, and its data a restart of all nodes', async (commit, ctx) => {
   requireOrSkip(ctx, 'history', hasCommit(commit), `this clone lacks the commit ${commit}`);

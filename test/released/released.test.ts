@@ -48,6 +48,14 @@ test('the term and the copy that a gateway of 7dde95c wrote keep their meaning',
   expect((await readAppendOnlyFile(copy, new Set(['incr'])))?.sections.at(-1)).toMatchObject({ epoch: 1, writes: 1 });
 });
 
+test('the quorum and the numbered copy that a gateway of 43dcb5b wrote keep their meaning', async () => {
+  const dataRoot = join(testdata, 'numbered');
+  expect(readTerm(join(dataRoot, 'term.json'), 2)).toEqual({ primary: 1, epoch: 2, quorum: 0 });
+  const copy = join(dataRoot, 'n1.replaced.1');
+  expect(listCopies(join(dataRoot, 'n1'))).toEqual([copy]);
+  expect((await readAppendOnlyFile(copy, new Set(['incr'])))?.sections.at(-1)).toMatchObject({ epoch: 1, writes: 1 });
+});
+
 test.each(readdirSync(runs))('a run of the kind "%s" opens whole', async (name) => {
   const lines = (file: string) =>
     readFileSync(join(runs, name, file), 'utf8')
