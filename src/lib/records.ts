@@ -41,6 +41,11 @@ export class RecordSplitter {
     this.#syntax = syntax;
   }
 
+  /** True if the last record is an element of a list that is not closed yet. */
+  get isInList(): boolean {
+    return this.#list !== null;
+  }
+
   /** Takes the next line, without its line feed. Yields the records that end in it, and stops after an error, which names the line. */
   *read(line: string): Generator<Result<TextRecord>> {
     this.#line += 1;

@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { host } from '../../io/host/host.ts';
 import { digitsOf } from '../../lib/exact.ts';
-import { commandLine } from '../../lib/suggested-command.ts';
+import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
@@ -13,10 +13,10 @@ import type { Context } from '../context.ts';
 import { examples, path, usage } from '../options/parsers.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { clusterOf, countdown, targetNodeOf } from '../target.ts';
+import type { ReadOptions } from '../write/read-entries.ts';
 import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
-interface PutOptions extends WriteCommandOptions {
-  readonly string?: boolean;
+interface PutOptions extends WriteCommandOptions, ReadOptions {
   readonly from?: string;
 }
 
@@ -24,9 +24,11 @@ export function describe(command: Command): void {
   command
     .usage('[options] <key> <value>')
     .argument('[key]', 'any text of 1 to 1,024 bytes')
-    .argument('[value]', 'JSON if it parses as JSON, else a string; - reads it from stdin')
+    .argument('[value]', 'JSON if it parses as JSON, else a string; - reads stdin, and removes a last line feed')
     .option('--string', 'the value is a string, whatever it looks like')
-    .option('--from <file>', 'write the keys of a JSON or CSV file; - reads stdin', path);
+    .option('--from <file>', 'write the keys of a JSON or CSV file; - reads stdin', path)
+    .option('--key-field <name>', 'with --from: the field or column of the key')
+    .option('--value-field <name>', 'the field of the value (default with --key-field: the whole record)');
   addWriteOptions(command).addHelpText(
     'after',
     examples(
@@ -37,14 +39,19 @@ export function describe(command: Command): void {
       'kvctl put notes - < notes.txt',
       'kvctl put greeting bye --if-version 1.42',
       'kvctl put --from keys.ndjson --quorum 1',
+      'kvctl put --from countries.csv --key-field code --value-field name',
     ),
   );
 }
 
 export async function run(context: Context, options: PutOptions, key?: string, value?: string): Promise<void> {
   if (options.from !== undefined) return writeAll(context, options, options.from, key);
-  if (key === undefined || value === undefined)
-    throw usage(`expected <key> <value>, got ${key === undefined ? 'nothing' : JSON.stringify(key)}`);
+  if ((options.keyField ?? options.valueField) !== undefined) throw usage('--key-field and --value-field need --from FILE');
+  if (key === undefined) throw usage('expected <key> <value>, got nothing');
+  if (value === undefined) {
+    const fromStdin = suggest(`put ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)} -`);
+    throw usage(`expected <key> <value>, got ${JSON.stringify(key)}; ${fromStdin} reads the value from stdin`);
+  }
   mustBeText('<key>', key);
   mustBeText('<value>', value);
   const isString = options.string ?? false;

@@ -1,48 +1,109 @@
-/** Finds the header of a CSV file for `put --from`, below a title, comments, Excel's `sep=` or PowerShell's `#TYPE`. */
+/**
+ * Finds the header of a CSV file for `put --from`, below a title, comments, Excel's `sep=` or PowerShell's `#TYPE`.
+ *
+ * Invariant: a row above the header that has a key and as many cells as the header is an error, unless it is marked as a title: it
+ * reads like prose, and begins with `# ` or has a blank row below it.
+ */
+import { CsvError, parse } from 'csv-parse/sync';
+import { jsonStart } from '../../lib/text.ts';
 import { usage } from '../options/parsers.ts';
+import { type Fields, requiredNames } from './fields.ts';
 
 export interface CsvHeader {
-  readonly text: string;
   readonly delimiter: string;
+  readonly text: string;
   /** The lines above the header. */
   readonly preamble: readonly string[];
+  /** True if the line may be a comment or a title that names the columns, so that a later header wins. */
+  readonly mayBeComment: boolean;
 }
 
 /** The header must be within this many lines of the first text. */
 export const MAX_HEADER_LINE = 100;
-const KNOWN_COLUMNS = ['key', 'value', 'version', 'base64'];
+export const LINE_ENDS = ['\r\n', '\n', '\r'];
 const DELIMITERS = [',', ';', '\t', '|'];
+const DECLARED_DELIMITER = /^"?sep=(.)/i;
+/** A first column may be named `#` or `# id`. */
+const COMMENT = /^#[^,;\t|]{0,200}(?::|\w \w)/;
+/** A longer line is data, and parsing it with each delimiter would be slow. */
+const MAX_HEADER_LENGTH = 2 ** 20;
 
-/** Returns the first line with the columns `key` and `value`; null if there is none. A carriage return alone ends a line, too. */
-export function findHeader(lines: readonly string[]): CsvHeader | null {
-  const rows = lines.flatMap((line) => line.replace(/\r$/, '').split('\r', MAX_HEADER_LINE));
-  const declared = /^"?sep=(.)/i.exec(rows[0] ?? '')?.slice(1) ?? [];
-  for (const [index, text] of rows.entries()) {
-    // A comment may list the columns, too. A first column may be named `#` or `# id`.
-    if (/^#[^,;\t|]{0,200}(?::|\w \w)/.test(text)) continue;
-    const hasColumns = (delimiter: string): boolean =>
-      ['key', 'value'].every((name) => text.split(delimiter).map(columnName).includes(name));
-    const delimiter = [...declared, ...DELIMITERS].find(hasColumns);
-    if (delimiter === undefined) continue;
-    const preamble = rows.slice(0, index);
-    const isLikeEntry = (row: string): boolean => {
-      const cells = row.split(delimiter);
-      return cells.length === text.split(delimiter).length && cells.every((cell) => /^[^\s#]/.test(cell));
-    };
-    if (index > 0 && preamble.every(isLikeEntry))
-      throw usage(`line ${index + 1} is the header, but the lines above it look like entries: move the header to the top, or delete them`);
-    return { text, delimiter, preamble };
+/** Returns the header if the last of the lines has the columns of the key and the value. */
+export function headerAtEnd(lines: readonly string[], fields: Fields): CsvHeader | null {
+  const text = lines.at(-1) ?? '';
+  const delimiter = delimitersOf(lines).find((each) => {
+    const columns = cellsOf(text, each).map(columnName);
+    return requiredNames(fields).every((name) => columns.includes(columnName(name)));
+  });
+  if (delimiter === undefined) return null;
+  return { text, delimiter, preamble: lines.slice(0, -1), mayBeComment: COMMENT.test(text) || !text.includes(delimiter) };
+}
+
+/** Returns the cells of the first line that is as wide as the line below it, for the message about a missing header. */
+export function guessColumns(lines: readonly string[]): string[] | null {
+  const filled = lines.filter((line) => line.trim() !== '' && !COMMENT.test(line));
+  for (const [index, line] of filled.entries()) {
+    for (const delimiter of delimitersOf(lines)) {
+      const cells = cellsOf(line, delimiter);
+      const names = cells.filter((cell) => cell !== '');
+      const below = cellsOf(filled[index + 1] ?? line, delimiter);
+      if (names.length > 1 && (below.length === cells.length || below.length === 0)) return names;
+    }
   }
   return null;
 }
 
-function columnName(cell: string): string {
+/** Throws `usage` if skipping the lines above the header could lose an entry, as in a sorted export. */
+export function refuseEntriesAbove({ text, delimiter, preamble }: CsvHeader, fields: Fields): void {
+  const columns = cellsOf(text, delimiter).map(columnName);
+  const keyIndex = columns.indexOf(columnName(fields.key));
+  const lines = preamble.filter((line, index) => index > 0 || !/^"?sep=.["\s,;]*$/i.test(line));
+  const rows = rowsOf(`${lines.join('\n')}\n`, { delimiter });
+  const lastBlank = rows?.findLastIndex((cells) => cells.join('').trim() === '') ?? -1;
+  const entry = rows?.find(
+    (cells, index) => cells.length === columns.length && cells[keyIndex] !== '' && !isTitle(cells, index < lastBlank),
+  );
+  if (rows !== null && entry === undefined) return;
+  const subject = entry === undefined ? 'a line with an open quote' : jsonStart(entry.join(delimiter), 60);
+  throw usage(
+    `line ${preamble.length + 1} is the header, but ${subject} above it could be an entry: move the header to the top, or delete that line`,
+  );
+}
+
+/** Prose has several words, and a space after each comma. A spreadsheet pads it with empty cells. */
+function isTitle([first = '', ...others]: readonly string[], hasBlankRowBelow: boolean): boolean {
+  const isProse = /\S \S/.test(first) && others.every((cell) => cell === '' || cell.startsWith(' '));
+  return first.startsWith('# ') ? isProse || first.includes(': ') : isProse && hasBlankRowBelow;
+}
+
+/** Returns the names of the columns. Those that kvctl reads are spelt as in `fields`, whatever their case is. */
+export function parseHeader(header: readonly string[], fields: Fields): string[] {
+  const known = fields.value === null ? [] : [fields.key, fields.value, 'version', 'base64'];
+  const columns = header.map((cell) => known.find((name) => columnName(name) === columnName(cell)) ?? cell);
+  const used = fields.value === null ? columns.filter((name) => name !== '') : known;
+  const duplicate = used.find((name) => columns.indexOf(name) !== columns.lastIndexOf(name));
+  if (duplicate !== undefined) throw usage(`the header has the column ${duplicate} twice`);
+  return columns;
+}
+
+export function columnName(cell: string): string {
   return cell.replaceAll('"', '').trim().toLowerCase();
 }
 
-export function parseHeader(header: readonly string[]): string[] {
-  const columns = header.map((cell) => (KNOWN_COLUMNS.includes(columnName(cell)) ? columnName(cell) : cell));
-  const duplicate = KNOWN_COLUMNS.find((name) => columns.indexOf(name) !== columns.lastIndexOf(name));
-  if (duplicate !== undefined) throw usage(`the header has the column ${duplicate} twice`);
-  return columns;
+function delimitersOf([first = '']: readonly string[]): string[] {
+  return [...(DECLARED_DELIMITER.exec(first)?.slice(1) ?? []), ...DELIMITERS];
+}
+
+function cellsOf(line: string, delimiter: string): string[] {
+  return line.length > MAX_HEADER_LENGTH ? [] : (rowsOf(line, { delimiter, ltrim: delimiter.trim() !== '' })?.[0] ?? []);
+}
+
+/** Returns null if a quote is never closed. A quote within a cell is text, because a title need not be valid CSV. */
+function rowsOf(text: string, options: { readonly delimiter: string; readonly ltrim?: boolean }): string[][] | null {
+  try {
+    return parse(text, { ...options, record_delimiter: LINE_ENDS, relax_quotes: true, relax_column_count: true });
+  } catch (error) {
+    if (error instanceof CsvError) return null;
+    throw error;
+  }
 }

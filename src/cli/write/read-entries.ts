@@ -1,19 +1,40 @@
 /**
- * Reads the keys and values of `put --from`: JSON objects, one after the other or in an array, CSV with a header, and what `kvctl list`,
- * `GET /dump` and `etcdctl get -w json` return. The file is read as a stream. Only a single JSON object, such as the output of `list -o json`, has to fit in memory.
+ * Reads the keys and values of `put --from`: records in JSON or CSV, one JSON object of keys and values, and what `kvctl list`,
+ * `GET /dump` and `etcdctl get -w json` return. The file is read as a stream. Only a single JSON object has to fit in memory.
  *
  * Invariant: whatever the file contains besides keys and values is named in `remarks`.
  */
 
 import { isUtf8 } from 'node:buffer';
+import { pipeline } from 'node:stream';
+import { CsvError, parse } from 'csv-parse';
 import { KvctlError } from '../../lib/errors.ts';
-import { parseExactly } from '../../lib/exact.ts';
-import { RecordSplitter } from '../../lib/records.ts';
+import { Inexact } from '../../lib/exact.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
 import { storedText } from '../../store/api/value.ts';
 import { usage } from '../options/parsers.ts';
-import { type CsvHeader, findHeader, MAX_HEADER_LINE, parseHeader } from './csv-header.ts';
-import { MAX_CHARACTERS, readLines, tooLongError } from './read-lines.ts';
+import {
+  type CsvHeader,
+  columnName,
+  guessColumns,
+  headerAtEnd,
+  LINE_ENDS,
+  MAX_HEADER_LINE,
+  parseHeader,
+  refuseEntriesAbove,
+} from './csv-header.ts';
+import {
+  adviseFields,
+  describeMissingFields,
+  type FieldOptions,
+  type Fields,
+  fieldsOf,
+  listFields,
+  mayBeRecord,
+  requiredNames,
+} from './fields.ts';
+import { MAX_CHARACTERS, readLines } from './read-lines.ts';
+import { isObject, type Members, readObjects, recordListOf } from './read-objects.ts';
 
 export interface Entry {
   /** Its number in the file, from 1. */
@@ -22,9 +43,13 @@ export interface Entry {
   readonly valueText: string;
 }
 
-type Members = Readonly<Record<string, unknown>>;
+export interface ReadOptions extends FieldOptions {
+  /** True if the cells of CSV are strings, whatever they look like. */
+  readonly string?: boolean;
+}
 
-const MAX_NAMED_FIELDS = 20;
+/** Limits the memory for finding out that a named field is not unique. */
+const MAX_REMEMBERED_KEYS = 100_000;
 const MAX_NAMED_LINES = 5;
 const BASE64 = /^[\w+/-]*={0,2}$/;
 /** Fields that only the exports of other stores have. Their values are base64, but they do not say so. */
@@ -35,6 +60,12 @@ const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
 
 export class EntryReader {
   readonly #keepsCellsAsStrings: boolean;
+  readonly #file: string;
+  readonly #fields: Fields;
+  readonly #keys = new Set<string>();
+  #repeatedKey: string | null = null;
+  /** The warning about a list of records that was stored as one value. */
+  #listRemark: string | null = null;
   readonly #ignored = new Set<string>();
   #entryCount = 0;
   #tombstoneCount = 0;
@@ -50,16 +81,16 @@ export class EntryReader {
   /** The lines above the header of a CSV file that are not blank. */
   #skippedLines: readonly string[] = [];
 
-  /** @param isString true if the cells of CSV are strings, whatever they look like */
-  constructor(isString: boolean) {
-    this.#keepsCellsAsStrings = isString;
+  /** @param file the argument of --from, for suggested commands */
+  constructor(file: string, options: ReadOptions = {}) {
+    this.#file = file;
+    this.#fields = fieldsOf(options);
+    this.#keepsCellsAsStrings = options.string ?? false;
   }
 
   /** Warnings about the parts of the file that were ignored or converted so far. */
   get remarks(): string[] {
-    const fields = [...this.#ignored].filter((name) => name !== 'version');
-    const named = fields.slice(0, MAX_NAMED_FIELDS).map((name) => jsonStart(name, 40));
-    const more = fields.length > named.length ? ` and ${fields.length - named.length} more` : '';
+    const fields = [...this.#ignored].filter((name) => name !== 'version' || !this.hadVersions);
     const skipped = this.#skippedLines.map((line) => jsonStart(line, 60));
     const isAllEncoded = this.#encodedValues > 0 && this.#encodedValues === this.#entryCount && !this.#ignored.has('flags');
     const candidates: readonly (readonly [boolean, string])[] = [
@@ -67,7 +98,12 @@ export class EntryReader {
         skipped.length > 0,
         `skipped ${count(skipped.length, 'line')} above the header: ${skipped.slice(0, MAX_NAMED_LINES).join(', ')}${skipped.length > MAX_NAMED_LINES ? ', …' : ''}`,
       ],
-      [fields.length > 0, `ignored ${fields.length === 1 ? 'field' : 'fields'}: ${named.join(', ')}${more}`],
+      [fields.length > 0, `ignored ${fields.length === 1 ? 'field' : 'fields'}: ${listFields(fields)}`],
+      [
+        this.#repeatedKey !== null,
+        `keys such as ${jsonStart(this.#repeatedKey, 40)} occur in several records, and keep the value of the last one`,
+      ],
+      [this.#listRemark !== null, `${this.#listRemark}`],
       ...[...BASE64_EXPORTS].map(([name, text]) => [this.#ignored.has(name), text] as const),
       [this.#tombstoneCount > 0, `ignored ${count(this.#tombstoneCount, 'deleted key')} of the dump`],
       [this.#pageField !== null, `the list is not complete: its field "${this.#pageField}" announces a further page`],
@@ -83,7 +119,7 @@ export class EntryReader {
 
   /** True if entries had versions, which a write replaces. */
   get hadVersions(): boolean {
-    return this.#ignored.has('version');
+    return !this.#fields.areNamed && this.#ignored.has('version');
   }
 
   /** Throws `usage` with a message that names the line or the entry. */
@@ -99,55 +135,98 @@ export class EntryReader {
     const first = (readAhead.at(-1) as string).trimStart();
     // A title may begin with a bracket, too.
     if (/^[{[]/.test(first) && !/^\[[^\]{"]{1,100}\] *\p{L}/u.test(first)) return yield* this.#readJson(concat(readAhead, lines));
-    let header = findHeader(readAhead);
-    for (let searched = 1; header === null; searched++) {
-      const next = await lines.next();
-      if (next.done || searched === MAX_HEADER_LINE)
-        throw usage(
-          `expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got ${jsonStart(first.split('\r', 1)[0], 60)}`,
-        );
-      readAhead.push(next.value);
-      header = findHeader(readAhead);
-    }
+    const header = await this.#findHeader(readAhead, lines);
+    refuseEntriesAbove(header, this.#fields);
     this.#skippedLines = header.preamble.filter((line) => /[^\s,;]/.test(line));
     // The preamble becomes blank lines, because it need not be valid CSV, and errors name their line.
-    const rows = (readAhead.at(-1) as string).split('\r');
-    const fromHeader = rows.slice(rows.indexOf(header.text)).join('\r');
-    yield* this.#readCsv(concat([...header.preamble.map(() => ''), fromHeader], lines), header);
+    const preamble = new RegExp(`^(?:[^\r\n]*(?:\r\n?|\n)){${header.preamble.length}}`);
+    const beginning = readAhead.join('\n').replace(preamble, '\n'.repeat(header.preamble.length));
+    yield* this.#readCsv(concat([beginning], lines), header);
+  }
+
+  /** Adds the lines that it reads to `readAhead`. */
+  async #findHeader(readAhead: string[], lines: AsyncIterator<string>): Promise<CsvHeader> {
+    // A carriage return alone ends a line, too.
+    const split = (line = ''): string[] => line.replace(/\r$/, '').split('\r', MAX_HEADER_LINE);
+    const searched = readAhead.slice(0, -1).flatMap((line) => split(line));
+    const start = searched.length;
+    let candidate: CsvHeader | null = null;
+    while (searched.length - start < MAX_HEADER_LINE) {
+      for (const line of split(readAhead.at(-1))) {
+        searched.push(line);
+        const header = headerAtEnd(searched, this.#fields);
+        if (header?.mayBeComment === false) return header;
+        candidate = header ?? candidate;
+      }
+      const next = await lines.next();
+      if (next.done) break;
+      readAhead.push(next.value);
+    }
+    if (candidate !== null) return candidate;
+    const columns = guessColumns(searched);
+    if (columns === null)
+      throw usage(`expected JSON like {"a": 1}, or CSV with a header like key,value, got ${jsonStart(searched[start], 60)}`);
+    throw usage(`the header: ${this.#missingFields(columns)}`);
   }
 
   async *#readJson(lines: AsyncIterable<string>): AsyncGenerator<Entry> {
     if (this.#keepsCellsAsStrings) throw usage('--string is only for CSV, because JSON has its own types');
-    const splitter = new RecordSplitter('json');
-    let characters = 0;
-    for await (const line of lines) {
-      characters += line.length + 1;
-      if (characters > MAX_CHARACTERS) throw tooLongError();
-      for (const record of splitter.read(line)) {
-        if (!record.ok) throw usage(record.message);
-        characters = 0;
-        yield* this.#parseEntries(parseObject(record.value.text, record.value.line));
-      }
+    // An object consists of keys and values only if it is the whole file, so it waits for the end.
+    let only: Members | null = null;
+    let isFirst = true;
+    for await (const { members, isInList } of readObjects(lines)) {
+      if (only !== null) throw usage(`entry 1: ${this.#missingFields(Object.keys(only))}`);
+      const entries = this.#fields.areNamed ? this.#parseWrapper(members, isInList) : this.#parseExport(members);
+      if (entries !== null) yield* entries;
+      else if (isFirst && !isInList && !this.#fields.areNamed && !mayBeRecord(Object.keys(members))) only = members;
+      else yield this.#parseEntry(members);
+      isFirst = false;
     }
-    const endError = splitter.end();
-    if (endError !== null) throw usage(endError);
+    if (only !== null) yield* this.#parseMap(only);
     if (this.#expectedEntries !== null && this.#expectedEntries !== this.#entryCount)
       throw usage(`the dump has ${count(this.#entryCount, 'value')}, but its first line announces ${this.#expectedEntries}`);
   }
 
-  /** Handles one JSON object: a page of `kvctl list` or of etcd, the header of a dump, a tombstone of a dump, or a single entry. */
-  *#parseEntries(members: Members): Generator<Entry> {
+  /** Handles a page of `kvctl list` or of etcd, and the header or a tombstone of a dump. Returns null for any other object. */
+  #parseExport(members: Members): Iterable<Entry> | null {
     const { key, items, next = null, schema_version: _, ...others } = members;
-    if (key === undefined && Array.isArray(items)) {
+    if (key !== undefined) {
+      if (this.#expectedEntries === null || 'value' in members) return null;
+      this.#tombstoneCount += 1;
+      return [];
+    }
+    if (Array.isArray(items) && (items.length === 0 || items.some(isObject))) {
       if (next !== null) this.#pageField = 'next';
       this.#ignore(others);
-      for (const item of items) yield this.#parseEntry(typeof item === 'object' && item !== null ? item : { item });
-    } else if (key === undefined && typeof members['header'] === 'object' && 'revision' in (members['header'] ?? {})) {
-      yield* this.#parseEtcdRange(members);
-    } else if (key === undefined && 'digest' in members && typeof members['count'] === 'number') {
-      this.#expectedEntries = (this.#expectedEntries ?? this.#entryCount) + members['count'];
-    } else if (this.#expectedEntries !== null && key !== undefined && !('value' in members)) this.#tombstoneCount += 1;
-    else yield this.#parseEntry(members);
+      return this.#parseRecords(items);
+    }
+    if (isObject(members['header']) && 'revision' in members['header']) return this.#parseEtcdRange(members);
+    if (!('digest' in members) || typeof members['count'] !== 'number') return null;
+    this.#expectedEntries = (this.#expectedEntries ?? this.#entryCount) + members['count'];
+    return [];
+  }
+
+  /** Handles an object around the records, like `{"data": […]}`. Returns null for any other object. */
+  #parseWrapper(members: Members, isInList: boolean): Iterable<Entry> | null {
+    const name = isInList || Object.hasOwn(members, this.#fields.key) ? null : recordListOf(members);
+    if (name === null) return null;
+    const { [name]: records, ...others } = members;
+    this.#ignore(others);
+    return this.#parseRecords(records as unknown[]);
+  }
+
+  *#parseRecords(records: readonly unknown[]): Generator<Entry> {
+    for (const record of records) yield this.#parseEntry(isObject(record) ? record : {});
+  }
+
+  *#parseMap(members: Members): Generator<Entry> {
+    const name = recordListOf(members);
+    if (name !== null) {
+      const [record] = members[name] as [Members];
+      const advice = adviseFields(this.#file, this.#fields, Object.keys(record));
+      this.#listRemark = `the list ${jsonStart(name, 40)} is stored as one value, and not record by record${advice}`;
+    }
+    for (const [key, value] of Object.entries(members)) yield this.#parseEntry({ key, value });
   }
 
   /** Keys and values are base64. etcd omits whatever is empty: the list, a value, and `more`. */
@@ -164,10 +243,9 @@ export class EntryReader {
   }
 
   async *#readCsv(lines: AsyncIterable<string>, { text: header, delimiter }: CsvHeader): AsyncGenerator<Entry> {
-    const [{ CsvError, parse }, { pipeline }] = await Promise.all([import('csv-parse'), import('node:stream')]);
     // Spaces belong to a cell, unless the header shows that they follow each delimiter.
     const ltrim = header.replace(/"[^"]*"/g, '').includes(`${delimiter} `);
-    const options = { delimiter, ltrim, record_delimiter: ['\r\n', '\n', '\r'], max_record_size: MAX_CHARACTERS };
+    const options = { delimiter, ltrim, record_delimiter: LINE_ENDS, max_record_size: MAX_CHARACTERS };
     const parser = parse({ ...options, skip_empty_lines: true, relax_column_count: true });
     // An error of the input reaches the loop below, because it destroys the parser.
     const rows: AsyncIterable<string[]> = pipeline(withLineFeeds(lines), parser, () => {});
@@ -178,7 +256,7 @@ export class EntryReader {
         if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.trim() === '')) continue;
         // The end of a code block whose beginning was skipped above the header.
         if (cells.join() === '```' && this.#skippedLines.some((line) => line.startsWith('```'))) continue;
-        if (columns === null) columns = parseHeader(cells);
+        if (columns === null) columns = parseHeader(cells, this.#fields);
         else yield this.#parseRow(columns, cells);
       }
     } catch (error) {
@@ -192,11 +270,24 @@ export class EntryReader {
     const named = columns
       .map((name, index) => [name, cells[index] as string] as const)
       .filter(([name, cell]) => name !== '' || cell !== '');
-    const { value = '', base64, ...others } = Object.fromEntries(named);
+    const { key: keyField, value: valueField } = this.#fields;
+    if (valueField === null) return this.#parseWholeRow(named);
+    const row = Object.fromEntries(named);
+    const { [valueField]: value = '', base64 } = row;
     const isBase64 = base64?.toLowerCase() === 'true';
     // An invalid cell is passed on as text, so that `#parseEntry` reports it.
     const isFlagValid = isBase64 || base64 === undefined || /^(?:false)?$/i.test(base64);
-    return this.#parseEntry({ ...others, base64: isFlagValid ? isBase64 : base64, value: isBase64 ? value : this.#parseCell(value) });
+    const parsed = isBase64 || valueField === keyField ? value : this.#parseCell(value);
+    return this.#parseEntry({ ...row, base64: isFlagValid ? isBase64 : base64, [valueField]: parsed });
+  }
+
+  #parseWholeRow(cells: readonly (readonly [name: string, cell: string])[]): Entry {
+    return this.#nextEntry(() => {
+      const value = Object.fromEntries(cells.map(([name, cell]) => [name, this.#parseCell(cell)]));
+      if (Object.keys(value).length < cells.length) throw usage('several cells are in columns without a name: name them in the header');
+      const [, key = ''] = cells.find(([name]) => columnName(name) === columnName(this.#fields.key)) ?? [];
+      return { key, value };
+    });
   }
 
   /** A cell is JSON only if `list -o csv` would print that JSON in this way, so 007 and 1.10 stay strings. */
@@ -209,17 +300,44 @@ export class EntryReader {
   }
 
   #parseEntry(members: Members, isKeyEncoded = false): Entry {
-    const number = this.#entryCount + 1;
-    const { key, value, base64 = false, ...others } = members;
-    try {
-      if (key === undefined || value === undefined) throw usage(`expected the fields "key" and "value", got ${jsonStart(members, 60)}`);
-      if (typeof key !== 'string') throw usage(`"key": expected a string, got ${jsonStart(key, 60)}`);
+    return this.#nextEntry(() => {
+      const { key: keyField, value: valueField } = this.#fields;
+      if (!requiredNames(this.#fields).every((name) => Object.hasOwn(members, name)))
+        throw usage(this.#missingFields(Object.keys(members)));
+      const key = this.#parseKey(members[keyField]);
+      if (valueField === null) return { key, value: members };
+      const { [keyField]: _, [valueField]: value, ...rest } = members;
+      const { base64 = false, ...others } = rest;
       if (typeof base64 !== 'boolean') throw usage(`"base64": expected true or false, got ${jsonStart(base64, 60)}`);
-      const valueText = storedText(base64 ? decodeBase64('value', value) : value, Number.POSITIVE_INFINITY);
       this.#ignore(others);
       if (!base64 && looksEncoded(value)) this.#encodedValues += 1;
+      return { key: isKeyEncoded ? decodeBase64('key', key) : key, value: base64 ? decodeBase64('value', value) : value };
+    });
+  }
+
+  /** Published records often have a number as their id. */
+  #parseKey(key: unknown): string {
+    if (typeof key === 'string') return key;
+    if (this.#fields.areNamed && key instanceof Inexact) return key.source;
+    if (this.#fields.areNamed && Number.isInteger(key)) return `${key}`;
+    throw usage(`${JSON.stringify(this.#fields.key)}: expected a string, got ${jsonStart(key, 60)}`);
+  }
+
+  /** Other options do not help after the first entry, because the earlier records have the fields. */
+  #missingFields(found: readonly string[]): string {
+    return describeMissingFields(this.#fields, found) + (this.#entryCount === 0 ? adviseFields(this.#file, this.#fields, found) : '');
+  }
+
+  /** Counts the entry, and adds its number to the errors of `parseRecord`. */
+  #nextEntry(parseRecord: () => { readonly key: string; readonly value: unknown }): Entry {
+    const number = this.#entryCount + 1;
+    try {
+      const { key, value } = parseRecord();
+      const valueText = storedText(value, Number.POSITIVE_INFINITY);
+      if (this.#keys.has(key)) this.#repeatedKey ??= key;
+      if (this.#fields.areNamed && this.#keys.size < MAX_REMEMBERED_KEYS) this.#keys.add(key);
       this.#entryCount = number;
-      return { number, key: isKeyEncoded ? decodeBase64('key', key) : key, valueText };
+      return { number, key, valueText };
     } catch (error) {
       throw new KvctlError('usage', `entry ${number}: ${(error as Error).message}`, {}, error);
     }
@@ -237,14 +355,6 @@ async function* concat(first: readonly string[], rest: AsyncIterable<string>): A
 
 async function* withLineFeeds(lines: AsyncIterable<string>): AsyncGenerator<string> {
   for await (const line of lines) yield `${line}\n`;
-}
-
-function parseObject(text: string, line: number): Members {
-  try {
-    return parseExactly(text) as Members;
-  } catch (error) {
-    throw usage(`line ${line}: invalid JSON: ${(error as Error).message}`);
-  }
 }
 
 /** Keys are text and values are JSON, so only text can be stored. */

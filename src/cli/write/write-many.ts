@@ -15,7 +15,7 @@ import { BulkWriter } from '../../store/client/bulk-writer.ts';
 import type { Context } from '../context.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
-import { type Entry, EntryReader } from './read-entries.ts';
+import { type Entry, EntryReader, type ReadOptions } from './read-entries.ts';
 import { isWithoutLeader, RETRY_MS, type WriteCommandOptions } from './write-one.ts';
 
 /** Most of the time a write waits for simulated delays, and uses no processor. */
@@ -29,7 +29,7 @@ const PROGRESS_ENTRIES = 100;
 /** Returns the number of written keys and the time that this took. Throws `usage` for an invalid line, and the errors of writes. */
 export async function putAll(
   context: Context,
-  options: Pick<WriteCommandOptions, 'quorum' | 'timeout'> & { readonly string?: boolean },
+  options: Pick<WriteCommandOptions, 'quorum' | 'timeout'> & ReadOptions,
   file: string,
 ): Promise<{ readonly keys: number; readonly elapsed_ms: number }> {
   const name = file === '-' ? 'stdin' : file;
@@ -38,7 +38,7 @@ export async function putAll(
   // After an error nothing more is read, also from a program that still writes.
   const writer = new Writer(context, options, { name, stop: () => void input.destroy() }, await targetNodeOf(context));
   const startMs = performance.now();
-  const reader = new EntryReader(options.string ?? false);
+  const reader = new EntryReader(file, options);
   const writing = context.out.step(`writing the keys of ${name}`, async ({ detail }) => {
     try {
       for await (const entry of reader.read(input)) {

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { execa } from 'execa';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { EntryReader } from '../../../src/cli/write/read-entries.ts';
+import { EntryReader, type ReadOptions } from '../../../src/cli/write/read-entries.ts';
 import { toCsv } from '../../../src/lib/csv.ts';
 import type { KvctlError } from '../../../src/lib/errors.ts';
 import { damagedText } from '../../support/damaged-text.ts';
@@ -12,12 +12,15 @@ interface Read {
   readonly remarks: readonly string[];
 }
 
-async function read(content: string | Buffer, { isString = false, pieceBytes = 65_536 } = {}): Promise<Read> {
+async function read(
+  content: string | Buffer,
+  { pieceBytes = 65_536, ...options }: ReadOptions & { pieceBytes?: number } = {},
+): Promise<Read> {
   const bytes = Buffer.from(content);
   const pieces = Array.from({ length: Math.ceil(bytes.length / pieceBytes) }, (_, i) =>
     bytes.subarray(i * pieceBytes, (i + 1) * pieceBytes),
   );
-  const reader = new EntryReader(isString);
+  const reader = new EntryReader('in', options);
   const entries: [string, unknown][] = [];
   for await (const { key, valueText } of reader.read(Readable.from(pieces))) entries.push([key, JSON.parse(valueText)]);
   return { entries, remarks: reader.remarks };
@@ -37,6 +40,7 @@ test.each<[string, string | Buffer]>([
   ['an array', JSON.stringify(TWO)],
   ['an indented array', JSON.stringify(TWO, null, '\t')],
   ['a list of kvctl', JSON.stringify({ schema_version: 1, items: TWO, next: null }, null, 2)],
+  ['an object of keys and values', '{\n"a": "x",\n"b": "é"\n}\n'],
   ['a dump', DUMP_HEADER + LINES],
   ['UTF-16', Buffer.from(`\ufeff${LINES}`, 'utf16le')],
   ['CSV', 'key,value,version\na,x,1.1\nb,é,1.2\n'],
@@ -59,6 +63,9 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   [`{${ETCD_HEADER},"kvs":[${ETCD_PAIR},{"key":"Yg=="}],"more":true}`, ['x', ''], [/^the list is not complete: its field "more"/]],
   [`{${ETCD_HEADER}}`, [], []],
   ['```csv\nkey,value\nt,x\n```', ['x'], [/^skipped 1 line/]],
+  ['# of items,key,value\r\n3,t,x\r\n4,u,y', ['x', 'y'], ['ignored field: "# of items"']],
+  ['#Row No;key;value\r3;t;x', ['x'], ['ignored field: "#Row No"']],
+  ['{"data":[{"id":1}]}', [[{ id: 1 }]], [/^the list "data" is stored as one value.*--key-field id$/s]],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
@@ -74,23 +81,22 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
 });
 
 test('--string keeps the cells of CSV as strings, and is refused for JSON', async () => {
-  expect(await read('key,value\na,12', { isString: true })).toEqual({ entries: [['a', '12']], remarks: [] });
-  await expect(read(LINES, { isString: true })).rejects.toThrow('--string is only for CSV');
+  expect(await read('key,value\na,12', { string: true })).toEqual({ entries: [['a', '12']], remarks: [] });
+  await expect(read(LINES, { string: true })).rejects.toThrow('--string is only for CSV');
 });
 
 test.each<[string, string | Buffer]>([
   ['the file is not valid UTF-8: save or convert it as UTF-8', Buffer.from([0x7b, 0xe9, 0x7d])],
-  ['entry 1: expected the fields "key" and "value", got {"a":1}', '{"a":1}'],
-  ['entry 1: expected the fields "key" and "value", got {"id":12345678901234567890}', '{"id":12345678901234567890}'],
+  ['entry 3: expected the fields "key" and "value", got "a"', `${LINES}{"a":1}`],
   ['no key has a value: export them without `--keys-only`', `{${ETCD_HEADER},"kvs":[{"key":"YQ=="}]}`],
   ['entry 3: "key": expected a string, got 7', `${LINES}{"key":7,"value":1}`],
   ['entry 1: "value": expected base64, got "a b"', '{"key":"a","value":"a b","base64":true}'],
   ['entry 1: the decoded value is not text in UTF-8, so it can only be stored encoded', '{"key":"a","value":"/w==","base64":true}'],
   ['line 1: the list is never closed, so the end of the file may be missing', `[${LINES}`],
   ['the dump has 1 value, but its first line announces 2', `${DUMP_HEADER}{"key":"a","value":1}`],
-  ['expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got "a=1"', 'a=1'],
+  ['expected JSON like {"a": 1}, or CSV with a header like key,value, got "a=1"', 'a=1'],
   ['entry 1: the row has 3 cells, but the header has 2', 'key,value\na,1,5'],
-  ['line 2 is the header, but the lines above it look like entries: move the header to the top, or delete them', 'a,1\nkey,value\nz,2'],
+  ['line 2 is the header, but "a,1" above it could be an entry: move the header to the top, or delete that line', 'a,1\nkey,value\nz,2'],
   ['the header has the column value twice', 'key,value,value\na,1,5'],
 ])('a file is refused: %s', async (message, content) => {
   await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
@@ -102,7 +108,7 @@ test('any strings come back from every format', async () => {
     fc.asyncProperty(fc.array(fc.record({ key: text.map((key) => `k${key}`), value: text })), async (entries) => {
       const expected = { entries: entries.map(({ key, value }) => [key, value]), remarks: [] };
       expect(await read(JSON.stringify(entries, null, 1))).toEqual(expected);
-      expect(await read(toCsv(entries), { isString: true })).toEqual(expected);
+      expect(await read(toCsv(entries), { string: true })).toEqual(expected);
     }),
   );
 });
@@ -120,7 +126,7 @@ test('a damaged or long file ends with entries or with a short message', async (
   await fc.assert(
     fc.asyncProperty(damagedText([LINES, JSON.stringify(TWO, null, 1), DUMP_HEADER + LINES, toCsv(TWO)], 20_000), async (text) => {
       await read(text).catch((error: KvctlError) => {
-        expect(error).toMatchObject({ code: 'usage', message: expect.stringMatching(/^.{10,300}$/s) });
+        expect(error).toMatchObject({ code: 'usage', message: expect.stringMatching(/^.{10,1200}$/s) });
       });
     }),
   );
@@ -160,6 +166,64 @@ test('lines of many megabytes are read completely', async () => {
 test('an endless line is refused with a heap of 64 MB', async () => {
   const program = `import { EntryReader } from '${new URL('../../../src/cli/write/read-entries.ts', import.meta.url)}';
     async function* endless() { for (;;) yield Buffer.alloc(65536, 'x'); }
-    await new EntryReader(false).read(endless()).next().catch((error) => console.log(error.message));`;
+    await new EntryReader('-').read(endless()).next().catch((error) => console.log(error.message));`;
   expect((await execa(process.execPath, ['--max-old-space-size=64', '-e', program])).stdout).toContain('larger than 256 MiB');
+});
+
+test('an import of shuffled CSV lines yields every entry, or fails', async () => {
+  const text = fc.string({ unit: fc.constantFrom(...'a1,;"#\n '), maxLength: 5 });
+  const key = fc.tuple(fc.constantFrom('k', '#k', ' k', 'New York'), text).map((parts) => parts.join(''));
+  const files = fc.array(fc.record({ key, value: text }), { minLength: 1, maxLength: 4 }).chain((entries) => {
+    const lines = ['key,value\n', ...entries.map((entry) => toCsv([entry]).replace(/^key,value\r?\n/, ''))];
+    return fc.tuple(fc.constant(entries), fc.shuffledSubarray(lines, { minLength: lines.length }), fc.constantFrom('', '\n', 'Stock\n\n'));
+  });
+  await fc.assert(
+    fc.asyncProperty(files, async ([entries, lines, title]) => {
+      const reading = read(title + lines.join(''), { string: true });
+      if (lines[0] !== 'key,value\n') await expect(reading).rejects.toThrow('could be an entry');
+      else expect((await reading).entries.toSorted()).toEqual(entries.map(Object.values).toSorted());
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test.each(['city,"Paris, France"', 'a,', 'New York,8', '#a,1', 'a,"open'])('%j is not a title, even above a blank line', async (line) => {
+  await expect(read(`${line}\n\nkey,value\nz,1`)).rejects.toThrow('could be an entry');
+});
+
+test.each<[string, ReadOptions, Read['entries']]>([
+  ['Code,"Name, short"\n007,x', { keyField: 'code', valueField: 'Name, short' }, [['007', 'x']]],
+  ['Code\n\nCode;n;base64\n7;1;x', { keyField: 'code' }, [['7', { Code: 7, n: 1, base64: 'x' }]]],
+  ['key,value\na,1', { keyField: 'key', string: true }, [['a', { key: 'a', value: '1' }]]],
+  ['key,value\na,b', { keyField: 'value', valueField: 'key' }, [['b', 'a']]],
+  ['[{"id":7,"items":[{}]}]', { keyField: 'id' }, [['7', { id: 7, items: [{}] }]]],
+  ['{"data":[{"id":12345678901234567890,"n":null}]}', { keyField: 'id', valueField: 'n' }, [['12345678901234567890', null]]],
+  ['{"key":"a","n":1}', { valueField: 'n' }, [['a', 1]]],
+])('%j is read with the fields %j', async (content, options, entries) => {
+  expect((await read(content, options)).entries).toEqual(entries);
+});
+
+test('a named field that is not unique gets a warning', async () => {
+  const { remarks } = await read('country,city\nFR,Paris\nFR,Lyon', { keyField: 'country' });
+  expect(remarks).toEqual(['keys such as "FR" occur in several records, and keep the value of the last one']);
+});
+
+test.each([
+  ['{"kye":"a","vlaue":1}', '"kye", "vlaue"', 'kye --value-field vlaue'],
+  ['{"Value":1,"Key":"a"}', '"Value", "Key"', 'Key --value-field Value'],
+  ['{"name":"a","valeu":1}', '"name", "valeu"', 'name --value-field valeu'],
+  ['{"keys":"a","data":1}', '"keys", "data"', 'keys --value-field data'],
+  ['{"k":"a","v":1}', '"k", "v"', 'k --value-field v'],
+  ['[{"a":1,"b":2,"id":3}]', '"a", "b", "id"', 'id'],
+  ['{"a":1}\n{"a":2}', '"a"', 'a'],
+  ['Countries;\nname;code\nFrance;FR', '"name", "code"', 'code --value-field name'],
+])('the refusal of %j lists its fields, and a command that reads it', async (content, found, options) => {
+  await expect(read(content)).rejects.toThrow(new RegExp(`got ${found}\n.*\n  kvctl put --from in --key-field ${options}$`));
+  const [keyField = '', valueField] = options.split(' --value-field ');
+  expect((await read(content, { keyField, ...(valueField && { valueField }) })).entries).not.toEqual([]);
+});
+
+test('a large object of keys and values may have a key named "key"', async () => {
+  const entries = [...'abcdefghij', 'key', '__proto__'].map((key) => [key, 1] as const);
+  expect((await read(JSON.stringify(Object.fromEntries(entries)))).entries).toEqual(entries);
 });
