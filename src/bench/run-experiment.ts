@@ -14,7 +14,7 @@ import { requireHostSupport } from './execute/host-support.ts';
 import { clusterAfter, type ExperimentPlan } from './plan/plan.ts';
 import { withHeadline } from './report/report.ts';
 import { RUN_FILES } from './run-folder/layout.ts';
-import { writeReport } from './run-folder/write-report.ts';
+import { type WrittenReport, writeReport } from './run-folder/write-report.ts';
 import { keepNodeLogs, keepStep, openFolder, type RunFolder } from './run-folder/writer.ts';
 import { type OpenOptions, startTemporaryCluster } from './testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from './testbeds/cluster/testbed.ts';
@@ -58,6 +58,7 @@ export interface FinishedRun {
   /** Absolute path of the run folder. */
   readonly folder: string;
   readonly hasReport: boolean;
+  readonly plot: WrittenReport['plot'];
   readonly exitCode: number;
   /** The error that ended the run early; null if none did, or if the user ended it. */
   readonly error: KvctlError | null;
@@ -97,8 +98,15 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   for (const remark of remarks) out.warn(remark);
 
   const wantsReport = experiment.report !== false && hasFindings(result);
-  const resultWithCharts = wantsReport ? await tryWriteReport(context, folder, result, samples) : null;
-  return { result: resultWithCharts ?? result, folder: folder.run.dir, hasReport: resultWithCharts !== null, exitCode, error };
+  const report = wantsReport ? await tryWriteReport(context, folder, result, samples) : null;
+  return {
+    result: report?.result ?? result,
+    folder: folder.run.dir,
+    hasReport: report !== null,
+    plot: report?.plot ?? null,
+    exitCode,
+    error,
+  };
 }
 
 /** Such a cluster still uses the processors, which disturbs the measurement. */
@@ -119,18 +127,18 @@ function storageIn({ run }: RunFolder, samples: SamplesByRow): Pick<ExecuteOptio
   };
 }
 
-/** Writes the report, and stores and returns the result with the names of its charts. After a failure, warns and returns null. */
+/** Writes the report, and stores the result with the names of its charts. After a failure, warns and returns null. */
 async function tryWriteReport(
   { out, isWide }: RunContext,
   folder: RunFolder,
   result: RunResult,
   samples: SamplesByRow,
-): Promise<RunResult | null> {
+): Promise<WrittenReport | null> {
   try {
     const written = await writeReport(folder.run, { ...folder, result }, samples, isWide);
     await folder.run.writeJson(RUN_FILES.summary, written.result);
     for (const failure of written.failures) out.warn(failure);
-    return written.result;
+    return written;
   } catch (error) {
     out.warn(`the report was not written: ${error instanceof Error ? error.message : String(error)}`);
     return null;

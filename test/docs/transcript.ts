@@ -30,7 +30,7 @@ const VARYING: readonly RegExp[] = [
   /(?<=127\.0\.0\.1:|\bpid |: got |PostgreSQL |"lag_records":|"follower_acks":)\d[\d.]*/g,
   /(?<=\band )\d followers?(?= \()/g,
   /(?<![\d.])\d{1,9}\.\d{3,20}/g,
-  /(?<=Without versions, | would have left |runs\/)\d[\d,TZ]*/g,
+  /(?<=runs\/)\d[\d,TZ]*/g,
 ];
 
 /** A number with its sign and marks, a dash in its place, or the state of a follower. */
@@ -59,7 +59,7 @@ export function firstMissing(lines: readonly string[], output: string): string |
     position = found + part.length;
     return found >= 0;
   };
-  const expected = /\binconclusive: \d+ means? (?:is|are) not reliable/.test(printed)
+  const expected = /\b\d+ means? (?:is|are) not reliable/.test(printed)
     ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line))
     : lines;
   return expected.find((line) => !masked(line).split(OMITTED).every(isNext));

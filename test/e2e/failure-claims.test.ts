@@ -41,7 +41,7 @@ beforeAll(async () => {
     `${await freePorts(6)}`,
   ]);
   expect(MEASURED, stderr).toContain(exitCode);
-  const failover = rowsBelow(stdout, 'Safe failover');
+  const failover = rowsBelow(stdout, 'What a failover needs');
   for (const [index, cells] of rowsBelow(stdout, 'Latency in ms').entries()) {
     const [copies, mayBeDown] = cells.slice(-2) as [number, number];
     printed.set(cells[0] as number, { copies, mayBeDown, safeFailoverAfter: failover[index]?.[1] as number });

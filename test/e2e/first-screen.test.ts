@@ -77,12 +77,16 @@ async function checkedRun(words: readonly string[], scenario?: object): Promise<
     expect(Object.keys(latencies[0] ?? {}).join()).toMatch(/mean,median,p95,p99,writes\/s,copies,followers that may be down$/);
     expectCells(latencies, loads.map(latencyCells));
     expectCells(printedRows(text, 'Parity: keys that were out of date at the last acknowledgement'), loads.map(parityCells));
-    const [, late = '0', wrong = '0', values = sum('values')] =
-      /Without versions, (\S+) late messages? would have (?:left (\S+) of (\S+) values wrong|set)/.exec(text) ?? [];
-    expect([late, wrong, values]).toEqual([sum('late'), sum('wrong'), sum('values')]);
   }
+  const [, late = '0'] = /so (\S+) of \S+ messages reached/.exec(markdown) ?? [];
+  const [, wrong = '0', values = sum('values')] = /and (\S+) of (\S+) values would have ended wrong/.exec(markdown) ?? [];
+  expect([late, wrong, values]).toEqual([sum('late'), sum('wrong'), sum('values')]);
+  expect(readFileSync(/^plot\s+(\S+)$/m.exec(stdout)?.[1] ?? '', 'latin1').slice(1, 4)).toBe('PNG');
   if (sum('late') !== '0') {
-    const printed = printedRows(markdown.replace(/^Each message has .*$/m, ''), 'Messages that arrived out of order');
+    const printed = printedRows(
+      markdown.replace(/^(?:Each message has|Without versions,) .*$/gm, ''),
+      'Messages that arrived out of order',
+    );
     const cells = printed.map(({ quorum: _, ...row }) => Object.values(row).map((cell) => Number(cell.replace(',', ''))));
     expect(cells).toEqual(races.map(Object.values));
   }

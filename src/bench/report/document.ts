@@ -15,7 +15,9 @@ export interface ReportDocument {
    * headline, so each format shows only one of them.
    */
   readonly headlineAt: 'top' | 'end' | 'verdict';
-  /** What was measured: the first screen. */
+  /** The questions that the report of one sweep answers; other reports have none. */
+  readonly parts: readonly Part[];
+  /** What else was measured. It follows the parts, and needs no click either. */
   readonly summary: readonly Block[];
   /** The recommendation, which follows the measurements. */
   readonly advice: readonly string[];
@@ -40,6 +42,13 @@ export interface Headline {
 export interface Line {
   readonly text: string;
   readonly tone?: 'good' | 'bad' | 'doubtful';
+}
+
+export interface Part {
+  readonly title: string;
+  /** Paragraphs with the figures of this run. A terminal shows them with --wide. */
+  readonly explanation: readonly string[];
+  readonly blocks: readonly Block[];
 }
 
 export interface Section {
@@ -74,10 +83,19 @@ export interface ChartBlock {
   readonly draw?: (width: number) => string;
 }
 
-export function chartsOf({ summary, sections }: ReportDocument): readonly Chart[] {
+/** Returns what precedes the sections, for formats that have no parts. */
+export function mainBlocks({ parts, summary }: ReportDocument, isExplained = true): Block[] {
+  return [...parts.flatMap(({ blocks, explanation }) => [...blocks, ...(isExplained ? textBlocks(...explanation) : [])]), ...summary];
+}
+
+/** Returns all charts, the main one first. */
+export function chartsOf(document: ReportDocument): readonly Chart[] {
   const chartsIn = (blocks: readonly Block[]): Chart[] => blocks.flatMap((block) => (block.kind === 'charts' ? block.charts : []));
-  // Only the charts of the summary need their variant for wide screens.
-  return [...chartsIn(summary), ...sections.flatMap(({ blocks }) => chartsIn(blocks)).map(({ large: _, ...chart }) => chart)];
+  // Only the charts above the sections need their variant for wide screens.
+  return [
+    ...chartsIn(mainBlocks(document)),
+    ...document.sections.flatMap(({ blocks }) => chartsIn(blocks)).map(({ large: _, ...chart }) => chart),
+  ];
 }
 
 /** Returns the first sentence as the headline, and the others as its reason. */

@@ -158,7 +158,13 @@ table { border-collapse: collapse; font-size: .88rem; font-variant-numeric: tabu
 .first h2 { margin: 1.4rem 0 .2rem; font-size: 1rem; }
 .first .answer h2 { font-size: 1.5rem; line-height: 1.25; }
 .answer p { margin: .5rem 0 0; color: var(--quiet); }
-.circumstances { margin-bottom: 1rem; }
+.part { margin-bottom: 1.4rem; }
+.part + .part { border-top: 1px solid var(--rule); }
+.first .part > h2 { font-size: 1.3rem; line-height: 1.25; margin-top: .8rem; }
+.part h3 { font-size: .95rem; margin: .6rem 0 0; text-wrap: balance; }
+.part p:not(.small) { font-size: .95rem; line-height: 1.4; margin: .6rem 0; }
+.result { font-weight: 700; }
+.circumstances { max-width: none; margin-bottom: 1rem; }
 .circumstances span { display: inline-block; }
 th, td { padding: .32rem .65rem; text-align: left; border-bottom: 1px solid var(--rule); white-space: nowrap; vertical-align: bottom; }
 th { font-weight: 600; color: var(--quiet); font-size: .84rem; white-space: normal; }
@@ -176,10 +182,11 @@ td.bad, li.bad, p.bad { font-weight: 600; }
 .doubtful { color: var(--doubtful); }
 figure { margin: 1.2rem 0 1.8rem; background: var(--paper); border-radius: 6px; padding: .5rem; }
 figure svg { display: block; max-width: 100%; height: auto; }
-.large svg { width: 100%; }
+:is(.large, .figures, .scrolls) svg { zoom: 1.1; margin-inline: auto; }
+.large figure, .figures.phone { margin-bottom: .4rem; }
+.legend { margin: 0; }
 .figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 24rem), 1fr)); gap: 1rem; margin: 1.2rem 0 1.8rem; }
 .figures figure { margin: 0; max-width: 34rem; padding: .7rem; }
-.figures svg { width: 100%; }
 .figures.phone { display: none; }
 figcaption { font-size: .95rem; font-weight: 600; line-height: 1.3; margin-bottom: .5rem; }
 figcaption span { display: block; font-size: .78rem; font-weight: 400; color: var(--quiet); overflow-wrap: anywhere; }
@@ -190,11 +197,11 @@ code { font-size: .9em; overflow-wrap: anywhere; }
 @media screen and (min-width: 75rem) {
   body:has(.split) { max-width: 84rem; padding-top: 1.2rem; }
   body:has(.split) .finding { max-width: none; margin-bottom: .2rem; }
-  .split { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); grid-auto-flow: dense; column-gap: 2rem; }
+  .split, .halves { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); grid-auto-flow: dense; column-gap: 2rem; }
   .split > * { grid-column: 1 / -1; }
   .split > .charts { grid-column: 1; }
   .split > .answer { grid-column: 1; align-self: center; }
-  .split > .table { grid-column: 2; margin-top: 0; }
+  .split:not(:has(.part)) > .table { grid-column: 2; margin-top: 0; }
   .split figure { margin: .8rem 0 0; }
   .split h2 { margin-top: .8rem; text-wrap: balance; }
   .split th, .split td { padding: .15rem .45rem; }
@@ -209,6 +216,7 @@ code { font-size: .9em; overflow-wrap: anywhere; }
   .timeline figure { margin-inline: 0; }
   .figures figure { margin-inline: -.4rem; padding: .6rem .4rem; }
   .large { display: none; }
+  .figures svg { max-width: 100%; }
   .figures.phone { display: grid; }
   th, td { padding: .28rem .2rem; white-space: normal; }
   td, dt { overflow-wrap: anywhere; }

@@ -9,7 +9,7 @@ import { followersOf } from '../analysis/metrics.ts';
 import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../analysis/result-schema.ts';
 import { INTERRUPTED } from '../analysis/run-verdict.ts';
 import { ms } from './format.ts';
-import { raceOf, raceSentence } from './race.ts';
+import { raceOf } from './race.ts';
 import { rowsInRunOrder, sweptHeading } from './sweep.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
@@ -58,6 +58,21 @@ export function parityTable(result: RunResult): TitledTable | null {
     ...answer,
   ];
   return { title: titleOf(loads, isByPosition), table: { ...table, notes, answer } };
+}
+
+/** Explains the row with the fewest followers in sync; null unless some lagged at its last acknowledgement, and then caught up. */
+export function explainLag(result: RunResult, sweep: BenchResult): string | null {
+  const lagging = loadsOf(result, sweep, true).filter((load) => {
+    const { lag, match } = load.row.parity_at_last_ack;
+    return hasAck(load) && lag > 0 && lag + match === followersOf(load.row) && areInSync(load.final);
+  });
+  const [load] = lagging.toSorted((a, b) => a.row.parity_at_last_ack.match - b.row.parity_at_last_ack.match);
+  if (load?.row.parity_method === undefined) return null;
+  return (
+    'The client waits only for the quorum, and the other followers get the write later. ' +
+    `At quorum ${load.row.quorum}, ${inSyncText(load)} were in sync ${isExact(load) ? 'at' : 'shortly after'} the last acknowledgement, ` +
+    `and the rest caught up in ${inSyncAfterText(load)}.`
+  );
 }
 
 /** Returns one row for each step that only compares the replicas; null if there is no such step. */
@@ -265,7 +280,9 @@ function spreadNotes(loads: readonly LoadParity[], isByPosition: boolean): strin
     const { match, lag, unknown = 0 } = load.row.parity_at_last_ack;
     return hasAck(load) && isExact(load) && lag > 0 && match + unknown < load.row.quorum;
   };
-  return varied.some(hasFewer) ? ['The fastest k differ from write to write, so even fewer than k can be in sync.'] : [];
+  const row = varied.find(hasFewer)?.row;
+  if (row === undefined) return [];
+  return [`Quorum ${row.quorum} left ${row.parity_at_last_ack.match} in sync, because the fastest followers differ between writes.`];
 }
 
 /** Says what the final comparisons found, if the data of all followers that responded were read and matched every time, or that some were not read. */
@@ -281,7 +298,7 @@ function outcomeNotes(loads: readonly LoadParity[]): string[] {
   const who = followersText(new Set(reached.map(({ length }) => length)), isComplete);
   const race = raceOf(measured.map(({ row }) => row));
   if (race === null) return [`In the end ${who} matched the leader.`];
-  return [`In the end ${who} matched: followers get every write, and ignore older versions.`, raceSentence(race)];
+  return [`In the end ${who} matched: followers get every write, and ignore older versions.`];
 }
 
 function followersText(sizes: ReadonlySet<number>, isComplete: boolean): string {

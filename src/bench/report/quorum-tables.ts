@@ -26,7 +26,7 @@ const QUORUM_LEGENDS = {
 
 /** Returns what a failover needs at each quorum. It follows from the rules of the store, for a cluster whose followers are all up. */
 export function failoverTable(answer: QuorumTradeoffs): TitledTable {
-  return { title: 'Safe failover, by the rules of a complete cluster', table: tradeoffTable('failover', answer, []) };
+  return { title: 'What a failover needs to keep acknowledged writes', table: tradeoffTable('failover', answer, []) };
 }
 
 export function forecastTable(answer: QuorumTradeoffs): Table {

@@ -19,18 +19,20 @@ export function raceOf(rows: readonly QuorumResult[]): Reordering | null {
   return race.out_of_order === 0 ? null : race;
 }
 
-/** Follows the sentence that the followers matched because they ignore older versions. */
-export function raceSentence({ out_of_order: late, values, wrong_values: wrong }: Reordering): string {
-  const messages = `${whole(late)} late message${late === 1 ? '' : 's'}`;
-  return wrong === 0
-    ? `Without versions, ${messages} would have set values back for a time.`
-    : `Without versions, ${messages} would have left ${whole(wrong)} of ${whole(values)} values wrong.`;
+/** Introduces the table. */
+export function explainWrongValues({ values, wrong_values: wrong }: Reordering): string {
+  const outcome =
+    wrong === 0 ? 'values would have been set back for a time' : `${whole(wrong)} of ${whole(values)} values would have ended wrong`;
+  return (
+    `Without versions, a follower would keep the message that arrived last, and ${outcome}. ` +
+    'The table counts one value per key and follower.'
+  );
 }
 
 export function explainRace({ messages, out_of_order: late }: Reordering): string {
   return (
     `Each message has its own delay, so ${whole(late)} of ${whole(messages)} messages reached a follower after a newer one for their key. ` +
-    'A follower keeps the higher version. Without versions, it would keep the value that arrived last.'
+    'A follower keeps the higher version, so a late message does not overwrite a newer value.'
   );
 }
 

@@ -2,7 +2,7 @@
 import { capitalised } from '../../lib/text.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 import { classify } from './classify.ts';
-import type { Headline, ReportDocument, Section } from './document.ts';
+import type { Headline, Line, ReportDocument, Section } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
 import { benchReport } from './kinds/bench.ts';
@@ -17,7 +17,7 @@ import { scenarioReport } from './kinds/scenario.ts';
 export function documentOf(input: ReportInput): ReportDocument {
   const { result, environment, startedAt, command } = input;
   const { headline, body } = reportOf(result);
-  const { method, sections, circumstances, headlineAt = 'end', advice = [], verdict = null, ...others } = body(input);
+  const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = body(input);
   const common: readonly Section[] = [
     { title: 'How it was measured', level: 'reference', blocks: [{ kind: 'terms', terms: method }] },
     {
@@ -33,11 +33,18 @@ export function documentOf(input: ReportInput): ReportDocument {
     ...others,
     headline,
     headlineAt,
+    parts,
     advice,
-    verdict,
+    verdict: verdict === null || headlineAt === 'verdict' ? verdict : withoutLabelOf(headline, verdict),
     circumstances: [...circumstances, startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC')],
     sections: [...sections.filter(({ blocks }) => blocks.length > 0), ...common],
   };
+}
+
+/** The verdict follows the headline, so a label like `Inconclusive: ` that both begin with is shown once. */
+function withoutLabelOf(headline: Headline, verdict: Line): Line {
+  const [label = ''] = /^\w+: /.exec(verdict.text) ?? [];
+  return headline.text.startsWith(capitalised(label)) ? { ...verdict, text: verdict.text.slice(label.length) } : verdict;
 }
 
 export function headlineOf(result: RunResult): Headline {

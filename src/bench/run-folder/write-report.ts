@@ -20,9 +20,11 @@ import type { RunDirectory } from './layout.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
 
-interface WrittenReport {
+export interface WrittenReport {
   /** The result with the paths of its charts added. */
   readonly result: RunResult;
+  /** Absolute path of the picture of the main chart; null if there is none. */
+  readonly plot: string | null;
   /** Which charts could not be drawn, and why. */
   readonly failures: readonly string[];
 }
@@ -39,7 +41,8 @@ export async function writeReport(
 ): Promise<WrittenReport> {
   const input = { ...about, ...rawInput(about.result, samples) };
   const document = documentOf(input);
-  const { pictures, extension, failures } = await paint(run, chartsOf(document));
+  const charts = chartsOf(document);
+  const { pictures, extension, failures } = await paint(run, charts);
   const pathOf = (name: string) => (pictures.has(name) ? join(run.dir, 'charts', `${name}.${extension}`) : null);
   const { sweeps, durability } = about.result;
   const result: RunResult = {
@@ -48,7 +51,7 @@ export async function writeReport(
     durability: durability === null ? null : { ...durability, plot: pathOf(DURABILITY_CHART) },
   };
   for (const { file, text } of reportFiles(document, { ...input, result }, pictures, isWide)) await run.write(file, text);
-  return { result, failures };
+  return { result, plot: pathOf(charts[0]?.name ?? ''), failures };
 }
 
 export function reportPath(folder: string): string {

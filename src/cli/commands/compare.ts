@@ -19,6 +19,7 @@ import { findRun, readRun, type SavedRun } from '../../bench/run-folder/reader.t
 import { EXIT } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { markdownText, visible } from '../../lib/text.ts';
+import { describeStore } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
 import { expectOption } from '../options/fail-on.ts';
@@ -179,7 +180,10 @@ function settingsOf({ result: { durability, sweeps, seed, lab } }: SavedRun, nam
   const row = sweep?.results.find((each) => each.row === name);
   const cluster = durability?.cluster ?? sweep?.cluster;
   // `lab` is present if the run measured an external program, whose store is unknown.
-  const program = lab === undefined ? { program: 'kvctl', store: `${cluster?.store}` } : { program: visible(lab.name) };
+  const program =
+    lab === undefined
+      ? { program: 'kvctl', store: cluster === undefined ? 'unknown' : describeStore(cluster) }
+      : { program: visible(lab.name) };
   const common = { followers: `${cluster?.followers}`, ...program, seed: `${seed}` };
   if (sweep === undefined || row === undefined) return { delay: `${durability?.cluster.delay} ms`, ...common };
   const { concurrency, rate, keys, value_bytes: bytes, read_share: reads, writes } = sweep.workload;

@@ -47,9 +47,9 @@ export async function run(context: Context, options: ReportOptions, named: strin
       ? new RunDirectory(kept.dir, null)
       : await openRun({ root: '', out: options.out, name: '', now: new Date(0) });
   for (const remark of kept.remarks) out.warn(remark);
-  const { result, failures } = await writeReport(target, kept, kept.samples, out.isWide);
+  const { result, plot, failures } = await writeReport(target, kept, kept.samples, out.isWide);
   for (const failure of failures) out.warn(failure);
-  out.result(showRun(out, { result, folder: target.dir, hasReport: true }));
+  out.result(showRun(out, { result, folder: target.dir, hasReport: true, plot }));
   if (options.open) await openPage(context, reportPath(target.dir));
 }
 

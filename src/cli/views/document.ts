@@ -1,5 +1,5 @@
 /** Lays out the document of a report for a terminal. */
-import type { Block, Headline, Line, ReportDocument } from '../../bench/report/document.ts';
+import { type Block, type Headline, type Line, mainBlocks, type ReportDocument } from '../../bench/report/document.ts';
 import type { Output } from '../output/output.ts';
 import { judgementText } from './history-check.ts';
 import { wholeTableText } from './parity.ts';
@@ -8,7 +8,7 @@ const STYLES = { good: 'green', bad: 'red', doubtful: 'yellow' } as const;
 
 /** `files` are the last lines, which say where the results are. */
 export function documentText(out: Output, document: ReportDocument, files: readonly string[]): string {
-  const { headline, headlineAt, summary, sections, advice, verdict } = document;
+  const { headline, headlineAt, sections, advice, verdict } = document;
   const textsOf = (blocks: readonly Block[]): string[] => blocks.flatMap((block) => blockText(out, block) ?? []);
   const details = sections
     .filter(({ level }) => out.isWide && level === 'detail')
@@ -20,7 +20,7 @@ export function documentText(out: Output, document: ReportDocument, files: reado
     ...files,
   ];
   const opening = headlineAt === 'top' ? [headlineLines(out, headline).join('\n')] : [];
-  const parts = [...opening, ...textsOf(summary), ...details, closing.join('\n')];
+  const parts = [...opening, ...textsOf(mainBlocks(document, out.isWide)), ...details, closing.join('\n')];
   const [spaced, dense] = [parts.join('\n\n'), parts.join('\n')];
   return !out.fitsScreen(spaced) && out.fitsScreen(dense) ? dense : spaced;
 }

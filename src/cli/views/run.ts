@@ -20,6 +20,8 @@ export interface RunView {
   readonly folder: string;
   /** False if there was nothing to draw, or if --no-report was given. */
   readonly hasReport: boolean;
+  /** Absolute path of the picture of the main chart. */
+  readonly plot: string | null;
 }
 
 export function showRun(out: Output, view: RunView): CommandResult {
@@ -61,10 +63,10 @@ function jsonDocument(result: RunResult): object {
   }
 }
 
-function fileLines({ result, folder: absolute, hasReport }: RunView): string[] {
+function fileLines({ result, folder: absolute, hasReport, plot }: RunView): string[] {
   const folder = shortPath(absolute);
   const history = result.chaos === null ? [] : [`history  ${join(folder, RUN_FILES.history)}`];
-  if (hasReport) return [...history, `report   ${reportPath(folder)}`];
+  if (hasReport) return [...history, ...(plot === null ? [] : [`plot     ${shortPath(plot)}`]), `report   ${reportPath(folder)}`];
   const advice = hasFindings(result) ? `: ${suggest(`report ${host.quoteForShell(folder)}`)} draws its report` : '';
   return [...history, `run      ${folder}${advice}`];
 }

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import type { Mark, QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
-import { chartsOf } from '../../../src/bench/report/document.ts';
+import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { Prng } from '../../../src/lib/prng.ts';
@@ -108,7 +108,7 @@ function experimentOf(lab: DrawnLab, { run: { samples, trace }, failover }: Draw
 /** Returns the headline, the advice, the texts, the notes of the tables and the titles of the charts. */
 function paragraphsOf({ input }: MadeRun): string[] {
   const document = documentOf(input);
-  const blocks = [...document.summary, ...document.sections.flatMap(({ blocks: own }) => own)];
+  const blocks = [...mainBlocks(document), ...document.sections.flatMap(({ blocks: own }) => own)];
   return [
     `${document.headline.text} ${document.headline.reason}`.trim(),
     ...document.advice,

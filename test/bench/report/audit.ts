@@ -126,8 +126,29 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     ([late = ''], { loads }) => Number(late.replaceAll(',', '')) === lateMessages(loads),
   ],
   lag: [
-    String.raw`The fastest k differ from write to write, so even fewer than k can be in sync\.`,
-    (_, { loads }) => loads.some(({ writes }) => writes.some(({ tookMs, acks }) => Object.values(acks).some((ms) => (ms ?? 0) > tookMs))),
+    String.raw`Quorum (\d+) left (\d+) in sync, because the fastest followers differ between writes\.`,
+    ([k, inSync], experiment) => {
+      const fastest = loadAt(experiment, Number(k)).writes.flatMap(({ acks }) => sortedAcks(acks).slice(0, Number(k)));
+      return Number(inSync) < Number(k) && new Set(fastest.map(([id]) => id)).size > Number(k);
+    },
+  ],
+  distanceFromModel: [
+    String.raw`At quorum (\d+), the mean is (${TIME}), and the model expects (${TIME})\.\nThe delays that this run drew cost (${TIME}): by chance, they were ${TIME} (longer|shorter) .*`,
+    ([k, mean, model, drawn, direction], experiment) => {
+      const measuredMs = meanOf(loadAt(experiment, Number(k)));
+      return isTime(mean, measuredMs) && msOf(drawn) <= msOf(mean) && msOf(drawn) > msOf(model) === (direction === 'longer');
+    },
+  ],
+  restCaughtUp: [
+    String.raw`At quorum (\d+), (\d+) of (\d+) were in sync (?:at|shortly after) the last acknowledgement, and the rest caught up in .*`,
+    ([k, early, all], experiment) => Number(early) < Number(all) && loadAt(experiment, Number(k)).inSync === Number(all),
+  ],
+  unreachableFollowers: [
+    String.raw`\d+ writes? failed with quorum_not_met: (\d+) of \d+ followers? (?:was|were) unreachable\.`,
+    ([down], { followers, loads }) =>
+      loads.every(
+        ({ writes, quorum, inSync }) => writes.every(({ isOk }) => isOk) || (inSync === followers - Number(down) && inSync < quorum),
+      ),
   ],
   sentAtOnce: [
     String.raw`The leader sends a write to all followers at once, and acknowledges it when k of them have stored it\.`,
@@ -295,8 +316,12 @@ function isClose(told: number, value: number): boolean {
 }
 
 function isTime(text: string | undefined, ms: number): boolean {
-  const [value, unit] = (text ?? '').split(' ');
-  return isClose(Number(value) * (unit === 's' ? 1000 : 1), ms);
+  return isClose(msOf(text), ms);
+}
+
+function msOf(text = ''): number {
+  const [value, unit] = text.split(' ');
+  return Number(value) * (unit === 's' ? 1000 : 1);
 }
 
 /** Checks `1.70 to 1.94 ms`, or a single time, against the smallest and the largest value. */

@@ -23,7 +23,9 @@ function printed(result: RunResult, format: Format, columns?: number, { hasColor
   if (columns === 80) stdout.rows = 24;
   const color = hasColor ? 'always' : 'never';
   const out = new Output({ format, color, isQuiet: false, isWide }, { stdout, stderr: process.stderr, env: {} });
-  out.result(showRun(out, { result, folder: '/runs/x', hasReport }));
+  out.result(
+    showRun(out, { result, folder: '/runs/x', hasReport, plot: result.kind === 'bench' ? '/runs/x/charts/latency-vs-quorum.png' : null }),
+  );
   return told.text;
 }
 
@@ -117,7 +119,7 @@ test('the whole result of a sweep of five quorums is in view at 80 × 24, above 
   const lines = printed(makeBenchRun({ delay: '0-400' }).result, 'table', 80).split('\n');
   expect(lines[0]).toMatch(/^Latency in ms/);
   expect(lines.length).toBeLessThanOrEqual(24);
-  expect(lines.at(-3)).toMatch(/^The mean latency rises from [\d.]+ ms at quorum 1 to \d+ ms at quorum 5\.$/);
+  expect(lines.at(-4)).toMatch(/^The mean latency rises from [\d.]+ ms at quorum 1 to \d+ ms at quorum 5\.$/);
 });
 
 /** Returns a sweep of five quorums with these changes of its rows, by their index. */
@@ -128,7 +130,7 @@ function benchWith(results: object): RunResult {
 test('both tables stay in view with an unreliable row, and with a row that has fewer than k followers in sync', () => {
   const result = benchWith({ 0: reliabilityOf([{ code: 'machine_busy' }]), 2: { parity_at_last_ack: { match: 2, lag: 3 } } });
   const text = printed(result, 'table', 80);
-  expect(text).toMatch(/^Latency in ms.*\? Quorum 1: .*even fewer than k.*inconclusive: /s);
+  expect(text).toMatch(/^Latency in ms.*\? Quorum 1: .*differ between writes.*not reliable/s);
   expect(text.split('\n').length).toBeLessThanOrEqual(24);
 });
 

@@ -89,7 +89,7 @@ const CONFIG = {
     ticks: false,
     gridColor: COLORS.grid,
     labelColor: COLORS.quiet,
-    labelFontSize: 11,
+    labelFontSize: 11.5,
     labelPadding: 6,
     titleColor: COLORS.quiet,
     titleFontSize: 11.5,
@@ -125,8 +125,8 @@ const LABEL_MARGIN_PX = 90;
 const TITLE_MARGIN_PX = 150;
 /** Width of a picture's plot, in px. With its labels it is little wider than a phone. */
 const PICTURE_WIDTH = 290;
-/** The main chart of a page takes its whole width, or half of a wide screen. */
-const LARGE = { width: 520, height: 230 } as const;
+/** The main chart of a page takes half of a wide screen. A page scales all charts alike, so that their type has one size. */
+const LARGE = { width: 490, height: 320 } as const;
 
 export function chart(name: string, panel: Panel, height: number = SIZE.height): Chart {
   const { title, subtitle, alt, draw } = panel;

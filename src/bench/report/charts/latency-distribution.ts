@@ -53,7 +53,7 @@ export function latencyDistribution(facts: Facts, distributions: readonly Latenc
   const reach = Math.max(...filled.map(({ latencies }) => percentile(Float64Array.from(latencies).sort(), 99))) * 1.02;
   const width = roundUp(reach / (filled.some((distribution) => distribution.latencies.length >= MANY_WRITES) ? BINS.many : BINS.few));
   const rows = filled.map((distribution) => rowOf(facts, distribution, distribution.swept, width, Math.ceil(reach / width)));
-  const model = rows.some((row) => row.bins.some((bin) => bin.expected !== null)) ? '; outline: the delays alone' : '';
+  const model = rows.some((row) => row.bins.some((bin) => bin.expected !== null)) ? '; outline: model' : '';
   return {
     title: 'Distribution of the write latency',
     subtitle: [workloadText(facts.result)],
@@ -61,7 +61,7 @@ export function latencyDistribution(facts: Facts, distributions: readonly Latenc
       `Histograms of write latency, one per ${PARAMETERS[facts.result.sweep.parameter].noun}. ` +
       `Means: ${rows.map((row) => `${row.name}: ${ms(row.mean)}`).join('; ')}.`,
     draw: (plotWidth, height) =>
-      draw(rows, [plotWidth, height], `writes per ${Number(width.toPrecision(3))} ms, each row with its own scale${model}`),
+      draw(rows, [plotWidth, height], `writes per ${Number(width.toPrecision(3))} ms, scaled by row${model}`),
   };
 }
 
@@ -144,12 +144,12 @@ function draw(rows: readonly DistributionRow[], [width, height]: readonly [width
       { data: { values: means }, mark: { type: 'tick', orient: 'vertical', color: COLORS.text, thickness: 2, size: 7, yOffset: 4 } },
       {
         data: { values: means },
-        mark: { type: 'text', align: 'left', baseline: 'top', dx: 5, dy: 1, fontSize: 10.5, color: COLORS.text },
+        mark: { type: 'text', align: 'left', baseline: 'top', dx: 5, dy: 1, color: COLORS.text },
         encoding: TEXT,
       },
       {
         data: { values: beyond },
-        mark: { type: 'text', align: 'left', baseline: 'bottom', dx: 6, fontSize: 10.5, color: COLORS.quiet },
+        mark: { type: 'text', align: 'left', baseline: 'bottom', dx: 6, color: COLORS.quiet },
         encoding: TEXT,
       },
     ],

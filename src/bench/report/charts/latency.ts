@@ -15,7 +15,7 @@ export function latencyVsQuorum(facts: Facts): Panel {
     title: latencyFinding(facts),
     subtitle: [
       workloadText(facts.result),
-      'shaded: 95 % interval of the mean · model: expected delay of the k-th fastest follower',
+      ...legendOf(facts.measured),
       ...(facts.measured.some(({ verdict }) => verdict !== 'ok')
         ? [`${CAVEAT_MARK} marks a mean that is not reliable; the report gives the reason`]
         : []),
@@ -23,6 +23,20 @@ export function latencyVsQuorum(facts: Facts): Panel {
     alt: latencyAlt(facts),
     draw: (width, height) => drawLatency(facts, width, height),
   };
+}
+
+/** Explains the marks that the plot has. */
+function legendOf(measured: readonly MeasuredRow[]): string[] {
+  const has = (member: 'ci95_ms' | 'model_ms'): boolean => measured.some((row) => row[member] !== null);
+  return [
+    `${has('ci95_ms') ? 'pale bars: 95 % interval of the mean · ' : ''}p95, p99: 95 and 99 % of writes were faster`,
+    ...(has('model_ms') ? ['model (dashed): the expected delay of the k-th fastest follower'] : []),
+    ...(measured.some((row) => drawnMs(row) !== null) ? ['drawn (rings): what the random delays of this run cost, without any overhead'] : []),
+  ];
+}
+
+function drawnMs({ model_ms: model, floor_ms: drawn }: MeasuredRow): number | null {
+  return model === null ? null : drawn;
 }
 
 function drawLatency(facts: Facts, width: number, height: number): ChartSpec {
@@ -62,6 +76,7 @@ function seriesOf(measured: readonly MeasuredRow[]): Series[] {
     { label: 'p95', color: COLORS.tail, style: 'thin', points: of((row) => row.p95_latency_ms) },
     { label: 'median', color: COLORS.kept, style: 'thin', points: of((row) => row.median_latency_ms) },
     { label: 'mean', color: COLORS.measured, style: 'strong', points: meansOf(measured) },
+    { label: 'drawn', color: COLORS.model, style: 'rings', points: of(drawnMs) },
     { label: 'model', color: COLORS.model, style: 'dashed', points: of((row) => row.model_ms) },
     {
       label: 'with row locks',

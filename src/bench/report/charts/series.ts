@@ -19,7 +19,7 @@ export interface Series {
   readonly color: string;
   /** Points in the order of the axis. A series without points is not drawn. */
   readonly points: readonly Point[];
-  readonly style: 'strong' | 'thin' | 'dashed';
+  readonly style: 'strong' | 'thin' | 'dashed' | 'rings';
 }
 
 const STROKE = {
@@ -38,19 +38,22 @@ const LINE_HEIGHT = 15;
 export function lines(all: readonly Series[]): ChartSpec[] {
   return all
     .filter((series) => series.points.length > 0)
-    .flatMap(({ points, color, style }) => [
-      { data: { values: points }, mark: { type: 'line', color, ...STROKE[style] } },
-      ...(style === 'dashed' && points.length > 1
-        ? []
-        : [{ data: { values: points }, mark: { type: 'point', filled: true, opacity: 1, color, size: style === 'strong' ? 64 : 22 } }]),
-    ]);
+    .flatMap((series) => marksOf(series).map((mark) => ({ data: { values: series.points }, mark })));
+}
+
+function marksOf({ points, color, style }: Series): ChartSpec[] {
+  // A ring stays visible around the point of a strong line.
+  if (style === 'rings') return [{ type: 'point', opacity: 1, color, size: 150, strokeWidth: 1.5 }];
+  const line = { type: 'line', color, ...STROKE[style] };
+  if (style === 'dashed' && points.length > 1) return [line];
+  return [line, { type: 'point', filled: true, opacity: 1, color, size: style === 'strong' ? 64 : 22 }];
 }
 
 /** Draws 95 % intervals as broad pale lines, from `ms` to `high`. */
 export function intervalBars(values: readonly (Point & { readonly high: number })[]): ChartSpec {
   return {
     data: { values },
-    mark: { type: 'rule', color: COLORS.measured, strokeWidth: 6, opacity: 0.28, strokeCap: 'round' },
+    mark: { type: 'rule', color: COLORS.measured, strokeWidth: 10, opacity: 0.28 },
     encoding: { y2: { field: 'high' } },
   };
 }

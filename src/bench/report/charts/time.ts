@@ -114,7 +114,7 @@ function requestsPanel(title: string, points: readonly TimePoint[], scale: TimeS
       },
       {
         data: { values: failed.length === 0 ? [] : [{ s: 0, ms: failedAt, text: `× ${failed.length} failed` }] },
-        mark: { type: 'text', align: 'right', baseline: 'middle', dx: -8, color: COLORS.bad, fontWeight: 'bold', fontSize: 11 },
+        mark: { type: 'text', align: 'right', baseline: 'middle', dx: -8, color: COLORS.bad, fontWeight: 'bold' },
         encoding: { y, ...TEXT },
       },
     ],

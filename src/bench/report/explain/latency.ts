@@ -81,13 +81,24 @@ export function describeStep({ from, to, changeMs, waitsFor }: SweepStep): strin
 }
 
 /** Explains the rise by the order of the delays, if the latencies were those of the delays: at least their floor, and close to it. */
-export function explainRise({ trend, expectsRise, compared, isQuorumSweep, isUnreliable }: Facts): string | null {
+export function explainRise(facts: Facts): string | null {
+  const { trend, expectsRise, compared, isQuorumSweep, isUnreliable } = facts;
   const followsDelays = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
   if (!isQuorumSweep || trend !== 'rising' || !expectsRise || isUnreliable || !followsDelays) return null;
   return (
     'The leader sends a write to all followers at once, and acknowledges it when k of them have stored it. ' +
-    'So at quorum k, a write waits for the k-th smallest of its delays.'
+    `So at quorum k, a write waits for the k-th smallest of its simulated delays.${slopeText(facts)}`
   );
+}
+
+/** Explains why the model is a straight line, if it is that of one uniform delay for all followers. */
+function slopeText({ compared, followers, result }: Facts): string {
+  const [low = Number.NaN, high = Number.NaN] = result.cluster.delay.split('-').map(Number);
+  const stepMs = (high - low) / (followers + 1);
+  const isOnLine = ({ quorum, model_ms: model }: MeasuredRow): boolean =>
+    quorum === 0 || Math.abs((model ?? 0) - low - quorum * stepMs) < stepMs / 100;
+  if (followers < 2 || !compared.every(isOnLine)) return '';
+  return ` On average, ${followers} random delays divide ${low} to ${high} ms into ${followers + 1} equal steps, so the model adds ${ms(stepMs)} per follower.`;
 }
 
 export function explainReplication({ rows, isQuorumSweep }: Facts): string | null {

@@ -1,10 +1,11 @@
 /** Sentences about the load: why writes failed, and which rows cannot be trusted. */
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { shownReasons } from '../../analysis/caveats.ts';
+import { followersOf } from '../../analysis/metrics.ts';
 import type { Facts } from '../sweep-analysis.ts';
 
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
-  quorum_not_met: 'too few followers had them in time, or the leader’s own disk did not',
+  quorum_not_met: 'too few nodes stored them in time',
   unreachable: 'the leader did not respond',
   not_leader: 'the node was no longer the leader',
   not_open: 'the leader did not take writes yet',
@@ -27,10 +28,22 @@ export function explainFailures({ rows }: Facts): string | null {
   const causes = [...counts]
     .sort(([, a], [, b]) => b - a)
     .map(([code, failed]) => {
-      const why = WHY_WRITES_FAIL[code];
+      const why = (code === 'quorum_not_met' ? missingFollowers(rows) : null) ?? WHY_WRITES_FAIL[code];
       return `${count(failed, 'write')} failed with ${code}${why === undefined ? '' : `: ${why}`}`;
     });
   return `${causes.join('; ')}.`;
+}
+
+/** Returns null unless the same number of unreachable followers explains all rows that missed their quorum. */
+function missingFollowers(rows: Facts['rows']): string | null {
+  const texts = rows
+    .filter(({ errors }) => errors?.['quorum_not_met'])
+    .map((row) => {
+      const { unreachable } = row.parity_at_last_ack;
+      const isCause = unreachable > 0 && followersOf(row) - unreachable < row.quorum;
+      return isCause ? `${unreachable} of ${count(followersOf(row), 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable` : null;
+    });
+  return new Set(texts).size === 1 ? (texts[0] ?? null) : null;
 }
 
 /** Returns the reasons why rows are inconclusive, each with the rows that it concerns. */

@@ -7,17 +7,22 @@ import type { Facts } from '../sweep-analysis.ts';
  * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the figures of the row whose
  * delays lie furthest from the model. With failed writes the means lack the longest delays, so nothing is said.
  */
-export function explainOverhead({ measured, name }: Facts): string | null {
+export function explainOverhead({ measured, name, result }: Facts): string | null {
   const parts = measured.flatMap((row) => {
     const { overhead_ms: overhead, model_ms: model, floor_ms: drawn, fails } = row;
     const isKnown = overhead !== null && overhead.mean >= 0 && model !== null && drawn !== null && fails === 0;
     return isKnown ? [{ row, overhead: overhead.mean, model, drawn }] : [];
   });
   if (parts.length < measured.length || parts.length === 0) return null;
-  const overhead = `Software and machine add ${msRange(parts.map((part) => part.overhead))} per write to the delays (overhead).`;
-  const { row, model, drawn } = parts.reduce((a, b) => (Math.abs(b.drawn - b.model) > Math.abs(a.drawn - a.model) ? b : a));
-  if (ms(drawn) === ms(model)) return overhead;
-  return `At ${name([row])}, the delays that were drawn average ${ms(drawn)}, where the model expects ${ms(model)} (sampling). ${overhead}`;
+  const { row, model, drawn, overhead } = parts.reduce((a, b) => (Math.abs(b.drawn - b.model) > Math.abs(a.drawn - a.model) ? b : a));
+  if (ms(drawn) === ms(model))
+    return `Software and machine add ${msRange(parts.map((part) => part.overhead))} per write to the delays (overhead).`;
+  const software = result.cluster.engine === undefined ? 'kvctl' : 'the database';
+  return (
+    `At ${name([row])}, the mean is ${ms(row.avg_latency_ms)}, and the model expects ${ms(model)}. ` +
+    `The delays that this run drew cost ${ms(drawn)}: by chance, they were ${ms(Math.abs(drawn - model))} ${drawn > model ? 'longer' : 'shorter'} than expected (sampling). ` +
+    `The remaining ${ms(overhead)} come from ${software} and the machine (overhead). More --writes reduce the effect of chance.`
+  );
 }
 
 /**

@@ -1,18 +1,18 @@
 /** Lays out a report as GitHub's Markdown. With `isWide`, tables have all their columns, and not only the main ones. */
 import { codeSpan, markdownRows } from '../../../lib/markdown.ts';
 import { markdownText } from '../../../lib/text.ts';
-import type { Block, ReportDocument } from '../document.ts';
+import { type Block, mainBlocks, type ReportDocument } from '../document.ts';
 import { judgesTable } from '../history/text.ts';
 import { headingOf, mainColumns, type Table } from '../table.ts';
 
 /** Returns summary.md, which is stored beside the directory `charts/`. */
 export function reportMarkdown(document: ReportDocument, isWide: boolean): string {
-  const { title, circumstances, summary, sections } = document;
+  const { title, circumstances, sections } = document;
   return `${[
     ...openingParts(document),
     markdownText(title),
     markdownText(circumstances.join(' · ')),
-    ...summary.flatMap((block) => blockParts(block, '##', isWide)),
+    ...mainBlocks(document).flatMap((block) => blockParts(block, '##', isWide)),
     ...closingParts(document),
     ...sections.flatMap(({ title: name, blocks }) => [
       `## ${markdownText(name)}`,
@@ -28,7 +28,7 @@ export function screenMarkdown(document: ReportDocument, isWide: boolean): strin
   const details = document.sections.filter(({ level }) => isWide && level === 'detail');
   return [
     ...openingParts(document),
-    ...partsOf(document.summary, '##'),
+    ...partsOf(mainBlocks(document, isWide), '##'),
     ...closingParts(isWide || document.isAdviceAsked ? document : { ...document, advice: [] }),
     ...details.flatMap(({ title, blocks }) => [`## ${markdownText(title)}`, ...partsOf(blocks, '###')]),
   ].join('\n\n');

@@ -1,5 +1,5 @@
 /** Lays out a report as one web page. */
-import type { Block, ChartBlock, Line, ReportDocument } from '../document.ts';
+import type { Block, ChartBlock, Line, Part, ReportDocument } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
 import { escapeHtml, figureElement, foldedSection, type Pictures, page, paragraph, table, titledFigure } from '../html.ts';
@@ -11,13 +11,16 @@ const CELL_GAP = 2;
 
 /** `data` is the content of the last section, as HTML. */
 export function reportPage(document: ReportDocument, pictures: Pictures, data: string): string {
-  const { title, headline, headlineAt, summary, advice, verdict, circumstances, sections } = document;
+  const { title, headline, headlineAt, parts, summary, advice, verdict, circumstances, sections } = document;
   const firstChart = summary.find(({ kind }) => kind === 'charts');
   const blocks = summary.map((block) => {
     if (block.kind === 'table' && block.table.answer?.length) return answeredTable(block, pictures);
     const html = block.kind === 'charts' ? summaryChart(block, pictures, block === firstChart) : blockHtml(block, pictures, 'h2');
     return `<div class="${block.kind}">${html}</div>`;
   });
+  const adviceHtml = advice.map((text) => paragraph(text));
+  const isAdviceFolded = parts.length > 0 && advice.length > 0 && !document.isAdviceAsked;
+  const layout = parts.length > 0 || isSplit(summary) ? ' split' : '';
   return page(headline.text, [
     '<header>',
     paragraph(title, 'about'),
@@ -25,9 +28,10 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
     headline.reason === '' ? '' : paragraph(headline.reason, 'finding'),
     verdict === null || headlineAt === 'verdict' ? '' : paragraph(verdict.text, verdict.tone),
     '</header>',
-    `<main class="first${isSplit(summary) ? ' split' : ''}">${blocks.join('\n')}</main>`,
-    ...advice.map((text) => paragraph(text)),
+    `<main class="first${layout}">${[...parts.map((part) => partHtml(part, pictures)), ...blocks].join('\n')}</main>`,
+    ...(isAdviceFolded ? [] : adviceHtml),
     `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`,
+    isAdviceFolded ? foldedSection('Recommended quorum', false, ...adviceHtml) : '',
     ...sections.map(({ title: name, blocks: own, isOpen = false }) =>
       foldedSection(name, isOpen, ...own.map((block) => blockHtml(block, pictures, 'h3'))),
     ),
@@ -35,13 +39,29 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
   ]);
 }
 
-function answeredTable(block: Extract<Block, { kind: 'table' }>, pictures: Pictures): string {
+/** A part has two halves: the plot beside its explanation and tables, or else the explanation beside the tables. */
+function partHtml({ title, explanation, blocks }: Part, pictures: Pictures): string {
+  const answers = blocks.flatMap((block) => (block.kind === 'table' ? (block.table.answer ?? []) : []));
+  const text = [...answers.map((answer) => paragraph(answer, 'result')), ...explanation.map((each) => paragraph(each))].join('');
+  const plot = blocks.map((block) => (block.kind === 'charts' ? summaryChart(block, pictures, true) : '')).join('');
+  const tables = blocks.map((block) => (block.kind === 'charts' ? '' : blockHtml(withoutAnswer(block), pictures, 'h3'))).join('');
+  const isNarrow = blocks.every((block) => block.kind !== 'table' || fits(mainColumns(block.table), HALF_SCREEN, CELL_GAP));
+  const [left, right] = plot === '' ? [text, ''] : [plot, text];
+  const halves = (isNarrow ? [left, right + tables] : [left, right]).filter((half) => half !== '').map((half) => `<div>${half}</div>`);
+  return `<section class="part"><h2>${escapeHtml(title)}</h2>\n<div class="halves">${halves.join('\n')}</div>${isNarrow ? '' : tables}</section>`;
+}
+
+function withoutAnswer(block: Block): Block {
+  if (block.kind !== 'table') return block;
   const { answer = [], notes } = block.table;
-  const [result = '', ...reasons] = answer;
-  const rest = { ...block, table: { ...block.table, notes: notes.filter((note) => !answer.includes(note)) } };
+  return { ...block, table: { ...block.table, notes: notes.filter((note) => !answer.includes(note)) } };
+}
+
+function answeredTable(block: Extract<Block, { kind: 'table' }>, pictures: Pictures): string {
+  const [result = '', ...reasons] = block.table.answer ?? [];
   return (
     `<div class="answer"><h2>${escapeHtml(result)}</h2>${reasons.map((text) => paragraph(text)).join('')}</div>\n` +
-    `<div class="table">${blockHtml(rest, pictures, 'h2')}</div>`
+    `<div class="table">${blockHtml(withoutAnswer(block), pictures, 'h2')}</div>`
   );
 }
 
@@ -88,7 +108,10 @@ function summaryChart(block: ChartBlock, pictures: Pictures, isFirst: boolean): 
     if (picture === undefined || svg === undefined) return null;
     return isFirst ? figureElement(svg, picture.name, picture.alt) : titledFigure(svg, { ...picture, subtitle: [] });
   });
-  return wide && narrow ? `<div class="large">${wide}</div><div class="figures phone">${narrow}</div>` : sectionChart(block, pictures);
+  if (!wide || !narrow) return sectionChart(block, pictures);
+  // The first line of a subtitle is the workload, which is text of the page already.
+  const legend = (large?.subtitle ?? []).slice(1).map((line) => paragraph(line, 'small legend'));
+  return `<div class="large">${wide}</div><div class="figures phone">${narrow}</div>${legend.join('')}`;
 }
 
 function sectionChart({ charts: [{ name, alt, onPage = [] }] }: ChartBlock, pictures: Pictures): string {

@@ -3,15 +3,15 @@ import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
-import { concludeSweep, explainDetails, explainLatency } from '../explain/run.ts';
+import { concludeSweep, explainDetails } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
-import { mismatchTable } from '../parity-table.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
 import { workloadParts } from '../sweep.ts';
 import { clusterCircumstances, clusterText, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { loadVerdict, mainChart, measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { loadVerdict, mainChart, measuredSweeps, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { sweepParts } from './parts.ts';
 import { settingBlocks } from './settings.ts';
 
 export function benchReport(result: RunResult): ReportKind {
@@ -32,28 +32,28 @@ function frameOf(result: RunResult): ReportBody {
   };
 }
 
-function measurementsOf(input: ReportInput, sweep: BenchResult): Pick<ReportBody, 'summary' | 'advice' | 'isAdviceAsked' | 'sections'> {
+function measurementsOf(
+  input: ReportInput,
+  sweep: BenchResult,
+): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceAsked' | 'sections'> {
   const { result } = input;
   const { answer } = sweep;
   const shown = mainChart(input, sweep);
   const showsProtection = answer === undefined || !hasSettingsTable(answer);
-  const sentences = [...explainLatency(sweep), ...explainDetails(sweep)];
+  const sentences = explainDetails(sweep);
   const failover = answer === undefined || !showsProtection ? [] : [failoverTable(answer)];
   return {
-    summary: [
+    parts: sweepParts(result, sweep, [
       ...chartBlocks([shown]),
       ...titledBlocks(latencyTable(sweep, { marks: result.marks, showsProtection, legend: quorumLegend(sweep) })),
       ...readsBlocks(result),
-      ...parityBlocks(result),
-      ...titledBlocks(mismatchTable(result)),
-      ...expectationBlocks(result),
-      ...(showsProtection ? [] : settingBlocks(answer)),
-    ],
+    ]),
+    summary: [...expectationBlocks(result), ...(showsProtection ? [] : settingBlocks(answer))],
     advice: recommendationLines(sweep),
     isAdviceAsked: isRecommendationAsked(answer),
     sections: [
-      { title: 'Setting', level: 'detail', blocks: showsProtection ? settingBlocks(answer) : [], isOpen: true },
-      raceSection(result, true),
+      { title: 'Setting', level: 'detail', blocks: showsProtection ? settingBlocks(answer) : [] },
+      raceSection(result, { isExplained: true }),
       sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown }),
       ...failover.map(({ title, table }): Section => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
       expectationSection(result),

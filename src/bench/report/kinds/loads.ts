@@ -8,7 +8,7 @@ import { type Block, chartBlocks, type Line, type Section, tableBlock, textBlock
 import type { ReportInput } from '../input.ts';
 import { detailsTable, readsTable } from '../latency-tables.ts';
 import { parityStepsTable, parityTable } from '../parity-table.ts';
-import { explainRace, raceChart, raceOf, raceTable } from '../race.ts';
+import { explainRace, explainWrongValues, raceChart, raceOf, raceTable } from '../race.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { terminalChart } from '../terminal-chart.ts';
 import { verdictLine } from './kind.ts';
@@ -39,20 +39,19 @@ export function parityBlocks(result: RunResult): Block[] {
   return titledBlocks(parityTable(result), parityStepsTable(result)).map((block) => ({ ...block, isWhole: true }));
 }
 
-/** Explains the order of the messages with a table for each sweep. */
-export function raceSection(result: RunResult, isOpen = false): Section {
+/** Explains the order of the messages with a table for each sweep. `isExplained`: a part of the report has their number. */
+export function raceSection(result: RunResult, { isExplained = false } = {}): Section {
   const sweeps = result.sweeps.filter(({ results }) => raceOf(results) !== null);
   const race = raceOf(result.sweeps.flatMap(({ results }) => results));
   const blocks = sweeps.flatMap((sweep): Block[] => [
     { kind: 'table', table: raceTable(sweep), title: `Messages of ${sweep.name}`, isTitleShown: result.sweeps.length > 1 },
     ...chartBlocks([raceChart(sweep, chartPrefix(result, sweep))]),
   ]);
-  const explanation = textBlocks(race === null ? null : explainRace(race));
+  const explanation = race === null ? [] : textBlocks(isExplained ? null : explainRace(race), explainWrongValues(race));
   return {
     title: 'Messages that arrived out of order',
     level: 'detail',
     blocks: [...explanation, ...blocks],
-    isOpen,
   };
 }
 

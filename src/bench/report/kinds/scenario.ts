@@ -20,6 +20,7 @@ import { PARAMETERS, workloadText } from '../sweep.ts';
 import type { TitledTable } from '../table.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { loadVerdict, mainChart, measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { sweepParts } from './parts.ts';
 import { scenarioHeadline } from './scenario-headline.ts';
 
 export function scenarioReport(result: RunResult): ReportKind {
@@ -34,18 +35,27 @@ function bodyOf(input: ReportInput): ReportBody {
   const staleTitle = 'Stale reads: reads at followers that missed an acknowledged write';
   const [onlySweep] = measured.length === 1 && marks.length === 0 && stale.length === 0 ? measured : [];
   const hasValues = measured.length + stale.length > 0;
+  const latency = [
+    ...chartBlocks([shown]),
+    ...titledBlocks(...latencyTables(result)),
+    ...listBlocks(failureNotes(result)),
+    ...readsBlocks(result),
+  ];
+  const replicas = [
+    ...titledBlocks(stale.length === 0 ? null : { title: staleTitle, table: staleMatrix(stale) }),
+    ...parityBlocks(result),
+    ...titledBlocks(mismatchTable(result)),
+  ];
+  const hasParts = onlySweep !== undefined && onlySweep === mainSweep(result);
+  const sentencesOf = (sweep: BenchResult): string[] => [
+    workloadText(sweep),
+    ...(hasParts ? [] : explainLatency(sweep)),
+    ...explainDetails(sweep),
+  ];
   return {
     title: `Scenario ${scenario}${why === '' ? '' : `. ${why}`}`,
-    summary: [
-      ...chartBlocks([shown]),
-      ...titledBlocks(...latencyTables(result)),
-      ...listBlocks(failureNotes(result)),
-      ...readsBlocks(result),
-      ...titledBlocks(stale.length === 0 ? null : { title: staleTitle, table: staleMatrix(stale) }),
-      ...parityBlocks(result),
-      ...titledBlocks(mismatchTable(result)),
-      ...expectationBlocks(result),
-    ],
+    parts: hasParts ? sweepParts(result, onlySweep, latency) : [],
+    summary: [...(hasParts ? [] : [...latency, ...replicas]), ...expectationBlocks(result)],
     advice: onlySweep === undefined || verdict !== 'ok' ? [] : recommendationLines(onlySweep),
     // The headline has the error that ended a step.
     verdict: verdict === 'failed' && steps.some(({ status }) => status === 'failed') ? null : loadVerdict(result, !isAboutGaps(compared)),
@@ -57,7 +67,7 @@ function bodyOf(input: ReportInput): ReportBody {
         level: 'detail',
         blocks: compared.length > 0 ? titledBlocks(loadsTable(compared, { marks })) : [],
       },
-      raceSection(result),
+      raceSection(result, { isExplained: hasParts }),
       ...measured.map((sweep) => sweepSection(input, sweep, { title: sweepTitle(sweep), sentences: sentencesOf(sweep), shown })),
       ...stale.map((reads) => staleSection(reads, shown)),
       {
@@ -123,10 +133,6 @@ function timeSection({ result, requests }: ReportInput, shown: Chart | null): Se
 /** Returns a heading like `one-down: by write quorum`, or only the name if the sweep has a single value. */
 function sweepTitle({ name, sweep }: BenchResult): string {
   return sweep.values.length > 1 ? `${name}: by ${PARAMETERS[sweep.parameter].noun}` : name;
-}
-
-function sentencesOf(sweep: BenchResult): string[] {
-  return [workloadText(sweep), ...explainLatency(sweep), ...explainDetails(sweep)];
 }
 
 function staleChart(reads: StaleReads): Chart | null {

@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { type Browser, chromium, type Page as Tab } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Chart } from '../../../../src/bench/report/charts/chart.ts';
+import { mainBlocks } from '../../../../src/bench/report/document.ts';
 import { reportHtml } from '../../../../src/bench/report/files.ts';
 import { historyHtml, judgementDetails } from '../../../../src/bench/report/history/html.ts';
 import { figureElement, type Pictures, page, table } from '../../../../src/bench/report/html.ts';
@@ -32,13 +33,13 @@ interface Page {
 
 const pageOf = (input: ReportInput, title: string): Page => {
   const document = documentOf(input);
-  const blocks = [...document.summary, ...document.sections.flatMap((section) => section.blocks)];
+  const blocks = [...mainBlocks(document), ...document.sections.flatMap((section) => section.blocks)];
   const charts = blocks.flatMap((block): Page['charts'] => {
     if (block.kind !== 'charts') return [];
     const [{ onPage, large, ...chart }] = block.charts;
-    return document.summary.includes(block) && large !== undefined ? [large] : (onPage ?? [chart]);
+    return mainBlocks(document).includes(block) && large !== undefined ? [large] : (onPage ?? [chart]);
   });
-  const forPhones = document.summary.flatMap((block) => (block.kind === 'charts' ? (block.charts[0].onPage ?? []) : []));
+  const forPhones = mainBlocks(document).flatMap((block) => (block.kind === 'charts' ? (block.charts[0].onPage ?? []) : []));
   return { charts, forPhones, html: (pictures) => reportHtml(document, input, pictures), title };
 };
 
@@ -119,20 +120,28 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
   }
 });
 
-test('a window of 1366 × 768 px shows the chart and both tables of a benchmark without scrolling', async (ctx) => {
+test('a window of 1366 × 768 px shows the first part of a benchmark, whose plot is the largest of charts with one size of type', async (ctx) => {
   requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
   const { charts, forPhones = [], html } = pageOf(makeBenchRun().input, '');
   const tab = await browser.newPage({ viewport: { width: 1366, height: 768 } });
   try {
     await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
-    const latencyChart = tab.locator('main .large figure').first();
-    const boxes = await latencyChart.or(tab.locator('main .wide')).evaluateAll((all) =>
-      (all as unknown as Box[]).map((box) => ({
-        isAbove: box.getBoundingClientRect().bottom <= 768,
-        hidden: box.scrollWidth - box.clientWidth,
-      })),
-    );
-    expect(boxes).toEqual(Array(3).fill({ isAbove: true, hidden: 0 }));
+    const [latency, replicas] = await tab.locator('.part').allInnerTexts();
+    expect(latency).toMatch(/^Why does the latency rise.*pale bars.*model \(dashed\).*k-th smallest.*this run drew cost \d+ ms.*median/s);
+    expect(replicas).toMatch(/^Do the replicas match.*all 5 matched.*higher version.*in sync after/s);
+    expect(await tab.locator('details[open]').count()).toBe(0);
+    expect(await tab.evaluate<number>("document.querySelector('.part').getBoundingClientRect().bottom")).toBeLessThan(700);
+    expect(await tab.locator('main .wide').evaluateAll((all) => all.map((box) => box.scrollWidth - box.clientWidth))).toEqual([0, 0]);
+    await tab.evaluate(OPEN_ALL);
+    const pictures = await tab.evaluate<{ area: number; sizes: number[] }[]>(`
+      [...document.querySelectorAll('figure svg')].filter((svg) => svg.checkVisibility()).map((svg) => {
+        const { width, height } = svg.getBoundingClientRect();
+        const sizeOf = (text) => (parseFloat(text.getAttribute('font-size')) * width) / svg.viewBox.baseVal.width;
+        return { area: width * height, sizes: [...svg.querySelectorAll('text')].map(sizeOf) };
+      })`);
+    const sizes = pictures.flatMap((picture) => picture.sizes);
+    expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThan(0.3);
+    expect(pictures[0]?.area).toBe(Math.max(...pictures.map(({ area }) => area)));
   } finally {
     await tab.close();
   }

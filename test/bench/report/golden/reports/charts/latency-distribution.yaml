@@ -27,7 +27,7 @@ encoding:
         - 2
       nice: false
     axis:
-      title: "writes per 12 ms, each row with its own scale; outline: the delays alone"
+      title: "writes per 12 ms, scaled by row; outline: model"
       labels: false
       grid: false
 layer:
@@ -138,7 +138,6 @@ layer:
       baseline: top
       dx: 5
       dy: 1
-      fontSize: 10.5
       color: "#222222"
     encoding:
       text:
@@ -151,7 +150,6 @@ layer:
       align: left
       baseline: bottom
       dx: 6
-      fontSize: 10.5
       color: "#666666"
     encoding:
       text:

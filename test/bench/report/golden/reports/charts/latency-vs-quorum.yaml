@@ -3,7 +3,9 @@ title:
   text: From quorum 1 to quorum 3 latency rises by 133 ms
   subtitle:
     - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
-    - "shaded: 95 % interval of the mean · model: expected delay of the k-th fastest follower"
+    - "pale bars: 95 % interval of the mean · p95, p99: 95 and 99 % of writes were faster"
+    - "model (dashed): the expected delay of the k-th fastest follower"
+    - "drawn (rings): what the random delays of this run cost, without any overhead"
 width: 600
 height: 320
 encoding:
@@ -126,6 +128,18 @@ layer:
   - data:
       values:
         - x: 1
+          ms: 82.6472
+        - x: 3
+          ms: 215.673
+    mark:
+      type: point
+      opacity: 1
+      color: "#D55E00"
+      size: 150
+      strokeWidth: 1.5
+  - data:
+      values:
+        - x: 1
           ms: 66.6667
         - x: 3
           ms: 200
@@ -147,9 +161,8 @@ layer:
     mark:
       type: rule
       color: "#0072B2"
-      strokeWidth: 6
+      strokeWidth: 10
       opacity: 0.28
-      strokeCap: round
     encoding:
       y2:
         field: high
@@ -215,7 +228,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 208.941
+          ms: 201.249
     mark:
       type: text
       text: median 209
@@ -227,7 +240,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 227.691
+          ms: 238.749
     mark:
       type: text
       text: mean 217
@@ -239,7 +252,19 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 190.191
+          ms: 219.999
+    mark:
+      type: text
+      text: drawn 216
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#D55E00"
+      fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          ms: 182.499
     mark:
       type: text
       text: model 200

@@ -48,9 +48,8 @@ layer:
     mark:
       type: rule
       color: "#0072B2"
-      strokeWidth: 6
+      strokeWidth: 10
       opacity: 0.28
-      strokeCap: round
     encoding:
       y2:
         field: high

@@ -325,7 +325,6 @@ vconcat:
           dx: -8
           color: "#CC3311"
           fontWeight: bold
-          fontSize: 11
         encoding:
           y:
             field: ms
@@ -487,7 +486,6 @@ vconcat:
           dx: -8
           color: "#CC3311"
           fontWeight: bold
-          fontSize: 11
         encoding:
           y:
             field: ms

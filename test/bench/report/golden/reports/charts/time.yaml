@@ -266,7 +266,6 @@ vconcat:
           dx: -8
           color: "#CC3311"
           fontWeight: bold
-          fontSize: 11
         encoding:
           y:
             field: ms

@@ -1,0 +1,28 @@
+/** The two parts of the report of one sweep: why the latency is as it is, and whether the replicas match. */
+import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { type Block, type Part, titledBlocks } from '../document.ts';
+import { explainRise } from '../explain/latency.ts';
+import { explainLatency } from '../explain/run.ts';
+import { explainLag, mismatchTable } from '../parity-table.ts';
+import { explainRace, raceOf } from '../race.ts';
+import { factsOf } from '../sweep-analysis.ts';
+import { parityBlocks } from './loads.ts';
+
+/** `latency` has the plot and the tables of the first part. A run without followers has no second part. */
+export function sweepParts(result: RunResult, sweep: BenchResult, latency: readonly Block[]): Part[] {
+  const isRiseExplained = explainRise(factsOf(sweep)) !== null;
+  const race = raceOf(sweep.results);
+  const parts: Part[] = [
+    {
+      title: isRiseExplained ? 'Why does the latency rise with the quorum?' : 'How long does a write take?',
+      explanation: explainLatency(sweep),
+      blocks: latency,
+    },
+    {
+      title: 'Do the replicas match the leader?',
+      explanation: [explainLag(result, sweep), race && explainRace(race)].filter((text) => text !== null),
+      blocks: [...parityBlocks(result), ...titledBlocks(mismatchTable(result))],
+    },
+  ];
+  return parts.filter(({ blocks }) => blocks.length > 0);
+}
