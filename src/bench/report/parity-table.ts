@@ -70,8 +70,8 @@ export function explainLag(result: RunResult, sweep: BenchResult): string | null
   if (load?.row.parity_method === undefined) return null;
   return (
     'The client waits only for the quorum, and the other followers get the write later. ' +
-    `At quorum ${load.row.quorum}, ${inSyncText(load)} were in sync ${isExact(load) ? 'at' : 'shortly after'} the last acknowledgement, ` +
-    `and the rest caught up in ${inSyncAfterText(load)}.`
+    `At quorum ${load.row.quorum}, only ${inSyncText(load)} had caught up ${isExact(load) ? 'at' : 'shortly after'} the last acknowledgement, ` +
+    `and the rest did so in ${inSyncAfterText(load)}.`
   );
 }
 

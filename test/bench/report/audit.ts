@@ -140,7 +140,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     },
   ],
   restCaughtUp: [
-    String.raw`At quorum (\d+), (\d+) of (\d+) were in sync (?:at|shortly after) the last acknowledgement, and the rest caught up in .*`,
+    String.raw`At quorum (\d+), only (\d+) of (\d+) had caught up (?:at|shortly after) the last acknowledgement, and the rest did so in .*`,
     ([k, early, all], experiment) => Number(early) < Number(all) && loadAt(experiment, Number(k)).inSync === Number(all),
   ],
   unreachableFollowers: [

@@ -108,16 +108,16 @@ export function namesBeside(
 
 /** The distances of a label from its point, in px. */
 const ABOVE = { dx: 7, dy: -16 };
-const BELOW = { dx: 7, dy: 5 };
+const ABOVE_LEFT = { dx: -32, dy: -19 };
 const AT_AXIS = { dx: -10, dy: -22 };
 
 /** Puts figures beside the points of a line, except the last one, which endLabels labels. `top` is the upper end of the axis. */
 export function pointLabels(points: readonly Point[], color: string, top: number): ChartSpec {
   const labelled = points.length > MAX_LABELLED ? [] : points.slice(0, -1);
-  // The label stands where the line leaves room: below the point if the line rises, above it if the line falls or if the axis is too near.
+  // The label stands above its point, on the side where the line leaves room. Below, it would hide the model.
   const beside = labelled.map((point, i) => {
     const isFalling = (points[i + 1] as Point).ms < point.ms - top * FLAT;
-    const besideLine = isFalling ? ABOVE : BELOW;
+    const besideLine = isFalling ? ABOVE : ABOVE_LEFT;
     return { ...point, text: `${figure(point.ms)}${point.mark ?? ''}`, ...(point.ms < top * AT_FOOT ? AT_AXIS : besideLine) };
   });
   return labelsBeside(beside, color, 'top');

@@ -84,7 +84,10 @@ export function describeStep({ from, to, changeMs, waitsFor }: SweepStep): strin
 export function explainRise(facts: Facts): string | null {
   const { trend, expectsRise, compared, isQuorumSweep, isUnreliable } = facts;
   const followsDelays = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
-  if (!isQuorumSweep || trend !== 'rising' || !expectsRise || isUnreliable || !followsDelays) return null;
+  // A busy machine adds to each write, but the delays still explain the rise while they are most of the latency.
+  const isDistorted =
+    isUnreliable && !compared.every(({ fails, floor_ms: drawn, avg_latency_ms: mean }) => fails === 0 && (drawn ?? 0) > mean / 2);
+  if (!isQuorumSweep || trend !== 'rising' || !expectsRise || isDistorted || !followsDelays) return null;
   return (
     'The leader sends a write to all followers at once, and acknowledges it when k of them have stored it. ' +
     `So at quorum k, a write waits for the k-th smallest of its simulated delays.${slopeText(facts)}`

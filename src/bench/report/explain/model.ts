@@ -7,7 +7,7 @@ import type { Facts } from '../sweep-analysis.ts';
  * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the figures of the row whose
  * delays lie furthest from the model. With failed writes the means lack the longest delays, so nothing is said.
  */
-export function explainOverhead({ measured, name, result }: Facts): string | null {
+export function explainOverhead({ measured, name, result, isQuorumSweep }: Facts): string | null {
   const parts = measured.flatMap((row) => {
     const { overhead_ms: overhead, model_ms: model, floor_ms: drawn, fails } = row;
     const isKnown = overhead !== null && overhead.mean >= 0 && model !== null && drawn !== null && fails === 0;
@@ -21,7 +21,7 @@ export function explainOverhead({ measured, name, result }: Facts): string | nul
   return (
     `At ${name([row])}, the mean is ${ms(row.avg_latency_ms)}, and the model expects ${ms(model)}. ` +
     `The delays that this run drew cost ${ms(drawn)}: by chance, they were ${ms(Math.abs(drawn - model))} ${drawn > model ? 'longer' : 'shorter'} than expected (sampling). ` +
-    `The remaining ${ms(overhead)} come from ${software} and the machine (overhead). More --writes reduce the effect of chance.`
+    `The remaining ${ms(overhead)} come from ${software} and the machine (overhead). ${isQuorumSweep && measured.length > 1 ? 'The quorums share one --seed, so they tend to deviate alike. ' : ''}More --writes reduce the effect of chance.`
   );
 }
 

@@ -171,8 +171,8 @@ layer:
         - x: 1
           ms: 84.7323
           text: "84.7"
-          dx: 7
-          dy: 5
+          dx: -32
+          dy: -19
     encoding:
       text:
         field: text
