@@ -2,7 +2,10 @@
 import { type Command, CommanderError } from 'commander';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
+import { usualUse } from './short-help.ts';
 import { suggestionFor, withoutHarmfulSuggestion } from './suggestions.ts';
+
+const UNKNOWN_WORDS = ['commander.unknownCommand', 'commander.unknownOption', 'commander.excessArguments'];
 
 export interface Failure {
   readonly exitCode: number;
@@ -61,7 +64,7 @@ function withoutPasswords(text: string): string {
   return text.replace(/(\w:\/\/)[^\s"']*@/g, '$1…@');
 }
 
-/** Returns commander's message on one line, with what was expected and what was got. */
+/** Returns commander's message on one line, with a hint or else the usual use of the command. */
 function parseMessage(thrown: CommanderError, command: Command): string {
   switch (thrown.code) {
     case 'commander.help':
@@ -77,7 +80,11 @@ function parseMessage(thrown: CommanderError, command: Command): string {
         .replace(/^error: /, '')
         .replace(/^command-argument value .* is invalid for argument '(\w+)'\. /s, '<$1>: ')
         .replaceAll('\n', ' ');
-      return guess === null ? withoutHarmfulSuggestion(message) : `${message.replace(/ \(Did you mean .*\?\)$/, '')} (${guess})`;
+      if (guess !== null) return `${message.replace(/ \(Did you mean .*\?\)$/, '')} (${guess})`;
+      const harmless = withoutHarmfulSuggestion(message);
+      // An option of another tool is often spelt like an unrelated one, so only a guessed command replaces the usual use.
+      const isCorrected = thrown.code === 'commander.unknownCommand' && harmless.endsWith('?)');
+      return UNKNOWN_WORDS.includes(thrown.code) && !isCorrected ? `${harmless}\n${usualUse(command)}` : harmless;
     }
   }
 }

@@ -117,6 +117,7 @@ async function printCandidates(words: readonly string[], commands: CommandTable)
 async function createContext(program: Command, entry: CommandEntry, interrupts: Interrupts): Promise<Context> {
   const { Output } = await import('./output/output.ts');
   const globals = program.opts<GlobalOptions>();
+  if (globals.json && globals.output !== 'json') throw new KvctlError('usage', `--json cannot be used with -o ${globals.output}`);
   const remote = await selectRemote(program, entry);
   const named = globals.name === 'default' ? '' : ` -n ${globals.name}`;
   const cluster = remote?.option ?? named;

@@ -10,11 +10,13 @@ import type { CommandTable } from './command.ts';
 import { choice, FORMATS, type Format } from './options/parsers.ts';
 import { addRemoteOptions, type RemoteOptions } from './options/remote.ts';
 import { type ColorMode, printText, wantsColor } from './output/terminal.ts';
+import { commandGroups } from './short-help.ts';
 
 export interface GlobalOptions extends RemoteOptions {
   readonly name: string;
   readonly output: Format;
   readonly color: ColorMode;
+  readonly json?: boolean;
   readonly quiet?: boolean;
   readonly wide?: boolean;
 }
@@ -33,11 +35,8 @@ const introduction = (): string => `${PURPOSE}\n\n${firstSteps()}`;
 
 /** Returns what `kvctl` prints without arguments. It fits a screen of 80 × 24. */
 export function overview(commands: CommandTable): string {
-  const groups = [...Map.groupBy(Object.entries(commands), ([, { group }]) => group)];
-  const width = Math.max(...groups.map(([group]) => group.length));
-  const lines = groups.map(([group, members]) => `${group.padEnd(width)}  ${members.map(([name]) => name).join(', ')}`);
   const help = `${suggest('--help')} describes the commands, and ${suggest('COMMAND --help')} their options.`;
-  return `${[PURPOSE, lines.join('\n'), help, firstSteps()].join('\n\n')}\n`;
+  return `${[PURPOSE, commandGroups(commands), help, firstSteps()].join('\n\n')}\n`;
 }
 
 /** Returns a program that throws its errors and does not print them. */
@@ -51,6 +50,7 @@ export function createProgram(commands: CommandTable): Command {
     .addOption(nameOption());
   addRemoteOptions(program)
     .addOption(choice('-o, --output <format>', 'output format', FORMATS).default('table'))
+    .addOption(new Option('--json', 'the same as -o json').implies({ output: 'json' }))
     .addOption(new Option('--color <when>', 'colour the output').choices(['auto', 'always', 'never']).default('auto'))
     .option('--wide', 'all columns of a table, also in Markdown')
     .option('-q, --quiet', 'hide progress and remarks on stderr')

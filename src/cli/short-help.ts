@@ -1,7 +1,7 @@
-/** `-h` of the commands whose `--help` does not fit a screen: the options of the usual case, and three examples. */
+/** Help that fits a screen: `-h` of the commands with many options, and what follows an unknown command, option or argument. */
 import type { EventEmitter } from 'node:events';
-import type { Command, Help } from 'commander';
-import { suggest } from '../lib/suggested-command.ts';
+import type { Command, Help, Option } from 'commander';
+import { commandLine, suggest } from '../lib/suggested-command.ts';
 import { examples } from './options/parsers.ts';
 
 /** The names of the options, and the words of each example after the command. */
@@ -22,16 +22,50 @@ export const SHORT_HELP: Readonly<Record<string, readonly [options: string, ...e
 export function shortenHelp(command: Command): void {
   const [names, ...lines] = SHORT_HELP[command.name()] ?? [];
   if (names === undefined) return;
-  const options = names.split(' ').flatMap((name) => command.options.filter(({ long }) => long === `--${name}`));
-  const width = Math.max(...options.map(({ flags }) => flags.length));
   const formatHelp = (_: Command, help: Help): string =>
     [
       `Usage: ${help.commandUsage(command)}`,
       `${command.description()}\n`,
-      ...options.map((option) => help.formatItem(option.flags, width, help.optionDescription(option), help)),
+      ...usualOptionLines(command, help),
       examples(...lines.map((words) => `kvctl ${command.name()} ${words}`.trimEnd())),
       `\n${suggest(`${command.name()} --help`)} shows everything.\n`,
     ].join('\n');
   // `addHelpText` adds listeners. The types of commander hide that a command is an EventEmitter.
   (command.configureHelp({ formatHelp }) as unknown as EventEmitter).removeAllListeners('afterHelp');
+}
+
+/** Returns the usual options of a command with an example; for the program itself, its commands. */
+export function usualUse(command: Command): string {
+  if (command.parent === null)
+    return commandGroups(Object.fromEntries(command.commands.map((each) => [each.name(), { group: each.helpGroup().replace(/:$/, '') }])));
+  const help = command.createHelp();
+  help.prepareContext({ helpWidth: process.stderr.columns || 80 });
+  const options = usualOptionLines(command, help);
+  return [...(options.length === 0 ? [] : ['usual options:', ...options]), `example:\n  ${exampleOf(command)}`].join('\n');
+}
+
+/** Returns one line per group, with the names of its commands. */
+export function commandGroups(commands: Readonly<Record<string, { readonly group: string }>>): string {
+  const groups = [...Map.groupBy(Object.entries(commands), ([, { group }]) => group)];
+  const width = Math.max(...groups.map(([group]) => group.length));
+  return groups.map(([group, members]) => `${group.padEnd(width)}  ${members.map(([name]) => name).join(', ')}`).join('\n');
+}
+
+function usualOptionLines(command: Command, help: Help): string[] {
+  const named = (name: string): Option[] => command.options.filter(({ long }) => long === `--${name}`);
+  const options = SHORT_HELP[command.name()]?.[0].split(' ').flatMap(named) ?? command.options.filter(({ hidden }) => !hidden);
+  const width = Math.max(...options.map(({ flags }) => flags.length));
+  return options.map((option) => help.formatItem(option.flags, width, help.optionDescription(option), help));
+}
+
+/** Returns the first example of the help that has more than the name of the command, and deletes no data. */
+function exampleOf(command: Command): string {
+  const bare = commandLine(command.name(), '');
+  const words = SHORT_HELP[command.name()]?.slice(1).find((each) => each !== '');
+  if (words !== undefined) return `${bare} ${words}`;
+  let help = '';
+  command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
+  const lines = help.split('\nExamples:\n')[1]?.split('\n\n')[0]?.split('\n') ?? [];
+  const placeholders = command.registeredArguments.filter(({ required }) => required).map((argument) => argument.name().toUpperCase());
+  return lines.find((line) => line.includes(`${bare} `) && !/--purge|--all/.test(line))?.trim() ?? [bare, ...placeholders].join(' ');
 }

@@ -3,6 +3,8 @@
  * corrected by their spelling, but never to a command or option that deletes data or stops nodes.
  */
 import type { Command, CommanderError } from 'commander';
+import { host } from '../io/host/host.ts';
+import { suggest } from '../lib/suggested-command.ts';
 import { COMMAND_LIST, type CommandTraits } from './command-list.ts';
 
 /** What Docker Compose, Redis and others call what a command does, and commands in full. */
@@ -56,13 +58,15 @@ const OPTIONS = new Map(
     '--tail': '--lines',
     '--nodes': '--followers, which leaves out the leader',
     '--replicas': '--followers, which leaves out the leader',
-    '--json': '-o json',
+    '--write-quorum': '--quorum',
+    'bench --write-quorum': '--quorums',
+    '--min-delay': '--delay MIN-MAX, like --delay 0-200',
+    '--max-delay': '--delay MIN-MAX, like --delay 0-200',
+    '--compose': '--target compose',
+    '--export-markdown': '-o md',
     '-v': '--version',
   }),
 );
-
-/** Docker Compose needs this option to return. */
-const DETACH = ['-d', '--detach'];
 
 const LONG_DASH = /^-*[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]*/;
 /** Spaces at which no line is broken. They come from pages, slides and text programs, and no shell splits words at them. */
@@ -82,11 +86,39 @@ export function suggestionFor({ code, message }: CommanderError, command: Comman
   if (code === 'commander.unknownCommand') return asQuestion(commandFor(`${command.args[0]}`.toLowerCase(), command));
   if (code === 'commander.unknownOption') {
     const flag = /'([^'=]+)/.exec(message)?.[1] ?? '';
-    if (command.name() === 'up' && DETACH.includes(flag)) return 'leave it out: `up` returns when the cluster is ready';
-    return asQuestion(optionOf(flag, command)) ?? dashesHint(flag, command);
+    return hintWithoutOption(flag, command) ?? asQuestion(optionOf(flag, command)) ?? dashesHint(flag, command);
   }
-  if (code === 'commander.excessArguments' && command.name() === 'put') return 'a value with spaces needs quotes around it';
-  return null;
+  return code === 'commander.excessArguments' ? excessHint(command) : null;
+}
+
+/** Explains options of other tools for which kvctl needs none. */
+function hintWithoutOption(flag: string, command: Command): string | null {
+  switch (`${command.name()} ${flag}`) {
+    case 'up -d':
+    case 'up --detach':
+      return 'leave it out: `up` returns when the cluster is ready';
+    case 'bench --plot':
+      return 'leave it out: `bench` saves the plot as a PNG and prints its path; --out names the directory';
+    case 'get --prefix': {
+      const [first = '', second = ''] = command.args;
+      const prefix = first === flag ? second : first;
+      return `Did you mean ${suggest(`list ${host.quoteForShell(prefix.startsWith('-') ? 'PREFIX' : prefix)}`, typedName(command))}?`;
+    }
+    default:
+      return null;
+  }
+}
+
+function typedName({ parent }: Command): string {
+  return parent?.getOptionValueSource('name') === 'cli' ? ` -n ${parent.getOptionValue('name')}` : '';
+}
+
+function excessHint(command: Command): string | null {
+  if (command.name() === 'put') return 'a value with spaces needs quotes around it';
+  const [word = '', other] = command.args;
+  const isName = other === undefined && /^[a-z][\w-]*$/.test(word) && !/^(?:n\d+|leader|follower.*|all)$/.test(word);
+  if (!isName || !['up', 'down', 'status'].includes(command.name())) return null;
+  return `to name a cluster, type ${suggest(command.name(), ` -n ${word}`)}`;
 }
 
 /** Any text can be a key or a value, so an unknown option of these commands may be one. */

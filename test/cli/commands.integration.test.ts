@@ -25,7 +25,7 @@ function fileCommands({ home }: CliFixture): Commands {
         quorums: list,
         delay: text.optional(),
         overhead: number.optional(),
-        state: z.enum(['killed', 'damaged', 'busy', 'other-machine']).optional(),
+        state: z.enum(['killed', 'damaged', 'busy', 'other-machine', 'no-fsync']).optional(),
       },
       run: async ({ name, quorums, delay, overhead, state }) => {
         const run = makeBenchRun({
@@ -34,8 +34,10 @@ function fileCommands({ home }: CliFixture): Commands {
           ...(overhead !== undefined && { overheadMs: overhead }),
           ...(state === 'busy' && { busy: { generator: 0.95 } }),
         });
+        const unsynced = run.result.sweeps.map((sweep) => ({ ...sweep, cluster: { ...sweep.cluster, fsync: false as const } }));
         await writeRunFolder(join(home.path, name), {
           ...run,
+          ...(state === 'no-fsync' && { result: { ...run.result, sweeps: unsynced } }),
           ...(state === 'killed' && { outcome: { ending: 'running' } }),
           ...(state === 'damaged' && { samples: quorums.map((quorum) => ({ row: `quorum=${quorum}` })) }),
           ...(state === 'other-machine' && { environment: OTHER_MACHINE }),

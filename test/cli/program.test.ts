@@ -1,6 +1,6 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
-import { SHORT_HELP, shortenHelp } from '../../src/cli/short-help.ts';
+import { SHORT_HELP, shortenHelp, usualUse } from '../../src/cli/short-help.ts';
 import { COMMANDS } from '../../src/commands.ts';
 import { setInvocation } from '../../src/lib/suggested-command.ts';
 
@@ -48,4 +48,13 @@ test('every help page says how to start kvctl, and fits a terminal of 80 columns
   write.mockRestore();
   for (const verb of ['COMMAND', ...Object.keys(COMMANDS)]) expect(pages.join('')).toContain(`Usage: npx kvctl ${verb} [options]`);
   expect(pages.flatMap((page) => page.split('\n')).filter((line) => line.length > 80)).toEqual([]);
+});
+
+test.each(Object.keys(COMMANDS))('the usual use of %s has an example, and fits a screen below an error', async (name) => {
+  const command = createProgram(COMMANDS).commands.find((each) => each.name() === name)!;
+  (await COMMANDS[name]!.load()).describe(command);
+  const lines = usualUse(command).split('\n');
+  expect(lines.includes('usual options:')).toBe(command.options.length > 0);
+  expect(lines.at(-1)).toContain(`kvctl ${name}${command.registeredArguments.some(({ required }) => required) ? ' ' : ''}`);
+  expect(lines.length).toBeLessThanOrEqual(19);
 });

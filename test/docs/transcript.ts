@@ -26,6 +26,8 @@ export function filesOf(page: string): Map<string, string> {
 
 /** What differs between runs, outside tables. */
 const VARYING: readonly RegExp[] = [
+  // A follower outside the quorum may not have the write yet.
+  /(?<=\bn2 )(?:found # \S+|missing # #)/g,
   /(?:about )?(?<![\d.-])\d[\d.]{0,20} m?s\b/g,
   /(?<=127\.0\.0\.1:|\bpid |: got |PostgreSQL |"lag_records":|"follower_acks":)\d[\d.]*/g,
   /(?<=\band )\d followers?(?= \()/g,
@@ -59,8 +61,6 @@ export function firstMissing(lines: readonly string[], output: string): string |
     position = found + part.length;
     return found >= 0;
   };
-  const expected = /\b\d+ means? (?:is|are) not reliable/.test(printed)
-    ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line))
-    : lines;
+  const expected = /\b\d+ means? (?:is|are) not reliable/.test(printed) ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line)) : lines;
   return expected.find((line) => !masked(line).split(OMITTED).every(isNext));
 }

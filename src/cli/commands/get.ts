@@ -1,15 +1,21 @@
 /**
  * `kvctl get KEY`: prints only the value, a string without quotes. With -o json it prints the whole answer. On a terminal, a
- * remark shows the version for `kvctl put --if-version`.
+ * remark shows the version for `kvctl put --if-version`. With several nodes, it prints a row for each.
  */
 
 import { type Command, Option } from 'commander';
+import { accessTo } from '../../cluster/inspect/cluster-ref.ts';
+import { type Copy, readCopies } from '../../cluster/inspect/read-copies.ts';
+import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { host } from '../../io/host/host.ts';
-import { KvctlError } from '../../lib/errors.ts';
+import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
+import type { ReadResponse } from '../../store/api/api.ts';
+import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
 import type { Context } from '../context.ts';
 import { duration, examples, writtenVersion } from '../options/parsers.ts';
-import { countdown, targetNodeOf } from '../target.ts';
+import { clusterOf, countdown, targetNodeOf } from '../target.ts';
+import { showCopies } from '../views/copies.ts';
 
 interface GetOptions {
   readonly node: string;
@@ -23,40 +29,61 @@ export function describe(command: Command): void {
   const modes = 'what the read guarantees (default: committed on the leader, local on a follower)';
   command
     .argument('<key>', 'the key')
-    .addOption(new Option('--node <node>', 'node to ask').default('leader'))
+    .addOption(new Option('--node <node>', 'node to ask; all or a list like n2,n3 prints a table').default('leader'))
     .addOption(new Option('--read <mode>', modes).choices(['committed', 'local', 'linearizable']))
     .option('--min-version <version>', 'wait until the node holds this version, which a write returned', writtenVersion())
     .option('--timeout <duration>', 'timeout, for example 500ms or 2s', duration)
     .addHelpText(
       'after',
-      `${examples('kvctl get greeting', 'kvctl get greeting --node n4 --min-version 1.7', 'kvctl get user:1 -o json')}
+      `${examples('kvctl get greeting', 'kvctl get greeting --node all', 'kvctl get greeting --node n4 --min-version 1.7', 'kvctl get user:1 -o json')}
 
 A string is printed without quotes, so that "1" looks like 1; -o json tells them apart.
 The version, for \`kvctl put --if-version\`, is shown on a terminal and by -o json.`,
     );
 }
 
-export async function run(context: Context, options: GetOptions, key: string): Promise<void> {
-  const { read, minVersion, timeout } = options;
+export async function run(context: Context, options: GetOptions, key: string): Promise<number> {
+  const { node: selector, read, minVersion, timeout } = options;
   const left = countdown(timeout);
-  const { client, node } = await targetNodeOf(context, {
-    selector: options.node,
-    left,
-    readFrom: (id) => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`),
+  const get = (client: KvClient, url: string): Promise<ReadResponse> =>
+    client.get(url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : left() });
+  const cluster = await clusterOf(context, left());
+  const ids = selector === 'leader' ? [] : await resolveWithLastLeader(cluster, selector, { timeoutMs: left() });
+  if (ids.length > 1) {
+    const client = new KvClient({ ...accessTo(cluster), timeoutMs: left() ?? DEFAULT_TIMEOUT_MS });
+    const copies = await readCopies(cluster, ids, (url) => get(client, url));
+    return printCopies(context, key, copies);
+  }
+  const readFrom = (id: string): string => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`);
+  const { client, node } = await targetNodeOf(context, { cluster, selector: ids[0] ?? selector, left, readFrom });
+  const response = await get(client, node.url).catch((error: unknown) => {
+    if (error instanceof KvctlError) warnOfPending(context, error.detail.pending_version);
+    throw error;
   });
-  const warnOfPending = (version: string | null | undefined): void => {
-    if (version !== undefined)
-      context.out.warn(`a newer write${version === null ? '' : `, ${version},`} waits for its quorum and may still take effect`);
-  };
-  const { pending_version: pendingVersion, ...answer } = await client
-    .get(node.url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : left() })
-    .catch((error: unknown) => {
-      if (error instanceof KvctlError) warnOfPending(error.detail.pending_version);
-      throw error;
-    });
-  warnOfPending(pendingVersion);
+  printValue(context, response);
+  return EXIT.ok;
+}
+
+function printValue(context: Context, { pending_version: pendingVersion, ...answer }: ReadResponse): void {
+  warnOfPending(context, pendingVersion);
   const { value } = answer;
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   context.out.result({ table: () => text, json: answer, content: 'value' });
   if (context.out.isTty && context.out.format === 'table') context.out.note(`version ${answer.version}`);
+}
+
+/** Returns the exit code. As with one node, it is an error if no value was found. */
+function printCopies(context: Context, key: string, copies: readonly Copy[]): number {
+  context.out.result(showCopies(context.out, key, copies));
+  for (const copy of copies) {
+    if (copy.status === 'found') warnOfPending(context, copy.response.pending_version);
+    else if (copy.status === 'missing') warnOfPending(context, copy.error.detail.pending_version);
+    else if ('error' in copy) context.out.warn(`${copy.node}: ${copy.error.message}`);
+  }
+  return copies.some(({ status }) => status === 'found') ? EXIT.ok : EXIT.error;
+}
+
+function warnOfPending({ out }: Context, version: string | null | undefined): void {
+  if (version !== undefined)
+    out.once('warn', `a newer write${version === null ? '' : `, ${version},`} waits for its quorum and may still take effect`);
 }

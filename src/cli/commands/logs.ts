@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { type LogLine, mergeLogLines, ndjsonLogLine, renderLogLine } from '../../cluster/drivers/log-lines.ts';
 import { driverOf } from '../../cluster/drivers/select-driver.ts';
-import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { type ClusterState, loadState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
@@ -27,7 +27,7 @@ export async function run(context: Context, options: LogsOptions, selectors: rea
   const isStream = context.out.format === 'table' || context.out.format === 'ndjson';
   if (options.follow && !isStream) throw usage(`--follow: expected -o table or -o ndjson, got ${context.out.format}`);
   const state = stateOf(context.clusterName);
-  const ids = await resolveNodes(state, selectors.length === 0 ? 'all' : selectors.join(','));
+  const ids = await resolveWithLastLeader(state, selectors.length === 0 ? 'all' : selectors.join(','));
   const view = await (await driverOf(state)).logs(state, ids, options.lines ?? DEFAULT_LINES);
   const lines = mergeLogLines(view.tails);
   if (isStream) print(context, lines);

@@ -3,7 +3,7 @@
  * environment.
  */
 import type { Command } from 'commander';
-import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
@@ -31,7 +31,7 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: RestartFlags, selectors: readonly string[]): Promise<void> {
   const name = context.clusterName;
   context.setCleanUpMessage(`some nodes may have been restarted; see ${suggest('status', nameOption(name))}`);
-  const ids = selectors.length === 0 ? null : await resolveNodes(loadState(name), selectors.join(','));
+  const ids = selectors.length === 0 ? null : await resolveWithLastLeader(loadState(name), selectors.join(','));
   const { waitTimeout: waitTimeoutMs, purge = false, force = false } = options;
   const nodes = await context.out.step(`restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`, (progress) =>
     restart(name, ids, {

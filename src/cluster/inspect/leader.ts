@@ -181,10 +181,10 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
   if (leader !== null) return leader.node;
   if (areProcessesKnown(cluster)) {
     if (timedOut !== undefined) throw noResponseError(cluster, 'node_failed', timedOut);
-    const expected = `expected a leader in cluster "${cluster.name}", but`;
+    const finding = `cluster "${cluster.name}" has no leader`;
     const why = cluster.target === 'remote' ? null : await whyNoNodeResponds(cluster);
-    if (why !== null) throw new KvctlError('node_failed', `${expected} ${why}`);
-    throw await (await import('./advice.ts')).noLeaderError(cluster, 'node_failed', `${expected} no running node leads`);
+    if (why !== null) throw new KvctlError('node_failed', `cluster "${cluster.name}" ${why}`);
+    throw await (await import('./advice.ts')).noLeaderError(cluster, 'node_failed', finding);
   }
   const last = newestOf(answers)?.leader;
   const silent = cluster.nodes.find(({ id }) => id === last && !answers.some(({ node }) => node === id));
@@ -198,8 +198,8 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
     throw new KvctlError('unreachable', message, { node: silent.id });
   }
   const asked = cluster.nodes.flatMap(({ id }) => (answers.some(({ node }) => node === id) ? [id] : []));
-  const what = `none of the nodes that answer (${asked.join(', ')}) leads: ${suggest('status', optionOf(cluster))} shows what each says`;
-  throw new KvctlError('node_failed', `expected a leader, but ${what}`, { asked });
+  const what = `none of the nodes that respond (${asked.join(', ')}) is the leader: ${suggest('status', optionOf(cluster))} shows what each says`;
+  throw new KvctlError('node_failed', what, { asked });
 }
 
 /** Returns the error for running nodes that have not responded. It advises no change, because they may only be slow. */
@@ -227,11 +227,9 @@ async function requireOneNode({ name: url, nodes }: RemoteCluster): Promise<void
 
 async function whyNoNodeResponds(cluster: ClusterState): Promise<string | null> {
   const observed = await observeNodes(cluster);
-  if (observed.some(({ state }) => state === 'elsewhere'))
-    return `its nodes were started on ${cluster.machine.host}: run this command there`;
-  if (observed.every(({ state }) => state === 'stopped'))
-    return `it is stopped: ${suggest('up', nameOption(cluster.name))} starts it again`;
+  if (observed.some(({ state }) => state === 'elsewhere')) return `was started on ${cluster.machine.host}: run this command there`;
+  if (observed.every(({ state }) => state === 'stopped')) return `is stopped: ${suggest('up', nameOption(cluster.name))} starts it again`;
   if (lacksGateway(cluster))
-    return `kvctl's own process in front of the database has ended: ${suggest('restart', nameOption(cluster.name))} starts it again`;
+    return `does not respond, because kvctl's own process in front of the database has ended: ${suggest('restart', nameOption(cluster.name))} starts it again`;
   return null;
 }

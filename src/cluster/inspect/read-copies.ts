@@ -1,0 +1,36 @@
+/** Reads one key from several nodes at once. A node that cannot be read is a result, and not an error. */
+import { KvctlError } from '../../lib/errors.ts';
+import type { ReadResponse } from '../../store/api/api.ts';
+import { type Cluster, reach } from './cluster-ref.ts';
+import { type InspectedNode, inspectNodes } from './node-reports.ts';
+
+/** What one node has of the key. */
+export type Copy = { readonly node: string } & (
+  | { readonly status: 'found'; readonly response: ReadResponse }
+  | { readonly status: 'down' | 'paused' }
+  | { readonly status: 'missing' | 'unreachable' | 'failed'; readonly error: KvctlError }
+);
+
+type Read = (url: string) => Promise<ReadResponse>;
+
+/** Returns one copy per id, in the order of the cluster. */
+export async function readCopies(cluster: Cluster, ids: readonly string[], read: Read): Promise<Copy[]> {
+  const nodes = await inspectNodes(cluster);
+  return Promise.all(nodes.filter(({ id }) => ids.includes(id)).map((node) => readCopy(cluster, node, read)));
+}
+
+async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedNode, read: Read): Promise<Copy> {
+  if (process === 'stopped') return { node, status: 'down' };
+  if (process === 'paused') return { node, status: 'paused' };
+  try {
+    // Another node may listen at the address that a remote cluster reports.
+    if (cluster.target === 'remote' && node !== cluster.entry) await reach(cluster, node);
+    const response = await read(url);
+    return { node, status: 'found', response };
+  } catch (error) {
+    // An invalid request fails at every node.
+    if (!(error instanceof KvctlError) || error.code === 'bad_request') throw error;
+    if (error.code === 'key_not_found') return { node, status: 'missing', error };
+    return { node, status: error.code === 'unreachable' ? 'unreachable' : 'failed', error };
+  }
+}
