@@ -3,7 +3,7 @@
  * must say if the outcome of a write is unknown.
  */
 
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import type { ServerResponse } from 'node:http';
 import { expect, onTestFinished, type TestContext, test } from 'vitest';
 import { host } from '../../src/io/host/host.ts';
@@ -11,6 +11,7 @@ import { FOLLOWS } from '../cluster/answers.ts';
 import { until } from '../cluster/sandbox.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { answerJson, type Script, type ScriptedPeer, scriptedPeer } from '../store/client/scripted-peer.ts';
+import { needs } from '../support/capabilities.ts';
 import { runHere } from './here.ts';
 import { finished, KVCTL, NODE } from './kvctl.ts';
 
@@ -79,8 +80,7 @@ test('a document, and CSV in a file, hold what the server said', async () => {
 
 /** Runs the command on a terminal, and returns what that would show. Skips the test where there is no such terminal. */
 async function onTerminal(context: TestContext, command: string, url: string): Promise<string> {
-  const hasTerminal = spawnSync(TERMINAL, ['--version'], { encoding: 'utf8' }).stdout?.includes('util-linux') ?? false;
-  if (!hasTerminal) context.skip('needs script of util-linux for a terminal');
+  needs(context, 'a terminal of `script -c`');
   const { CI, ...env } = home.env({ KVCTL_LEADER: url, TERM: 'xterm' });
   const shell = `stty cols 300 rows 24; "${NODE}" "${KVCTL}" ${command}`;
   return (await finished(spawn(TERMINAL, ['-qec', shell, '/dev/null'], { env }))).stdout;

@@ -8,7 +8,7 @@ export async function parse(words: readonly string[]): Promise<void> {
   const program = createProgram(COMMANDS).configureOutput({ writeOut: () => {} });
   program.hook('preSubcommand', async (_program, chosen) => {
     (await COMMANDS[chosen.name()]?.load())?.describe(chosen);
-    chosen.action(() => {});
+    chosen.configureOutput({ writeOut: () => {} }).action(() => {});
   });
   await program.parseAsync([...words], { from: 'user' }).catch((error: CommanderError) => {
     // `--help` and `--version` end in this way, too.

@@ -6,6 +6,7 @@ import type { TestContext } from 'vitest';
 const CAPABILITIES = {
   '/proc': () => existsSync('/proc/self/stat'),
   ps: () => succeeds('/bin/ps', '-o', 'ppid=', '-p', `${process.pid}`),
+  'a terminal of `script -c`': () => succeeds('script', '-qec', 'test -t 1', '/dev/null'),
   root: () => process.getuid?.() === 0,
   // The shell of Git for Windows has `ulimit` too, which does not limit Node.
   ulimit: () => process.getuid !== undefined && succeeds('sh', '-c', 'ulimit -n 64'),

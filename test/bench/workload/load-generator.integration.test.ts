@@ -176,18 +176,22 @@ test('an open loop drops what is due while too many wait for their answers, says
   const held: (() => void)[] = [];
   let isBehind = false;
   // No request is answered before one is dropped. A runner that delayed requests instead of dropping them would wait forever.
-  const node = await peer((_request, response) => {
+  const holds: Script = (_request, response) => {
     const answer = () => answerJson(response, 200, WRITTEN);
     if (isBehind) answer();
     else held.push(answer);
-  });
+  };
+  // All connections are opened at once, and on macOS the backlog of a server holds only 128.
+  const nodes = await Promise.all(Array.from({ length: MAX_OPEN_LOOP_REQUESTS / 100 }, () => peer(holds)));
+  let opened = 0;
+  const toNextNode = () => toNode(nodes[opened++ % nodes.length]!.url)();
   const onSample = (_done: number, dropped: number) => {
     if (dropped === 0) return;
     isBehind = true;
     for (const answer of held.splice(0)) answer();
   };
   const writes = MAX_OPEN_LOOP_REQUESTS + 50;
-  const { samples, dropped } = await runLoad({ ...CLOSED, writes, rate: 1_000_000 }, toNode(node.url), { signal: never, onSample });
+  const { samples, dropped } = await runLoad({ ...CLOSED, writes, rate: 1_000_000 }, toNextNode, { signal: never, onSample });
   expect(samples.filter(({ ok }) => !ok).map(({ error }) => error)).toEqual([]);
   expect(dropped).toBeGreaterThan(0);
   expect(samples.length + dropped).toBe(writes);

@@ -1,9 +1,10 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { sharedHome } from '../../e2e/home-per-test.ts';
+import { needs } from '../../support/capabilities.ts';
 import { NODE } from '../kvctl.ts';
 
 const home = sharedHome();
@@ -40,10 +41,9 @@ describe('steps', () => {
     const shell = `stty cols 80 rows 24; ${command}`;
     return execFileSync(TERMINAL, ['-qec', shell, '/dev/null'], { env: { ...inherited, TERM: 'xterm' }, encoding: 'utf8' });
   }
-  const hasTerminal = spawnSync(TERMINAL, ['--version'], { encoding: 'utf8' }).stdout?.includes('util-linux') ?? false;
 
   test('are a live list on a terminal, on stderr even if stdout goes elsewhere', (ctx) => {
-    if (!hasTerminal) ctx.skip('needs script of util-linux for a terminal');
+    needs(ctx, 'a terminal of `script -c`');
     const text = onTerminal(`"${NODE}" "${program}" >/dev/null`);
     expect(text).toContain('\u001b[32m✔\u001b[39m six nodes listen');
     expect(text).toContain('\u001b[31m✖\u001b[39m quorum 2');
@@ -57,7 +57,7 @@ describe('steps', () => {
   });
 
   test('do not hold back a message or the cursor if the command exits during one', (ctx) => {
-    if (!hasTerminal) ctx.skip('needs script of util-linux for a terminal');
+    needs(ctx, 'a terminal of `script -c`');
     const exiting = join(home.path, 'exiting.mjs');
     writeFileSync(
       exiting,
@@ -73,7 +73,7 @@ describe('steps', () => {
   });
 
   test('lose nothing but their colour with NO_COLOR', (ctx) => {
-    if (!hasTerminal) ctx.skip('needs script of util-linux for a terminal');
+    needs(ctx, 'a terminal of `script -c`');
     const text = onTerminal(`"${NODE}" "${program}"`, { NO_COLOR: '1' });
     expect(text).toContain('✔ six nodes listen');
     // The command handles Ctrl-C: the list must not end the process.

@@ -152,5 +152,5 @@ esac`;
   }
   const up = `up --engine redis --target compose --followers 1 --wait-timeout 1s --port ${await freePorts(8)}`;
   const ran = await desktop.kvctl(up.split(' '), { env: { PATH: `${desktop.path}:${process.env['PATH']}` } });
-  expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('select "Enable host networking"') });
+  expect(ran).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('select "Enable host networking"') });
 });

@@ -36,8 +36,7 @@ export async function scriptedPeer(script: Script): Promise<ScriptedPeer> {
       script(entry, response);
     });
   });
-  // An open loop opens 2,000 connections at once.
-  await new Promise<void>((resolve) => server.listen({ port: 0, host: '127.0.0.1', backlog: 4_096 }, resolve));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     seen,
