@@ -81,7 +81,7 @@ async function checkedRun(words: readonly string[], scenario?: object): Promise<
   const [, late = '0'] = /so (\S+) of \S+ messages reached/.exec(markdown) ?? [];
   const [, wrong = '0', values = sum('values')] = /and (\S+) of (\S+) values would have ended wrong/.exec(markdown) ?? [];
   expect([late, wrong, values]).toEqual([sum('late'), sum('wrong'), sum('values')]);
-  expect(readFileSync(/^plot\s+(\S+)$/m.exec(stdout)?.[1] ?? '', 'latin1').slice(1, 4)).toBe('PNG');
+  expect(readFileSync(join(home.path, /^plot\s+(\S+)$/m.exec(stdout)?.[1] ?? ''), 'latin1').slice(1, 4)).toBe('PNG');
   if (sum('late') !== '0') {
     const printed = printedRows(
       markdown.replace(/^(?:Each message has|Without versions,) .*$/gm, ''),
