@@ -240,6 +240,7 @@ export class SimCluster implements ClusterView {
       const before = replica.leader?.head;
       isLeaders = replica.leader !== null;
       const effects = replica.step(now, input);
+      for (const observer of this.#observers) observer.stepped?.(node, input, effects);
       if (input.t === 'put') this.#admitted(node, input, before);
       return effects;
     };

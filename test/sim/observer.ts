@@ -12,6 +12,8 @@ export interface Observer {
   watches?(cluster: ClusterView): void;
   /** A node is about to take the input. */
   input?(node: SimNode, input: Input): void;
+  /** A node has taken the input, and its effects are not carried out yet. */
+  stepped?(node: SimNode, input: Input, effects: readonly Effect[]): void;
   /** A node took a write. `version` is the one it took for it, null if it refused. */
   admitted?(node: SimNode, put: PutInput, version: Version | null): void;
   effect?(node: SimNode, effect: Effect): void;

@@ -12,6 +12,7 @@ import type { WriteFailure, WriteSuccess } from '../../src/store/core/message.ts
 import { Clients } from './clients.ts';
 import { SimCluster } from './cluster.ts';
 import { CrashPoints } from './crash-points.ts';
+import { Dashboard } from './dashboard.ts';
 import { Faults } from './faults.ts';
 import { type Goal, Goals } from './goals.ts';
 import type { Observer } from './observer.ts';
@@ -101,6 +102,7 @@ class Simulation {
   readonly cluster: SimCluster;
   readonly faults: Faults;
   readonly #clients: Clients;
+  readonly #dashboard: Dashboard;
   readonly #events: number;
 
   constructor(seed: number, options: SimOptions, watcher: Observer | null) {
@@ -108,8 +110,9 @@ class Simulation {
     this.#events = options.events;
     this.oracle = new Oracle(world, this.goals);
     this.#clients = new Clients(new Prng(seed).fork('clients'));
+    this.#dashboard = new Dashboard(new Prng(seed).fork('dashboard'), this.#clients);
     const points = new CrashPoints();
-    const observers = [...(watcher === null ? [] : [watcher]), this.oracle, this.#clients, points];
+    const observers = [...(watcher === null ? [] : [watcher]), this.oracle, this.#clients, this.#dashboard, points];
     this.cluster = new SimCluster(world, observers, this.goals);
     this.#clients.join(this.cluster);
     this.faults = new Faults(this.cluster, this.#clients, this.oracle, points, options.faults);
@@ -122,9 +125,11 @@ class Simulation {
       this.#until('the birth', () => (oracle.epochs.opened > 0 ? null : (cluster.leader?.replica.waitingFor ?? 'there is no leader')));
     this.faults.start();
     this.#clients.start();
+    this.#dashboard.start(cluster);
     while (cluster.events < this.#events && cluster.now < SAFETY_MAX_MS && cluster.next());
     this.faults.heal();
     this.#clients.stop();
+    this.#dashboard.stop();
     // A birth needs no operator, and no epoch has begun before it.
     if (oracle.ledger.lineage.epochs.size > 0 && !this.#isLed) this.#findLeader();
     this.#enoughWithoutSome();

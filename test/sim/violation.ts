@@ -28,6 +28,7 @@ export const INVARIANTS = {
   I23: 'a leader that is told to shut down tells the others in time, even if some of them are slow',
   I24: 'without force, an acknowledged write is lost only if a responder lost it undetected, and no node that answered still had it',
   I25: 'a node that rolls back an acknowledged write reports it',
+  I26: 'a dry run disturbs no election, and no other dry run',
   floor: "no follower hears of a write before that write's own delay to it is over",
   k_min: 'every message and a majority of the disks know the smallest need that must be honoured',
   core: "no assertion of the core's own fails",

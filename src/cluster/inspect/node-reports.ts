@@ -93,8 +93,8 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
         return error;
       },
     );
-  // Another client's question ends this one before the others have answered. The pause is random, so that concurrent commands do
-  // not keep interrupting each other.
+  // A node refuses a dry run during a promotion, and one of an earlier version also when another dry run arrives. The pause is random,
+  // so that concurrent commands do not keep interrupting each other.
   const hasLooked = (refusal: KvctlError | null) => refusal?.code !== 'not_open' || refusal.detail.missing !== undefined;
   const ask = (isForced: boolean) => pollFor(look(isForced), hasLooked, { withinMs: TIMEOUT_MS, everyMs: AGAIN_MS * (1 + Math.random()) });
   const refusal = await ask(false);

@@ -1,15 +1,24 @@
 /**
  * Starts and ends the elections of this node: after the restart of a leader, on request of an operator or of another node, and when the
- * election timeout expires. election.ts runs one election.
+ * election timeout expires. election.ts runs one election, and dry-runs.ts the requests that only ask.
  *
  * There is one election at a time, and each promotion request gets exactly one response. If a request times out after the vote has
  * begun, the election continues, because votes cannot be taken back.
  */
 import type { Ms } from '../../lib/units.ts';
+import { DryRuns } from './dry-runs.ts';
 import { Election, type ElectionParts } from './election.ts';
 import type { Leader, LeaderSettings } from './leader.ts';
-import type { ElectionOptions, NodeId, PeerResponse, PromoteInput, PromoteResult, PromoteSuccess, WriteFailure } from './message.ts';
-import { type Explanation, explainObstacle } from './obstacle-text.ts';
+import type { ElectionOptions, NodeId, PeerResponse, PromoteInput, PromoteResult, WriteFailure } from './message.ts';
+import type { Explanation } from './obstacle-text.ts';
+import {
+  explainWait,
+  type PromotionSummary,
+  refusalOfElection,
+  summaryOfElection,
+  summaryOfLeader,
+  timeoutOfElection,
+} from './promote-result.ts';
 import { refuseQuorum } from './quorum.ts';
 import { electionOptionsFor } from './responders.ts';
 
@@ -20,22 +29,23 @@ export type PromotionOptions = ElectionOptions & Pick<PromoteInput, 'isDryRun' |
 /** A request to promote this node, which has no response yet. */
 interface PendingPromotion {
   readonly options: PromotionOptions;
-  /** Several if identical dry runs arrived at the same time. */
-  readonly callbacks: ((result: PromoteResult) => void)[];
+  readonly respond: (result: PromoteResult) => void;
   readonly deadlineAt: Ms;
   /** What the election achieved; null until the epoch is won. */
-  won: Omit<PromoteSuccess, 'ok' | 'isDryRun'> | null;
+  won: PromotionSummary | null;
   /** Another candidate for which this node has voted meanwhile. It is not known yet whether it will lead. */
   rival: { readonly node: NodeId; readonly epoch: number } | null;
 }
 
 export class Candidate {
   readonly #parts: CandidateParts;
+  readonly #dryRuns: DryRuns;
   #election: Election | null = null;
   #request: PendingPromotion | null = null;
 
   constructor(parts: CandidateParts) {
     this.#parts = parts;
+    this.#dryRuns = new DryRuns(parts);
   }
 
   /** Returns true during an election. */
@@ -43,9 +53,9 @@ export class Candidate {
     return this.#election !== null;
   }
 
-  /** Returns true if there is no election or promotion request, other than a dry run. */
+  /** Returns true if there is no election or promotion request. */
   get isIdle(): boolean {
-    return this.#request === null ? this.#election === null : this.#request.options.isDryRun;
+    return this.#request === null && this.#election === null;
   }
 
   /** Returns the election; null if there is none, or during the pre-vote of a promotion request, in which this node is still a follower. */
@@ -65,6 +75,7 @@ export class Candidate {
 
   nextTimerDeadline(now: Ms): Ms {
     return Math.min(
+      this.#dryRuns.nextTimerDeadline(now),
       this.#election?.nextTimerDeadline(now) ?? Number.POSITIVE_INFINITY,
       this.#request?.deadlineAt ?? Number.POSITIVE_INFINITY,
     );
@@ -81,18 +92,16 @@ export class Candidate {
    * @param whyIneligible why this node cannot campaign; null if it can
    */
   promote(options: PromotionOptions, respond: (result: PromoteResult) => void, leader: Leader | null, whyIneligible: string | null): void {
-    const hasSameOptions = (['isForced', 'gathers', 'quorum'] as const).every((each) => this.#request?.options[each] === options[each]);
-    if (hasSameOptions && options.isDryRun && this.#request?.options.isDryRun) return void this.#request.callbacks.push(respond);
-    if (this.#request?.options.isDryRun || (this.#request?.options.reason === 'failover' && !options.isDryRun)) {
-      // A dry run never blocks an election, and an operator's options take precedence over those of an automatic failover.
-      const replacedOptions = this.#request.options;
-      this.fail('another request to this node came before all others had answered');
-      this.#endElection(replacedOptions);
+    if (this.#request?.options.reason === 'failover' && !options.isDryRun) {
+      // An operator's options take precedence over those of an automatic failover.
+      this.#fail('another request to this node came before all others had answered');
+      this.abandon();
     }
     if (leader?.isOpen) return respondAsLeader(leader, options, respond);
     const refusal = this.#checkPromotion(options, whyIneligible);
     if (refusal !== null) return respond(refusal);
-    this.#request = { options, callbacks: [respond], deadlineAt: this.#parts.host.now() + options.timeoutMs, won: null, rival: null };
+    if (options.isDryRun) return this.#dryRuns.start(options, options.timeoutMs, respond);
+    this.#request = { options, respond, deadlineAt: this.#parts.host.now() + options.timeoutMs, won: null, rival: null };
     // This node has won an election already, and `onEpochOpen` will respond to the request.
     if (leader !== null) return;
     this.abandon();
@@ -128,7 +137,7 @@ export class Candidate {
   /** Cancels an automatic failover whose vote has not begun. */
   cancelPreVote(why: string): void {
     if (this.#request?.options.reason !== 'failover' || this.#election?.phase !== 'looking' || this.#election.hasRequestedVotes) return;
-    this.fail(why);
+    this.#fail(why);
     this.abandon();
   }
 
@@ -136,7 +145,7 @@ export class Candidate {
   onOpenEpoch(leader: NodeId, epoch: number): void {
     const rival = this.#request?.rival ?? null;
     if (rival === null || epoch < rival.epoch) return;
-    this.fail(`${leader} leads epoch ${epoch}: it was promoted at about the same time`, 'not_leader', { leader, epoch });
+    this.#fail(`${leader} leads epoch ${epoch}: it was promoted at about the same time`, 'not_leader', { leader, epoch });
   }
 
   /**
@@ -144,9 +153,10 @@ export class Candidate {
    * has reached a newer epoch; otherwise null.
    */
   turn(now: Ms, isDraining: boolean): string | null {
+    this.#dryRuns.turn(now);
     if (this.#request !== null && now >= this.#request.deadlineAt) this.#expire(this.#request);
     if (isDraining) return null;
-    if (this.#request !== null && this.#election?.phase === 'looking') this.#respondIfDecided(this.#request, this.#election, false);
+    if (this.#request !== null && this.#election?.phase === 'looking') this.#refuseIfStuck(this.#request, this.#election, false);
     this.#election?.turn(now);
     // The check must not wait for the next turn, which may never come, because every node has responded already.
     if (!this.#election?.isOvertaken || !this.#parts.host.isStoreFree()) return null;
@@ -157,20 +167,29 @@ export class Candidate {
   }
 
   onResponse(request: number, response: PeerResponse): void {
+    this.#dryRuns.onResponse(request, response);
     this.#election?.onResponse(request, response, this.#parts.host.now());
   }
 
   onFailure(request: number): void {
+    this.#dryRuns.onFailure(request);
     this.#election?.onFailure(request, this.#parts.host.now());
   }
 
   /** This node's epoch is open. */
   onEpochOpen(leader: Leader): void {
+    this.#dryRuns.finishAll({ ok: true, isDryRun: true, ...summaryOfLeader(leader) });
     this.#respond({ ok: true, isDryRun: false, ...(this.#request?.won ?? summaryOfLeader(leader)), quorum: leader.quorum });
   }
 
+  /** Sends every requester an error, because this node can no longer lead. */
+  failAll(message: string): void {
+    this.#dryRuns.finishAll({ ok: false, code: 'not_open', message, detail: {} });
+    this.#fail(message);
+  }
+
   /** Sends the requester an error. The election continues until `abandon`. */
-  fail(message: string, code: WriteFailure['code'] = 'not_open', detail: WriteFailure['detail'] = {}): void {
+  #fail(message: string, code: WriteFailure['code'] = 'not_open', detail: WriteFailure['detail'] = {}): void {
     this.#respond({ ok: false, code, message, detail });
   }
 
@@ -179,13 +198,11 @@ export class Candidate {
     this.#election = null;
   }
 
-  /** Responds to a dry run, or to a promotion that cannot succeed, once the pre-vote is decided. Returns true if it has responded. */
-  #respondIfDecided({ options }: PendingPromotion, election: Election, hasTimedOut: boolean): boolean {
+  /** Refuses a promotion that cannot succeed according to the pre-vote. Returns true if it has responded. */
+  #refuseIfStuck({ options }: PendingPromotion, election: Election, hasTimedOut: boolean): boolean {
     const preVote = election.preVoteResult(hasTimedOut);
-    if (preVote.t === 'wait' || (preVote.t === 'go' && !options.isDryRun)) return false;
-    if (preVote.t === 'stuck')
-      this.#respond({ ok: false, ...explainObstacle(preVote.obstacle, election.candidate), detail: detailOf(election) });
-    else this.#respond({ ok: true, isDryRun: true, ...summaryOfElection(election) });
+    if (preVote.t !== 'stuck') return false;
+    this.#respond(refusalOfElection(election, preVote.obstacle));
     this.#endElection(options);
     return true;
   }
@@ -195,18 +212,9 @@ export class Candidate {
     const { options, rival } = request;
     const election = this.#election;
     const isInPreVote = election?.phase === 'looking';
-    if (isInPreVote && (options.isDryRun || options.reason === 'failover') && this.#respondIfDecided(request, election, true)) return;
-    const fallbackReason =
-      rival === null
-        ? 'a majority has not reached the new epoch yet'
-        : `epoch ${rival.epoch} of ${rival.node} came first, and is not open yet`;
-    const continues = !isInPreVote || election.hasRequestedVotes;
-    const outcome = continues ? 'the promotion goes on, and may still succeed' : 'nothing was changed';
-    const wait = election && explainWait(election);
-    const sentence = (why = fallbackReason): string => `not open after ${Math.round(options.timeoutMs)} ms: ${why}; ${outcome}`;
-    const text = { message: sentence(wait?.message), finding: sentence(wait?.finding), next: wait?.next ?? [] };
-    const detail = { ...(election !== null && detailOf(election)), ...(continues && { goes_on: true }) };
-    this.#respond({ ok: false, code: 'not_open', ...text, detail });
+    if (isInPreVote && options.reason === 'failover' && this.#refuseIfStuck(request, election, true)) return;
+    const reason = rival === null ? undefined : `epoch ${rival.epoch} of ${rival.node} came first, and is not open yet`;
+    this.#respond(timeoutOfElection(election, options.timeoutMs, reason));
     if (isInPreVote) this.#endElection(options);
   }
 
@@ -259,9 +267,9 @@ export class Candidate {
   }
 
   #respond(result: PromoteResult): void {
-    const { callbacks = [] } = this.#request ?? {};
+    const request = this.#request;
     this.#request = null;
-    for (const respond of callbacks) respond(result);
+    request?.respond(result);
   }
 }
 
@@ -272,27 +280,4 @@ function respondAsLeader(leader: Leader, { isDryRun, quorum, isForced }: Promoti
   const succeed = () => respond({ ok: true, isDryRun, ...summaryOfLeader(leader), ...(isRefill && { isForced: true }) });
   if (isDryRun || quorum === null || quorum === leader.quorum) succeed();
   else leader.setQuorum(quorum, isForced, (result) => (result.ok ? succeed() : respond(result)));
-}
-
-/** Returns what a promotion of a node that leads already has achieved. */
-function summaryOfLeader(leader: Leader): NonNullable<PendingPromotion['won']> {
-  const reached = leader.nodesInEpoch();
-  const missing = leader.links.filter(({ node, isUp }) => !isUp || !reached.includes(node)).map(({ node }) => node);
-  const responders = reached.filter((node) => !missing.includes(node));
-  const { epoch, quorum, kMin } = leader;
-  return { epoch, responders, missing, losslessForQuorum: 0, kMin, isForced: false, recovered: 0, quorum };
-}
-
-function summaryOfElection({ epoch, quorum, won, recovered, assessment }: Election): NonNullable<PendingPromotion['won']> {
-  const { responders, missing, losslessForQuorum, kMin } = assessment;
-  return { epoch, responders, missing, losslessForQuorum, kMin, isForced: won?.isForced ?? false, recovered, quorum: quorum.quorum };
-}
-
-function detailOf({ assessment }: Election): WriteFailure['detail'] {
-  const { responders, missing, leader, losslessForQuorum, kMin } = assessment;
-  return { responders, missing, leader, lossless_for_quorum: losslessForQuorum, k_min: kMin };
-}
-
-function explainWait({ obstacle, candidate }: Election): Explanation {
-  return explainObstacle(obstacle, candidate);
 }

@@ -77,6 +77,8 @@ export interface CandidateConfig extends RunningIdentity {
 export interface ElectionParts {
   readonly config: CandidateConfig;
   readonly options: ElectionOptions;
+  /** True to stay in the pre-vote, and to ask no other node to lead. */
+  readonly isDryRun?: boolean;
   /** Holds the hard state and the position of this node. */
   readonly follower: Follower;
   readonly host: Host;
@@ -177,7 +179,7 @@ export class Election {
 
   #turnPreVote(now: Ms): void {
     const preVote = this.preVoteResult();
-    if (preVote.t === 'go' && this.#host.isStoreFree()) return this.#voteForSelf();
+    if (preVote.t === 'go' && !this.#parts.isDryRun && this.#host.isStoreFree()) return this.#voteForSelf();
     if (preVote.t !== 'go') {
       this.obstacle = preVote.obstacle;
       this.isOvertaken = preVote.t === 'stuck' && this.#isSuperseded;
@@ -473,6 +475,7 @@ export class Election {
 
   /** Prefers the leader of the newest epoch, which has every write. The handover request is repeated until another candidate takes over. */
   #chooseHandoverTarget(now: Ms): void {
+    if (this.#parts.isDryRun) return;
     const own = this.#ownPosition;
     const ahead = [...this.#positions.values()].filter((each) => isAhead(each, own) && each.watermark.epoch < own.promisedEpoch);
     // The voters of this node reject their old leader, so a handover is needed if this node cannot lead.

@@ -335,7 +335,7 @@ export class Replica {
       case 'named':
         return this.#setName(input.nodeId);
       case 'stop':
-        this.#candidate.fail(input.message);
+        this.#candidate.failAll(input.message);
         return this.#stepDown(input.message);
       default:
         return unreachable(input);
@@ -441,7 +441,7 @@ export class Replica {
     this.#operations.storageFailure = reason;
     this.#log('error', 'storage failed', { reason });
     this.follower.storageFailed(this.#storageFailedText());
-    this.#candidate.fail(this.#storageFailedText());
+    this.#candidate.failAll(this.#storageFailedText());
     this.#stepDown(`the local store of ${this.#identity.nodeId} failed while the request waited: ${reason}`);
   }
 
