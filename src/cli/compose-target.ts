@@ -27,12 +27,12 @@ export async function composeProjectsOf(context: Context): ReturnType<typeof fin
 }
 
 /** Names the running containers, for a command that works on another cluster. */
-export async function noteUnusedContainers(context: Context): Promise<void> {
+export async function noteUnusedContainers(context: Context, lead = 'not using'): Promise<void> {
   for (const project of await composeProjectsOf(context)) {
     const [first] = runningIn(project);
     if (first === undefined) continue;
     const ways = `\`${project.command}\` controls them, and \`--leader ${first.url}\` selects them`;
-    context.out.once('note', `not using the running containers of Compose project "${project.name}": ${ways}`);
+    context.out.once('note', `${lead} the running containers of Compose project "${project.name}": ${ways}`);
   }
 }
 

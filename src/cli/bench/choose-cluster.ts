@@ -7,18 +7,17 @@ import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
+import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, parseDelayOption, parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
-import { readState } from '../../cluster/state/state-file.ts';
-import { sameProcess } from '../../io/process.ts';
+import { isOwnerAlive, readState } from '../../cluster/state/state-file.ts';
 import type { DelayPlan } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { composeClusterOf, noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
-import { temporaryName } from '../experiment/temporary-name.ts';
 import { usage } from '../options/parsers.ts';
 import { clusterOf, interactiveQuery } from '../target.ts';
 
@@ -52,7 +51,7 @@ export async function chooseCluster(context: Context, options: ClusterChoiceOpti
 
 async function useRunning(context: Context, cluster: Cluster, options: ClusterChoiceOptions, isForecast: boolean): Promise<ChosenCluster> {
   requireFit(cluster, options);
-  if (cluster.target !== 'remote' && cluster.owner !== undefined && sameProcess(cluster.owner) !== null) {
+  if (cluster.target !== 'remote' && isOwnerAlive(cluster)) {
     context.out.warn(
       `cluster "${cluster.name}" belongs to a command that still uses it, like \`kvctl dashboard\`: this disturbs the measurement`,
     );

@@ -2,6 +2,7 @@ import { describePlan, planExperiment, planSizes } from '../../bench/plan/comman
 import { type ClusterChoice, type ClusterExperiment, followerCount, rowsOf, storeOfCluster } from '../../bench/plan/plan.ts';
 import { quorums as quorumsText } from '../../bench/report/format.ts';
 import { composeFileOfKvctl } from '../../cluster/inspect/compose-cluster.ts';
+import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { hasComposeFile } from '../../labs/source-files.ts';
@@ -11,7 +12,6 @@ import { list } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runRepeatedly } from '../experiment/repeat-runs.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
-import { temporaryName } from '../experiment/temporary-name.ts';
 import { storesOf } from '../options/engine.ts';
 import { withLimits } from '../options/fail-on.ts';
 import { orUsage, usage } from '../options/parsers.ts';

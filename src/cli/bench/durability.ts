@@ -1,10 +1,10 @@
 /** `kvctl bench --durability`: counts how many acknowledged writes are lost if the leader dies, at each write quorum. */
 import { describeDurability, planDurability } from '../../bench/plan/command-plans.ts';
+import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import type { Context } from '../context.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
-import { temporaryName } from '../experiment/temporary-name.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { firstCluster, withImpliedOptions } from './cluster-options.ts';
 import type { BenchMode } from './mode.ts';

@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander';
 import { planChaos } from '../../bench/plan/command-plans.ts';
 import type { ClusterExperiment } from '../../bench/plan/plan.ts';
+import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
 import { TARGETS } from '../../cluster/spec/names.ts';
 import { DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
@@ -10,7 +11,6 @@ import { fail, type Result } from '../../lib/result.ts';
 import { formatMs, parseDuration } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
-import { temporaryName } from '../experiment/temporary-name.ts';
 import { engineNamed, PROMOTING_ENGINES, storeOption } from '../options/engine.ts';
 import { failoverOption, failoverSetting } from '../options/failover.ts';
 import { choice, duration, durationOption, examples, formerName, integer, orUsage, parsedBy, path, someOf } from '../options/parsers.ts';

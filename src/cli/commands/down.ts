@@ -1,16 +1,17 @@
 /** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
 
 import type { Command } from 'commander';
-import { type DownOutcome, down } from '../../cluster/lifecycle/down.ts';
+import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
+import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
-import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
-import { sameProcess } from '../../io/process.ts';
+import { hasState, isOwnerAlive, listNames, readState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
+import { describeTemporary } from '../views/temporary.ts';
 
 interface DownOptions {
   readonly purge?: boolean;
@@ -27,6 +28,8 @@ export function describe(command: Command): void {
 /** Ctrl-C only ends the waiting for another command on the same cluster. Stopping itself is finished, which takes at most 15 s. */
 export async function run(context: Context, options: DownOptions): Promise<void> {
   context.setCleanUpMessage('a stop that has begun is finished first (press Ctrl-C again to skip this)');
+  const owner = watchedOwner();
+  if (owner !== null) return void (await purgeOwned(context.clusterName, owner));
   if (options.all) return stopAll(context, options);
   const name = context.clusterName;
   const outcome = await stop(context, name, options);
@@ -62,8 +65,8 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
 
 /** Returns true if a command like `kvctl bench` has started the cluster for itself and still runs. */
 function isInUse(name: string): boolean {
-  const owner = readState(clusterPaths(name))?.owner;
-  return owner !== undefined && sameProcess(owner) !== null;
+  const state = readState(clusterPaths(name));
+  return state !== null && isOwnerAlive(state);
 }
 
 async function stop({ out, signal }: Context, name: string, { purge = false }: DownOptions): Promise<DownOutcome> {
@@ -84,5 +87,8 @@ function sentence(name: string, { ended, isPurged, store }: DownOutcome): string
   if (isPurged) return `${stopped}; its data is deleted`;
   const up = suggest('up', nameOption(name));
   if (store === 'memory') return `${stopped}; its data was in memory, and ${up} starts it again without any`;
+  const state = readState(clusterPaths(name));
+  const temporary = state && describeTemporary(state, 'stopped');
+  if (temporary !== null) return `${stopped}; ${temporary}`;
   return `${stopped}; its data is kept: ${up} starts it again, ${suggest('down --purge', nameOption(name))} deletes the data`;
 }

@@ -1,5 +1,3 @@
-/** `kvctl exec -- COMMAND`: runs a command against a temporary cluster. stdout belongs to the command. */
-import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
 import {
   accessOf,
@@ -11,10 +9,8 @@ import {
   prepareApplication,
 } from '../../cluster/admin/application.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
-import { removeTemporary } from '../../cluster/lifecycle/down.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
-import { up } from '../../cluster/lifecycle/up.ts';
-import { watchCluster } from '../../cluster/lifecycle/watchdog.ts';
+import { startTemporary, type TemporaryCluster, temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { type ClusterSpec, followersNamed, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
 import { stateHome } from '../../cluster/state/paths.ts';
 import type { ClusterState, NodeAddress } from '../../cluster/state/state-file.ts';
@@ -62,9 +58,10 @@ export async function run(context: Context, options: ExecOptions, command: reado
   const { out } = context;
   for (const warning of await warningsFor(spec, options, command)) out.warn(warning);
   context.setCleanUpMessage('removing the cluster');
-  const dismissWatchdog = watchCluster(spec.name);
+  let cluster: TemporaryCluster | undefined;
   try {
-    const state = await start(context, spec, options);
+    cluster = await start(context, spec, options);
+    const { state } = cluster;
     const connection = connectionVariables(state, leaderOf(state), { isAdmin: options.admin ?? false });
     const exitCode = await runUserCommand(context, command, { ...(await guardVariables(state)), ...connection, KVCTL_HOME: stateHome() });
     if (exitCode === 0 && (await isReplicaUnused(state))) out.warn('nothing connected to REPLICA_DATABASE_URL');
@@ -75,8 +72,7 @@ export async function run(context: Context, options: ExecOptions, command: reado
     out.failure(error);
     return EXIT_OWN_FAILURE;
   } finally {
-    for (const failure of await removeTemporary(spec.name)) out.warn(failure);
-    await dismissWatchdog();
+    for (const failure of (await cluster?.remove()) ?? []) out.warn(failure);
   }
 }
 
@@ -85,7 +81,7 @@ function specFor(options: ExecOptions): ClusterSpec {
   const input = specInputOf(options);
   const isEtcd = input.store === 'etcd';
   const followers = followersNamed(parseDelayOption(input.delay)) ?? (isEtcd ? 2 : 1);
-  const name = `exec-${process.pid}-${randomBytes(2).toString('hex')}`;
+  const name = temporaryName('exec');
   const spec = parseSpec({ followers, delay: options.hold ? '0' : DELAY, ...(isEtcd ? {} : { quorum: 0 }), ...input, name });
   if (options.admin && accessOf(spec.store) === null) throw usage('--admin needs --engine postgres, mariadb or redis');
   if (options.hold) requireHoldable(spec, options);
@@ -121,14 +117,20 @@ function overlapWarning({ hold }: ExecOptions): string {
   return `calls of /catch-up overlapped, so one test may have hidden the stale reads of another. If tests run in parallel, ${advice}`;
 }
 
-function start({ out, signal }: Context, spec: ClusterSpec, options: ExecOptions): Promise<ClusterState> {
+function start({ out, signal }: Context, spec: ClusterSpec, options: ExecOptions): Promise<TemporaryCluster> {
   const waitTimeoutMs = options.waitTimeout ?? DEFAULT_WAIT_MS;
   return out.step('starting a temporary cluster', async ({ detail }) => {
-    const { state } = await up(spec, { isTemporary: true, firstPort: seldomUsedPort(), waitTimeoutMs, signal, onStep: detail });
-    await prepareApplication(state, leaderOf(state), waitTimeoutMs, signal);
-    if (options.hold) await holdFollowers(state, leaderOf(state), waitTimeoutMs, signal);
-    signal.throwIfAborted();
-    return state;
+    const cluster = await startTemporary(spec, { firstPort: seldomUsedPort(), discardsLogs: true, waitTimeoutMs, signal, onStep: detail });
+    const { state } = cluster;
+    try {
+      await prepareApplication(state, leaderOf(state), waitTimeoutMs, signal);
+      if (options.hold) await holdFollowers(state, leaderOf(state), waitTimeoutMs, signal);
+      signal.throwIfAborted();
+      return cluster;
+    } catch (error) {
+      for (const failure of await cluster.remove()) out.warn(failure);
+      throw error;
+    }
   });
 }
 

@@ -20,9 +20,11 @@ import { quorumCaveat, quorumLimit } from '../../databases/traits.ts';
 import { encodePlans } from '../../lib/next-step.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
+import { noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { addClusterOptions, type ClusterOptions, specInputOf } from '../options/cluster.ts';
 import { examples } from '../options/parsers.ts';
+import { describeTemporary } from '../views/temporary.ts';
 
 interface UpOptions extends ClusterOptions {
   readonly adopt?: boolean;
@@ -81,10 +83,9 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   };
   const tookMs = performance.now() - startMs;
   context.out.result({ table: () => describeOutcome(context, spec, outcome, tookMs), json, rows: nodes });
-  if (state.spec.fsync === false)
-    context.out.warn(
-      'this is the temporary cluster of another command, which runs without fsync and will be deleted: to keep data, choose another name with -n',
-    );
+  const temporary = describeTemporary(state, 'running');
+  if (temporary !== null) context.out.warn(temporary);
+  await noteUnusedContainers(context, `commands now use cluster "${state.name}", and not`);
   for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
 }
 
@@ -147,7 +148,7 @@ function describeOutcome(
     `  data ${describeData(spec, state)}`,
     '',
     ...(trouble === null ? firstSteps : [`next: ${trouble.advice}`]),
-    `stop: ${commandLine('down', name)}${spec.store === 'memory' ? '' : '   (its data stays; --purge removes it)'}`,
+    `stop: ${commandLine('down', name)}${spec.store === 'memory' || state.owner !== undefined ? '' : '   (its data stays; --purge removes it)'}`,
   ].join('\n');
 }
 

@@ -11,6 +11,7 @@ import { runExperiment } from '../../bench/run-experiment.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { findRun } from '../../bench/run-folder/reader.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
+import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { requireFeature } from '../../io/host/features.ts';
 import { findComposeFile } from '../../labs/source-files.ts';
@@ -19,7 +20,6 @@ import { orUsage, usage } from '../options/parsers.ts';
 import { opening, planProgram } from './bench-program.ts';
 import type { ExperimentOptions } from './run-and-print.ts';
 import { createRunContext } from './run-context.ts';
-import { temporaryName } from './temporary-name.ts';
 
 const KVCTL = 'kvctl';
 const LOAD = LAB_LOAD;

@@ -6,9 +6,9 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { ProcessIdentity } from '../../io/host/types.ts';
 import { removePath } from '../../io/private-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import { holderOf, withLock } from '../state/lock.ts';
@@ -36,36 +36,39 @@ export async function down(name: string, options: LifecycleOptions & { purge?: b
   requirePrivateHome(paths.home);
   const isPurged = options.purge === true && existsSync(paths.directory);
   if (!existsSync(paths.directory)) return { ended: [], isPurged, store: null };
-  return withLock(paths.lock, { ...options, doing: 'kvctl down' }, async () => {
-    const copy = isPurged ? readCopy(paths) : null;
-    if (copy !== null) {
-      // The processes and containers that its state file names are those of the original.
-      removeClusterDirectory(paths);
-      return { ended: [], isPurged, store: copy.state.spec.store };
-    }
+  return withLock(paths.lock, { ...options, doing: 'kvctl down' }, () => stopCluster(paths, isPurged, options));
+}
+
+/** Stops and removes a temporary cluster. Returns false, and changes nothing, if it does not belong to this owner. */
+export async function purgeOwned(name: string, owner: ProcessIdentity): Promise<boolean> {
+  const paths = clusterPaths(name);
+  if (!existsSync(paths.directory)) return true;
+  return withLock(paths.lock, { doing: 'kvctl down' }, async () => {
     const state = readState(paths);
-    const hasStateFile = existsSync(paths.stateFile);
-    const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
-    if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
-    // Without the state file, the nodes were found in its backup copy. An older kvctl may have started others without updating that.
-    if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
-    if (isPurged) removeClusterDirectory(paths);
-    else if (state !== null) recordStop(state, paths);
-    return { ended, isPurged, store: state?.spec.store ?? null };
+    const isOwned = state?.owner?.pid === owner.pid && state.owner.start_time === owner.start_time;
+    const hasOnlyLogs = state === null && !existsSync(paths.dataRoot);
+    if (!isOwned && !hasOnlyLogs) return false;
+    await stopCluster(paths, true, { purge: true });
+    return true;
   });
 }
 
-/** Removes a cluster that was made for this process, with its data. Returns sentences about what could not be removed. */
-export async function removeTemporary(name: string): Promise<string[]> {
-  try {
-    await down(name, { purge: true });
-    return [];
-  } catch (error) {
-    return [
-      `could not remove the cluster "${name}": ` +
-        `${error instanceof Error ? error.message : String(error)}; try ${suggest('down --purge', ` -n ${name}`)}`,
-    ];
+async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: LifecycleOptions & { purge?: boolean }): Promise<DownOutcome> {
+  const copy = isPurged ? readCopy(paths) : null;
+  if (copy !== null) {
+    // The processes and containers that its state file names are those of the original.
+    removeClusterDirectory(paths);
+    return { ended: [], isPurged, store: copy.state.spec.store };
   }
+  const state = readState(paths);
+  const hasStateFile = existsSync(paths.stateFile);
+  const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
+  if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
+  // Without the state file, the nodes were found in its backup copy. An older kvctl may have started others without updating that.
+  if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
+  if (isPurged) removeClusterDirectory(paths);
+  else if (state !== null) recordStop(state, paths);
+  return { ended, isPurged, store: state?.spec.store ?? null };
 }
 
 /**
@@ -84,5 +87,7 @@ function removeClusterDirectory({ directory, dataRoot }: ClusterPaths): void {
     if (holder === null) continue;
     throw new KvctlError('node_failed', `process ${holder} uses the data of ${id}: end that process first`);
   }
+  // The state file goes last, so that it still names the owner if this fails.
+  removePath(dataRoot);
   removePath(directory);
 }

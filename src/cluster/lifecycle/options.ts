@@ -2,6 +2,7 @@
 
 import type { DriverOptions, StartOptions } from '../drivers/driver.ts';
 import type { PortOptions } from '../drivers/ports.ts';
+import type { ClusterState } from '../state/state-file.ts';
 
 export interface LifecycleOptions extends DriverOptions {
   /** The directory in which kvctl keeps its state. Defaults to stateHome(). */
@@ -13,11 +14,8 @@ export interface LaunchOptions extends LifecycleOptions, Pick<StartOptions, 'ent
   readonly waitTimeoutMs?: number | undefined;
   /** Extra environment variables of single nodes, for this start only: later restarts do not have them. Only for clusters of processes. */
   readonly environment?: NodeEnvironments | undefined;
-  /**
-   * True if this process will remove the new cluster itself. If it is killed first, other
-   * commands can tell that the cluster was left over.
-   */
-  readonly isTemporary?: boolean | undefined;
+  /** Set only by temporary.ts. */
+  readonly owner?: ClusterState['owner'];
   /** True if the quorum of the spec was asked for. Otherwise a cluster that has data keeps the one that its nodes have stored. */
   readonly isQuorumExplicit?: boolean | undefined;
   /** Called with a warning about data that may be lost, before that happens. */

@@ -10,7 +10,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { traitsOf } from '../../databases/traits.ts';
 import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
-import { thisMachine, thisProcess } from '../../io/process.ts';
+import { thisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
@@ -97,7 +97,7 @@ export async function reserve(
   spec: ClusterSpec,
   kept: ClusterState | null,
   paths: ClusterPaths,
-  options: DriverOptions & PortChoice & { readonly isTemporary?: boolean | undefined },
+  options: DriverOptions & PortChoice & Pick<ClusterState, 'owner'>,
 ): Promise<ClusterState> {
   makePrivateDirectory(paths.directory);
   return withLock(paths.portsLock, { doing: 'kvctl up', signal: options.signal }, async () => {
@@ -115,7 +115,7 @@ export async function reserve(
       target: spec.target,
       ...(spec.target === 'compose' ? { project } : {}),
       token,
-      ...(options.isTemporary ? { owner: thisProcess() } : {}),
+      ...(options.owner && { owner: options.owner }),
       machine: thisMachine(),
       spec,
       ...(kept?.loss === undefined ? {} : { loss: kept.loss }),

@@ -16,6 +16,7 @@ import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
 import {
   type ClusterState,
   idsIn,
+  isOwnerAlive,
   lacksGateway,
   loadState,
   nodeIdsOf,
@@ -65,6 +66,10 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
   const deadlineMs = deadlineOf(options);
   return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
     const existing = readState(paths);
+    if (existing !== null && options.owner !== undefined)
+      throw new KvctlError('cluster_differs', `a cluster "${spec.name}" exists already: run the command again`, {
+        name: spec.name,
+      });
     // A quorum that differs from the one in the state file counts as asked for, too.
     const isQuorumExplicit = options.isQuorumExplicit || existing?.spec.quorum !== spec.quorum;
     if (existing !== null && hasRunningNodes(await observeForChange(existing))) {
@@ -78,7 +83,8 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
     const shouldPurge = reused === null;
     if (existing !== null) await (await driverOf(existing)).release(existing, paths, shouldPurge);
     if (shouldPurge) discard(paths);
-    const state = await startCluster({ spec, reused, paths, isQuorumExplicit, deadlineMs }, options);
+    const owner = existing?.owner?.is_exclusive && isOwnerAlive(existing) ? existing.owner : options.owner;
+    const state = await startCluster({ spec, reused, paths, isQuorumExplicit, deadlineMs }, { ...options, owner });
     return { state, isAlreadyRunning: false, stopped: [], paused: [] };
   });
 }

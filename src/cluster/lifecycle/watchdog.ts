@@ -2,15 +2,34 @@
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { packageRoot, resolveEntry } from '#entry';
+import type { ProcessIdentity } from '../../io/host/types.ts';
+import { thisProcess } from '../../io/process.ts';
 import { stateHome } from '../state/paths.ts';
 
+/** Makes `kvctl down` remove only a cluster of this process. The watchdog runs that command, because an upgrade may remove its own build. */
+const OWNER = 'KVCTL_WATCHED_OWNER';
+
+/** Returns the process whose watchdog has started this command; null for any other command. */
+export function watchedOwner(): ProcessIdentity | null {
+  const [, pid, startTime] = /^(\d+) (.*)$/.exec(process.env[OWNER] ?? '') ?? [];
+  return startTime === undefined ? null : { pid: Number(pid), start_time: startTime };
+}
+
 /** Starts a process in a session of its own, which Ctrl-C does not reach. Returns the function that dismisses it. */
-export function watchCluster(name: string): () => Promise<void> {
+export function startWatchdog(name: string): () => Promise<void> {
+  const { pid, start_time: startTime } = thisProcess();
   const down = [join(packageRoot, 'bin', 'kvctl'), 'down', '--purge', '--name', name];
   const watchdog = execa(process.execPath, [resolveEntry('cluster/watchdog'), ...down], {
     detached: true,
     cwd: '/',
-    env: { KVCTL_HOME: stateHome(), KVCTL_WRAPPER: undefined },
+    // A project's NODE_OPTIONS may name packages that are found only in its directory.
+    env: {
+      KVCTL_HOME: stateHome(),
+      [OWNER]: `${pid} ${startTime}`,
+      KVCTL_WRAPPER: undefined,
+      KVCTL_LEADER: undefined,
+      NODE_OPTIONS: undefined,
+    },
     stdio: ['pipe', 'ignore', 'ignore'],
     reject: false,
   });

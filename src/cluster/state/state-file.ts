@@ -87,8 +87,11 @@ const clusterState = z.object({
   loss: z.optional(z.record(z.string(), z.number())),
   /** The directed links that `kvctl partition` has cut: `n1 n2` if messages from n1 to n2 are lost; absent if none are. */
   cut: z.optional(z.array(z.string())),
-  /** The kvctl process that made the cluster for a run and will remove it; absent for a cluster that the user started. */
-  owner: z.optional(z.object({ pid: z.int(), start_time: z.string() })),
+  /**
+   * The process that will remove this temporary cluster; absent for a cluster that the user started. `down` and `up` end the
+   * ownership, unless it is exclusive and the owner still runs.
+   */
+  owner: z.optional(z.object({ pid: z.int(), start_time: z.string(), is_exclusive: z.optional(z.boolean()) })),
   /**
    * The process of a `kvctl bench` that uses this cluster, and the settings that it restores at its end (admin/settings-backup.ts).
    * Absent without one.
@@ -313,6 +316,11 @@ export function readableStates(home = stateHome()): ClusterState[] {
       return [];
     }
   });
+}
+
+/** Returns true for a temporary cluster whose command still runs. */
+export function isOwnerAlive({ owner }: ClusterState): boolean {
+  return owner !== undefined && sameProcess(owner) !== null;
 }
 
 /** Returns the names of clusters that were made for a run whose process was killed before it could remove them. */

@@ -19,23 +19,23 @@ import { portTaken } from '../../cluster/drivers/ports.ts';
 import { type Cluster, discover, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
 import { type ComposeShape, findComposeCluster } from '../../cluster/inspect/compose-cluster.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
-import { removeTemporary } from '../../cluster/lifecycle/down.ts';
-import { up } from '../../cluster/lifecycle/up.ts';
+import { startTemporary, type TemporaryCluster, temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { clusterPaths, requirePrivateHome, stateHome } from '../../cluster/state/paths.ts';
-import { readState } from '../../cluster/state/state-file.ts';
+import { hasState, readState } from '../../cluster/state/state-file.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { nodeEntry } from '../../io/installation.ts';
 import { replaceFile } from '../../io/private-files.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { PLAYGROUND_FILE } from '../playground-file.ts';
 import { perform } from './actions.ts';
-import { Load, MAX_RATE } from './load.ts';
+import { KEY_RANGE, Load, MAX_RATE } from './load.ts';
 import { nowMs, Observer } from './observer.ts';
 import { DashboardServer } from './server.ts';
 
@@ -72,7 +72,8 @@ export function describe(command: Command): void {
     .addHelpText(
       'after',
       examples('kvctl dashboard --open', 'kvctl dashboard --open --lesson quorum-1', 'kvctl dashboard -n lab --rate 50') +
-        '\n\nWithout a running cluster, it starts a temporary one, which Ctrl-C removes. A cluster that was running stays as you left it.',
+        '\n\nWithout a running cluster, it starts a temporary one, which Ctrl-C removes. A cluster that was running stays as you left it. ' +
+        `Writes go to the keys ${KEY_RANGE}.`,
     );
 }
 
@@ -80,7 +81,9 @@ export async function run(context: Context, options: DashboardOptions): Promise<
   const recording = options.save === undefined ? null : await startRecording(options.save);
   const { out, signal } = context;
   const lesson = options.lesson === undefined ? null : await prepareLesson(options.lesson, signal);
-  const { name, isOwn, find } = await chooseCluster(context, options, lesson);
+  const token = loadOrCreateToken();
+  const { name, remove, find } = await chooseCluster(context, options, lesson);
+  const isOwn = remove !== undefined;
   context.setCleanUpMessage(
     isOwn
       ? `removing the temporary cluster "${name}" (press Ctrl-C again to skip this)`
@@ -101,6 +104,7 @@ export async function run(context: Context, options: DashboardOptions): Promise<
   // Refresh first, which sends the number of lost writes: the page pauses as soon as it receives the lost writes themselves.
   const onLost = (versions: readonly string[]) => void observer.refresh().then(() => send(feed.markLost(versions, nowMs())));
   const load = new Load(options.rate ?? lesson?.rate ?? (isOwn ? TEMPORARY_CLUSTER_RATE : 0), () => observer.leaderUrl, onRefused, onLost);
+  void load.hasBegun.then(() => out.note(`writing to the keys ${KEY_RANGE}${isOwn ? '' : ', which stay in the cluster'}`));
   const observer = new Observer({ find, feed, rate: () => load.rate, lost: () => load.lost, onLines: send });
   const actions = {
     name,
@@ -111,7 +115,6 @@ export async function run(context: Context, options: DashboardOptions): Promise<
     signal: ending.signal,
     entry: nodeEntry(),
   };
-  const token = loadOrCreateToken();
   const server = new DashboardServer({
     token,
     history: (sinceMs) => [...(lessonLine.atMs > sinceMs ? [lessonLine] : []), ...feed.history(sinceMs, nowMs())],
@@ -129,10 +132,10 @@ export async function run(context: Context, options: DashboardOptions): Promise<
   } finally {
     ending.abort();
     await server.close();
-    await recording?.save(out);
-    if (isOwn && readState(clusterPaths(name))?.owner?.pid === process.pid) {
-      for (const failure of await out.step(`removing cluster "${name}"`, () => removeTemporary(name))) out.warn(failure);
+    if (isOwn) {
+      for (const failure of await out.step(`removing cluster "${name}"`, remove)) out.warn(failure);
     }
+    await recording?.save(out);
   }
 }
 
@@ -182,29 +185,26 @@ async function prepareLesson(nameOrFile: string, signal: AbortSignal): Promise<P
 
 interface ChosenCluster {
   readonly name: string;
-  /** True for a temporary cluster that the dashboard started. */
-  readonly isOwn: boolean;
+  /** Present for a temporary cluster that the dashboard has started. */
+  readonly remove?: TemporaryCluster['remove'];
   /** Returns the cluster as it is known now; null if there is none. */
   readonly find: () => Cluster | null;
 }
 
 /** Throws what `up` and `discover` throw. */
-async function chooseCluster(
-  context: Context,
-  { failover, nodePort: port }: DashboardOptions,
-  lesson: PreparedLesson | null,
-): Promise<ChosenCluster> {
+async function chooseCluster(context: Context, options: DashboardOptions, lesson: PreparedLesson | null): Promise<ChosenCluster> {
   const { clusterName, remote, isLeaderTyped, out, signal } = context;
+  const { failover, nodePort: port } = options;
   const failoverMs = failover ?? lesson?.failoverMs;
   if (remote !== null && (lesson === null || isLeaderTyped)) {
     if (lesson !== null) throw usage('--lesson: expected no --leader, because a lesson gets a cluster of its own');
     const cluster = await discover(remote);
-    return { name: clusterName, isOwn: false, find: () => cluster };
+    return { name: clusterName, find: () => cluster };
   }
   const fits = (shape: ComposeShape): boolean => failoverMs === undefined || failoverMs === shape.failoverMs;
   const state = readState(clusterPaths(clusterName));
   const ofCompose = state === null && lesson === null && port === undefined ? await composeClusterOf(context, { fits }) : null;
-  if (ofCompose !== null) return { name: ofCompose.name, isOwn: false, find: followContainers(ofCompose, signal, fits) };
+  if (ofCompose !== null) return { name: ofCompose.name, find: followContainers(ofCompose, signal, fits) };
   if (lesson === null) await noteUnusedContainers(context);
   if (lesson === null && state !== null && (await isRunning(state))) {
     if (failoverMs !== undefined && failoverMs !== failoverMsOf(state)) {
@@ -216,17 +216,22 @@ async function chooseCluster(
       throw usage(
         `expected a cluster whose quorum can be chosen, but ${title} always waits for a majority: choose another one with --name`,
       );
-    return { name: clusterName, isOwn: false, find: () => readState(clusterPaths(clusterName)) };
+    return { name: clusterName, find: () => readState(clusterPaths(clusterName)) };
   }
   // If a cluster of that name exists, use another name, because its owner may still need its data.
-  const name = state === null ? clusterName : `dashboard-${process.pid}`;
+  const name = state === null ? clusterName : temporaryName('dashboard');
   const spec = parseTemporarySpec({ ...lesson?.spec, name, port, settings: failoverSetting(failoverMs) });
-  const start = () => up(spec, { isTemporary: true, signal, entry: nodeEntry() });
-  const { isAlreadyRunning } = await out.step(`starting cluster "${name}"`, start).catch(async (error: unknown) => {
-    if (signal.aborted) await removeTemporary(name);
+  try {
+    const { remove } = await out.step(`starting cluster "${name}"`, () =>
+      startTemporary(spec, { canBeKept: true, signal, entry: nodeEntry() }),
+    );
+    return { name, remove, find: () => readState(clusterPaths(name)) };
+  } catch (error) {
+    // Another command has started a cluster of that name meanwhile.
+    if (error instanceof KvctlError && error.code === 'cluster_differs' && hasState(clusterPaths(name)))
+      return chooseCluster(context, options, lesson);
     throw error;
-  });
-  return { name, isOwn: !isAlreadyRunning, find: () => readState(clusterPaths(name)) };
+  }
 }
 
 /** Returns the cluster as Docker last reported it, and asks again in the background, because containers are stopped and started. */

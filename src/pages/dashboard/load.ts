@@ -17,6 +17,7 @@ const LATE_MS: Ms = 100;
 /** How soon a changed rate is noticed. */
 const STEP_MS: Ms = 100;
 const KEYS = 10;
+export const KEY_RANGE = `dashboard-0 to dashboard-${KEYS - 1}`;
 /** Number of acknowledged writes that a new leader is asked for. */
 const REMEMBERED = 2_000;
 
@@ -25,6 +26,9 @@ export class Load {
   rate: number;
   /** Number of acknowledged writes that were lost with the last leader; null if that is unknown. */
   lost: number | null = null;
+  readonly #firstWrite = Promise.withResolvers<void>();
+  /** Resolves when the first write is sent. */
+  readonly hasBegun: Promise<void> = this.#firstWrite.promise;
   readonly #leaderUrl: () => string | null;
   readonly #onRefused: (write: RefusedWrite) => void;
   readonly #onLost: (versions: readonly string[]) => void;
@@ -82,6 +86,7 @@ export class Load {
     if (url === '' || this.#busy.size >= MAX_OPEN_LOOP_REQUESTS) return null;
     const connection = this.#free.pop() ?? new LoadConnection(url, GIVE_UP_MS);
     this.#busy.add(connection);
+    this.#firstWrite.resolve();
     const value = ++this.#count;
     const key = `dashboard-${value % KEYS}`;
     const answer = await connection.put(key, `${value}`, null);

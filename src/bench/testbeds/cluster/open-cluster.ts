@@ -14,13 +14,11 @@ import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
 import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
-import { removeTemporary } from '../../../cluster/lifecycle/down.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
-import { up } from '../../../cluster/lifecycle/up.ts';
-import { watchCluster } from '../../../cluster/lifecycle/watchdog.ts';
+import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
 import { decodeLinks, encodeLinks, linksFrom } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
-import type { ClusterState, NodeAddress } from '../../../cluster/state/state-file.ts';
+import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
@@ -69,16 +67,7 @@ export interface OpenOptions extends Pick<LaunchOptions, 'entry' | 'waitTimeoutM
 
 /** Starts a cluster for the experiment. Throws what `up` throws; then nothing is left except the logs that the error names. */
 export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOptions): Promise<ExperimentCluster> {
-  const dismissWatchdog = watchCluster(spec.name);
-  let state: ClusterState;
-  try {
-    ({ state } = await up(spec, { ...options, isTemporary: true, firstPort: seldomUsedPort() }));
-  } catch (error) {
-    // The logs of a start that the user interrupted are not needed.
-    if (options.signal.aborted) await removeTemporary(spec.name);
-    await dismissWatchdog();
-    throw error;
-  }
+  const { state, remove } = await startTemporary(spec, { ...options, firstPort: seldomUsedPort() });
   const { entry, waitTimeoutMs } = options;
   const nodes = state.nodes.map(({ id, url }) => ({ id, url }));
   const access = accessTo(state);
@@ -95,7 +84,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     leader: nodes[0] as NodeAddress,
     keyPrefix: '',
     requireRestorable: async () => undefined,
-    close: () => removeTemporary(spec.name).finally(dismissWatchdog),
+    close: remove,
   });
 }
 
