@@ -7,7 +7,7 @@ import type { Context } from './context.ts';
 /** Returns the running containers; null if there are none that fit, or if the user has named another cluster. */
 export async function composeClusterOf(
   context: Context,
-  query: Pick<ComposeQuery, 'fits' | 'timeoutMs'> = {},
+  query: Pick<ComposeQuery, 'fits' | 'timeoutMs' | 'needs'> = {},
 ): Promise<RemoteCluster | null> {
   const { isClusterNamed, out, signal } = context;
   if (isClusterNamed) return null;

@@ -5,6 +5,7 @@
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
 import { accessTo, type Cluster, discover, failoverMsOf, reach } from '../cluster/inspect/cluster-ref.ts';
+import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
@@ -30,6 +31,8 @@ interface Wanted {
   readonly cluster?: Cluster;
   /** Selects one node; by default the leader. */
   readonly selector?: string | undefined;
+  /** The containers of Compose to wait for while they start; by default the selected node. */
+  readonly needs?: NeededNodes;
   /**
    * Returns the time left to find the node and then for a call, in ms. By default, another node gets as long as it may need to
    * take over, and a call has KvClient's own limit.
@@ -43,13 +46,13 @@ interface Wanted {
  * Returns the named cluster; else the default one if it runs; else the running containers of the Compose file; else the stopped
  * default one. Throws `no_cluster`, and for a cluster elsewhere the errors of `discover`.
  */
-export async function clusterOf(context: Context, timeoutMs?: number): Promise<Cluster> {
+export async function clusterOf(context: Context, timeoutMs?: number, needs?: NeededNodes): Promise<Cluster> {
   if (context.remote !== null) return discover(context.remote, timeoutMs);
   if (context.isClusterNamed) return loadState(context.clusterName);
   const state = readState(clusterPaths(context.clusterName));
   if (state !== null && !(await isStopped(state))) return state;
   const { composeClusterOf } = await import('./compose-target.ts');
-  const containers = await composeClusterOf(context, { timeoutMs });
+  const containers = await composeClusterOf(context, { timeoutMs, needs });
   return containers ?? loadState(context.clusterName);
 }
 
@@ -72,8 +75,8 @@ async function isStopped(cluster: ClusterState): Promise<boolean> {
  * node does not run; `usage` if the selector does not mean exactly one node; `unreachable` for a node elsewhere.
  */
 export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promise<TargetNode> {
-  const { selector = 'leader', left, readFrom } = wanted;
-  const cluster = wanted.cluster ?? (await clusterOf(context, left?.()));
+  const { selector = 'leader', left, readFrom, needs = neededFor(selector) } = wanted;
+  const cluster = wanted.cluster ?? (await clusterOf(context, left?.(), needs));
   let node: TargetNode['node'];
   try {
     node = selector === 'leader' ? await leaderNode(context, cluster, left?.()) : await selectedNode(cluster, selector);
@@ -84,6 +87,10 @@ export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promi
   // The leader has just responded.
   if (selector !== 'leader') await requireReachable(cluster, node.id);
   return { cluster, node, client: clientOf(cluster, left?.()) };
+}
+
+function neededFor(selector: string): NeededNodes {
+  return selector === 'leader' ? 'leader' : { node: selector };
 }
 
 async function leaderNode(context: Context, cluster: Cluster, timeoutMs: number | undefined): Promise<TargetNode['node']> {

@@ -4,14 +4,12 @@
  */
 import { performance } from 'node:perf_hooks';
 import type { ParityRow } from '../../src/cluster/model/parity-schema.ts';
-import { compareDigests, compareReplicas, type Replicas } from '../../src/cluster/parity/compare-replicas.ts';
+import { compareReplicas, type Replicas } from '../../src/cluster/parity/compare-replicas.ts';
 import { type BenchmarkCluster, median, withCluster, writeKeys } from './cluster.ts';
 
 const KEYS = 100_000;
 const ROUNDS = 5;
 const GOAL_RATIO = 20;
-
-type Compare = typeof compareDigests;
 
 for (const store of ['sqlite', 'memory'] as const) {
   await withCluster({ followers: 2, quorum: 2, delay: '0', store }, (cluster) => measure(store, cluster));
@@ -22,19 +20,19 @@ async function measure(store: string, cluster: BenchmarkCluster): Promise<void> 
   const [leader, ...followers] = state.nodes as [(typeof state.nodes)[number], ...typeof state.nodes];
   const replicas: Replicas = { leader, followers };
   await writeKeys(cluster, 0, KEYS);
-  while (!(await compareDigests(client, replicas)).every(({ compared_by }) => compared_by === 'digest'));
+  while (!(await compareReplicas(client, replicas, { maxRows: 0 })).every(({ compared_by }) => compared_by === 'digest'));
   const times = { digests: [] as number[], rows: [] as number[] };
-  const timed = async (compare: Compare, expected: ParityRow['compared_by']) => {
+  const timed = async (maxRows: number, expected: ParityRow['compared_by']) => {
     const startMs = performance.now();
-    const rows = await compare(client, replicas);
+    const rows = await compareReplicas(client, replicas, { maxRows });
     const ms = performance.now() - startMs;
     if (rows.some(({ status, compared_by }) => status !== 'match' || compared_by !== expected))
       throw new Error(`expected replicas that match by ${expected}, got ${JSON.stringify(rows)}`);
     return ms;
   };
   for (let round = 0; round < ROUNDS; round += 1) {
-    times.digests.push(await timed(compareDigests, 'digest'));
-    times.rows.push(await timed(compareReplicas, 'rows'));
+    times.digests.push(await timed(0, 'digest'));
+    times.rows.push(await timed(KEYS, 'rows'));
   }
   const [digests, rows] = [median(times.digests), median(times.rows)];
   const ratio = rows / digests;

@@ -75,7 +75,7 @@ function staleRows({ stale_reads }: RunResult): FlatRow[] {
 
 function parityRows({ parity }: RunResult): FlatRow[] {
   return parity.flatMap(({ step, moment, at_ms, rows }) =>
-    rows.map(({ keys, reasons, compared_by, compared_keys, altered, why, ...row }) => ({
+    rows.map(({ keys, reasons, compared_by, compared_keys, unverified_keys, altered, why, ...row }) => ({
       step,
       moment,
       at_ms,

@@ -89,7 +89,7 @@ async function runningCluster(context: Context, options: ClusterChoiceOptions): 
   const state = readState(clusterPaths(context.clusterName));
   const local = state !== null && (await isRunning(state)) ? state : null;
   const fits = (shape: ComposeShape): boolean => differencesOf({ ...shape, target: 'remote' }, options).length === 0;
-  const containers = local === null ? await composeClusterOf(context, { fits }) : null;
+  const containers = local === null ? await composeClusterOf(context, { fits, needs: 'all' }) : null;
   if (containers === null) await noteUnusedContainers(context);
   return local ?? containers;
 }

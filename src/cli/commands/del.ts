@@ -11,7 +11,7 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: WriteCommandOptions, key: string): Promise<void> {
   const { quorum, timeout, ifVersion } = options;
   const left = countdown(timeout);
-  const chosen = await targetNodeOf(context, { left });
+  const chosen = await targetNodeOf(context, { left, needs: { quorum: options.quorum } });
   const answer = await timedWrite(context, chosen, { key, quorum, left }, ({ client, node }) =>
     client.del(node.url, key, { quorum, ifVersion, timeoutMs: left() }),
   );

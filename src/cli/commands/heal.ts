@@ -19,7 +19,7 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, _options: object, selectors: readonly string[]): Promise<void> {
-  const cluster = await clusterOf(context);
+  const cluster = await clusterOf(context, undefined, 'all');
   const groups = await resolveGroups(cluster, selectors);
   const outcome = await context.out.step('healing partitions', () => heal(cluster, groups));
   if (outcome.unreached.length > 0) {

@@ -43,7 +43,7 @@ export async function run(context: Context, options: PartitionOptions, selectors
     const outcomes = await context.out.step(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids));
     return context.out.result(faultResult(name, outcomes, `undo: ${suggest('heal', optionOf(state))}`));
   }
-  const cluster = await clusterOf(context);
+  const cluster = await clusterOf(context, undefined, 'all');
   const groups = await resolveGroups(cluster, selectors);
   const change = options.oneWay ? 'one-way' : 'cut';
   const outcome = await context.out.step(`cutting ${selectors.join(' from ')}`, () => partition(cluster, groups, { change }));

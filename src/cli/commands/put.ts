@@ -60,7 +60,7 @@ export async function run(context: Context, options: PutOptions, key?: string, v
   // Another node may lead by the time that the user has typed the value.
   const valueText = typed ?? jsonText(context, await readStdin(context, await clusterOf(context)), isString);
   const left = countdown(timeout);
-  const chosen = await targetNodeOf(context, { left });
+  const chosen = await targetNodeOf(context, { left, needs: { quorum: options.quorum } });
   const answer = await timedWrite(context, chosen, { key, quorum, left }, ({ client, node }) =>
     client.put(node.url, key, valueText, { quorum, ifVersion, timeoutMs: left() }),
   );

@@ -17,7 +17,7 @@ import { DEFAULT_TIMEOUT_MS } from '../../store/client/kv-client.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
 import { whyStuck } from './leader.ts';
-import { askNodes } from './leader-rules.ts';
+import { askNodes, newestOf } from './leader-rules.ts';
 
 /** The names that Compose looks for. */
 const FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
@@ -82,7 +82,12 @@ export function runningIn({ containers }: UserProject): RunningContainer[] {
   return containers.filter((container): container is RunningContainer => container.process === 'running' && container.url !== null);
 }
 
+/** The nodes that a command waits for: the leader, all nodes, one node, or those of a write, by default with the cluster's quorum. */
+export type NeededNodes = 'leader' | 'all' | { readonly node: string } | { readonly quorum: number | undefined };
+
 export interface ComposeQuery {
+  /** By default the leader. */
+  readonly needs?: NeededNodes | undefined;
   readonly signal: AbortSignal;
   readonly fits?: ((shape: ComposeShape) => boolean) | undefined;
   /** Limits the wait for nodes that are starting or slow. */
@@ -106,9 +111,11 @@ async function observeProject(directory: string, query: ComposeQuery): Promise<O
   }
   const [project] = projects;
   if (project === undefined || runningIn(project).length === 0) return null;
-  const answers = await askNodes(runningIn(project), { timeoutMs: Math.min(timeoutMs, REMOTE_RESPONSE_TIMEOUT_MS), signal });
+  const areEnough = (answers: readonly NodeStatus[]): boolean => hasNeededNodes({ project, answers }, query);
+  const ask = (withinMs: number): Promise<NodeStatus[]> => askNodes(runningIn(project), { timeoutMs: withinMs, signal }, areEnough);
+  const answers = await ask(Math.min(timeoutMs, REMOTE_RESPONSE_TIMEOUT_MS));
   if (answers.length > 0 || timeoutMs <= REMOTE_RESPONSE_TIMEOUT_MS || signal.aborted) return { project, answers };
-  return { project, answers: await askNodes(runningIn(project), { timeoutMs: timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS, signal }) };
+  return { project, answers: await ask(timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS) };
 }
 
 /**
@@ -118,10 +125,8 @@ async function observeProject(directory: string, query: ComposeQuery): Promise<O
 export async function findComposeCluster(directory: string, query: ComposeQuery): Promise<RemoteCluster | null> {
   const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
   const isFinal = (observed: Observation | null): boolean => {
-    if (observed === null || !isStarting(observed)) return true;
-    // A command with a timeout must not spend it on followers that it does not need.
-    if (query.timeoutMs !== undefined && observed.answers.some(acceptsWrites)) return true;
-    onWait?.(`${observed.answers.length} of ${runningIn(observed.project).length} nodes respond`);
+    if (observed === null || hasNeededNodes(observed, query) || !isStarting(observed)) return true;
+    onWait?.(describeProgress(observed));
     return false;
   };
   const observed = await pollFor(() => observeProject(directory, query), isFinal, { ...POLLING, withinMs, signal });
@@ -130,7 +135,7 @@ export async function findComposeCluster(directory: string, query: ComposeQuery)
   const { project, answers } = observed;
   const { name, command, containers } = project;
   const running = runningIn(project);
-  if (isStarting(observed) && !answers.some(({ phase }) => phase === 'open')) {
+  if (!hasNeededNodes(observed, query) && isStarting(observed) && !answers.some(({ phase }) => phase === 'open')) {
     const finding = `the containers of Compose project "${name}" are still starting`;
     throw new KvctlError('unreachable', `${finding}: try again, or see \`${command} logs\``);
   }
@@ -158,10 +163,32 @@ export async function findComposeCluster(directory: string, query: ComposeQuery)
   };
 }
 
+/** Returns true if a response of the other nodes would not change what the command can do. */
+function hasNeededNodes({ project, answers }: Observation, { needs = 'leader' }: ComposeQuery): boolean {
+  if (needs === 'all') return false;
+  if (needs !== 'leader' && 'node' in needs && !answers.some(({ node }) => node === needs.node)) return false;
+  const quorum = needs !== 'leader' && 'quorum' in needs ? needs.quorum : 0;
+  if (answers.some((answer) => acceptsWrites(answer, quorum))) return true;
+  const lastLeader = newestOf(answers)?.leader;
+  const isLeaderDown = project.containers.some(({ id, process }) => id === lastLeader && process !== 'running');
+  return isLeaderDown && answers.length >= majorityOf(project.containers.length);
+}
+
+function describeProgress(observed: Observation): string {
+  const { project, answers } = observed;
+  const silent = silentIn(observed).map(({ id }) => id);
+  const progress = `${answers.length} of ${runningIn(project).length} nodes respond`;
+  return silent.length === 0 || answers.length === 0 ? progress : `${progress}, but not ${silent.join(', ')}`;
+}
+
+function silentIn({ project, answers }: Observation): RunningContainer[] {
+  return runningIn(project).filter(({ id }) => !answers.some(({ node }) => node === id));
+}
+
 /** Returns true if a container is new, and not all running nodes respond, or a node that can lead them does not reach them yet. */
 function isStarting({ project, answers }: Observation): boolean {
   const running = runningIn(project);
-  const silent = running.filter(({ id }) => !answers.some(({ node }) => node === id));
+  const silent = silentIn({ project, answers });
   const ageMs = Date.now() - Math.max(...(silent.length > 0 ? silent : running).map(({ startedAt }) => startedAt));
   if (silent.length > 0) return ageMs < START_MS;
   if (answers.some(({ cut_from: cut = [], failure }) => cut.length > 0 || failure)) return false;
@@ -177,7 +204,7 @@ function isStarting({ project, answers }: Observation): boolean {
   return answers.filter(({ role }) => role === 'leader').some(isConnecting);
 }
 
-function acceptsWrites({ phase, replicas, write_quorum: quorum }: NodeStatus): boolean {
+function acceptsWrites({ phase, replicas, write_quorum }: NodeStatus, quorum = write_quorum): boolean {
   return phase === 'open' && replicas.filter(({ is_up: isUp }) => isUp).length >= quorum;
 }
 

@@ -52,6 +52,8 @@ export const parityRowSchema = z.object({
   compared_by: z.enum(['digest', 'rows', 'trace', 'position', 'acks']).nullable(),
   /** Number of keys at the leader that were compared; absent if it is unknown, and in runs of older versions. */
   compared_keys: count.optional(),
+  /** Number of keys that differ because they were written after the comparison began; absent if there are none. */
+  unverified_keys: count.optional(),
   /** Nodes whose rows do not fit the digest that they keep of them: the rows were changed on disk. Only known from `rows`. */
   altered: z.array(z.string()),
 });

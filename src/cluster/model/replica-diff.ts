@@ -22,8 +22,23 @@ const FAULTS: Readonly<Record<KeyDifferenceKind, ParityReason['reason']>> = {
   corrupt: 'corruption',
 };
 
-/** The difference in one key; null if there is none, or if the key was written between the two dumps. */
-type KeyDifference = { readonly difference: KeyDifferenceKind; readonly isLag: boolean } | null;
+/** `rewritten`: the key has changed since the comparison began, so it is not verified. */
+export type Verdict = 'lag' | 'fault' | 'rewritten';
+
+/** How a key differs, with the verdict that follows from the two dumps alone. */
+interface Finding {
+  readonly kind: KeyDifferenceKind;
+  readonly verdict: Verdict;
+}
+
+export interface KeyDifference extends Finding {
+  readonly node: string;
+  readonly key: string;
+  readonly leaderRow: ComparedRow | undefined;
+}
+
+/** Returns the final verdict, for a caller that has observed more than the dumps. */
+export type Judge = (difference: KeyDifference) => Verdict;
 
 /** The versions that decide whether a difference is lag. */
 interface Positions {
@@ -72,8 +87,11 @@ export class ReplicaComparison {
   /** The differences that are lag, and those that are errors: their number, and the first `MAX_REASONS` of them. */
   readonly #lagging = { count: 0, reasons: [] as ParityReason[] };
   readonly #errors = { count: 0, reasons: [] as ParityReason[] };
+  readonly #judge: Judge;
+  #unverified = 0;
 
-  constructor(leader: DumpHeader, follower: DumpHeader) {
+  constructor(leader: DumpHeader, follower: DumpHeader, judge: Judge = ({ verdict }) => verdict) {
+    this.#judge = judge;
     this.#follower = follower;
     this.#leaderKeys = leader.count;
     this.#positions = { leaderEpoch: leader.epoch, leaderHead: versionOf(leader.head), watermark: versionOf(follower.watermark) };
@@ -106,7 +124,7 @@ export class ReplicaComparison {
     const status = isWrong ? 'mismatch' : lag;
     const reasons = [...this.#errors.reasons, ...this.#lagging.reasons].slice(0, MAX_REASONS);
     const keys = reasons.slice(0, MAX_KEYS).map(({ key }) => key);
-    const differences = { ...this.#counts, keys, reasons };
+    const differences = { ...this.#counts, keys, reasons, ...(this.#unverified > 0 && { unverified_keys: this.#unverified }) };
     const { node } = this.#follower;
     return { url, node, status, ...differences, compared_by: 'rows', altered: [...altered], compared_keys: this.#leaderKeys };
   }
@@ -114,13 +132,18 @@ export class ReplicaComparison {
   #compare(key: string, leaderRow: ComparedRow | undefined, followerRow: ComparedRow | undefined): void {
     const finding = compareKey(leaderRow, followerRow, this.#positions);
     if (finding === null) return;
-    this.#counts[finding.difference] += 1;
-    const kind = finding.isLag ? this.#lagging : this.#errors;
+    const verdict = this.#judge({ ...finding, node: this.#follower.node, key, leaderRow });
+    if (verdict === 'rewritten') {
+      this.#unverified += 1;
+      return;
+    }
+    this.#counts[finding.kind] += 1;
+    const kind = verdict === 'lag' ? this.#lagging : this.#errors;
     kind.count += 1;
     if (kind.count > MAX_REASONS) return;
     kind.reasons.push({
       key,
-      reason: finding.isLag ? 'lag' : FAULTS[finding.difference],
+      reason: verdict === 'lag' ? 'lag' : FAULTS[finding.kind],
       leader: versionText(leaderRow),
       replica: versionText(followerRow),
     });
@@ -172,26 +195,28 @@ export function parityTotals(rows: readonly ParityRow[]): ParityTotals {
   return totals;
 }
 
-function compareKey(leader: ComparedRow | undefined, follower: ComparedRow | undefined, positions: Positions): KeyDifference {
-  if (leader === undefined) return follower === undefined ? null : judgeNewerVersion(follower.version, positions);
-  if (follower === undefined) return { difference: 'missing', isLag: isInFlight(leader.version, positions) };
+function compareKey(leader: ComparedRow | undefined, follower: ComparedRow | undefined, positions: Positions): Finding | null {
+  if (leader === undefined) return follower === undefined ? null : { kind: 'extra', verdict: judgeNewer(follower.version, positions) };
+  if (follower === undefined) return { kind: 'missing', verdict: judgeLacking(leader.version, positions) };
   const order = compareDumpedVersions(follower.version, leader.version);
-  if (order === 0) return follower.content === leader.content ? null : { difference: 'corrupt', isLag: false };
-  return order < 0 ? { difference: 'stale', isLag: isInFlight(leader.version, positions) } : judgeNewerVersion(follower.version, positions);
+  if (order < 0) return { kind: 'stale', verdict: judgeLacking(leader.version, positions) };
+  if (order > 0) return { kind: 'extra', verdict: judgeNewer(follower.version, positions) };
+  return follower.content === leader.content ? null : { kind: 'corrupt', verdict: 'fault' };
 }
 
 /** Judges a version that is newer than what the leader has for the same key. */
-function judgeNewerVersion(version: DumpedVersion, positions: Positions): KeyDifference {
-  if (version.epoch === positions.leaderEpoch && !isAtMost(version, positions.leaderHead)) return null;
+function judgeNewer(version: DumpedVersion, positions: Positions): Verdict {
+  if (version.epoch === positions.leaderEpoch && !isAtMost(version, positions.leaderHead)) return 'rewritten';
   // A node that is still in an older epoch has writes that it will roll back: docs/protocol.md, "Opening an epoch".
-  return { difference: 'extra', isLag: positions.watermark.epoch < positions.leaderEpoch };
+  return positions.watermark.epoch < positions.leaderEpoch ? 'lag' : 'fault';
 }
 
-function isInFlight(version: DumpedVersion, positions: Positions): boolean {
-  return !isAtMost(version, positions.watermark);
+/** Judges a version of the leader that the follower lacks. */
+function judgeLacking(version: DumpedVersion, { watermark }: Positions): Verdict {
+  return isAtMost(version, watermark) ? 'fault' : 'lag';
 }
 
-function isAtMost(a: DumpedVersion, b: DumpedVersion): boolean {
+export function isAtMost(a: DumpedVersion, b: DumpedVersion): boolean {
   return compareDumpedVersions(a, b) <= 0;
 }
 

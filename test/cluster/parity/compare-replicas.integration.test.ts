@@ -5,11 +5,16 @@
 import { createHash } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
-import { compareDigests, compareReplicas, tryCompareReplicas, waitForParity } from '../../../src/cluster/parity/compare-replicas.ts';
+import { checkParity, tryCheckParity } from '../../../src/cluster/parity/check-parity.ts';
+import { compareReplicas as compareOnce, type Replicas } from '../../../src/cluster/parity/compare-replicas.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { answerJson, type ScriptedPeer, scriptedPeer } from '../../store/client/scripted-peer.ts';
-import { STREAMS } from '../answers.ts';
+import { FOLLOWS, STREAMS } from '../answers.ts';
+
+const { signal } = new AbortController();
+const compareDigests = (client: KvClient, replicas: Replicas) => compareOnce(client, replicas, { maxRows: 0 });
+const compareReplicas = (client: KvClient, replicas: Replicas) => compareOnce(client, replicas, { maxRows: 10 });
 
 interface Content {
   readonly id: string;
@@ -42,7 +47,8 @@ async function node(content: Content, refuse?: Refusal): Promise<Node> {
   const header = { node: id, lineage, epoch: 1, head: version, watermark: version, count: 1, digest };
   const peer = await scriptedPeer(({ target }, response) => {
     if (target === '/health') return answerJson(response, 200, { status: 'ok', role: 'follower', node_id: id, epoch: 1 });
-    if (target === '/admin/replica-status') return answerJson(response, 200, { node: id, epoch: 1, head: version, replicas });
+    if (target === '/status')
+      return answerJson(response, 200, { ...FOLLOWS, node: id, role: 'leader', phase: 'open', head: version, replicas });
     if (target === '/admin/network') return answerJson(response, 200, { seed: 1, writes_since_seed: 0, nodes: links });
     if (refuse !== undefined) return refuse(response);
     const isHeader = target === '/dump?rows=0';
@@ -106,22 +112,21 @@ test('a node that answers, but does not give its data, is unknown and not unreac
       { node: 'n3', status: 'unknown', why: 'no answer in time' },
     ]);
   }
-  expect(await tryCompareReplicas(client, { leader: followers[0] as Node, followers: [leader] })).toMatchObject([
-    { node: 'n2', status: 'unknown' },
-  ]);
+  const { rows } = await tryCheckParity({ client, leader: followers[0] as Node, followers: [leader] }, { withinMs: 0, signal });
+  expect(rows).toMatchObject([{ node: 'n2', status: 'unknown' }]);
 });
 
 test('a dump that opens after the comparison has failed is ended', async () => {
-  const header = await (await fetch(`${(await node({ id: 'n1' })).url}/dump?rows=0`)).text();
+  const text = await (await fetch(`${(await node({ id: 'n1' })).url}/dump?rows=0`)).text();
   const dumpRequested = Promise.withResolvers<ServerResponse>();
-  const leader = await scriptedPeer(({ target }, response) => {
-    if (target.startsWith('/dump')) dumpRequested.resolve(response);
-    else answerJson(response, 500, new KvctlError('storage_failed', 'the disk is full').toBody());
+  const leader = await node({ id: 'n1' }, (response) => {
+    response.write(text);
+    void dumpRequested.promise.then(() => response.end());
   });
-  onTestFinished(() => leader.close());
-  await expect(compareReplicas(clientWithin(600_000), { leader: { id: 'n1', ...leader }, followers: [] })).rejects.toThrow('disk is full');
+  const follower = await node({ id: 'n2' }, dumpRequested.resolve);
+  await expect(compareReplicas(clientWithin(600_000), { leader, followers: [follower] })).rejects.toThrow('0 of the 1 values');
   const dump = await dumpRequested.promise;
-  dump.write(header);
+  dump.write(text.replace('n1', 'n2'));
   await expect.poll(() => dump.closed, { timeout: 10_000 }).toBe(true);
 });
 
@@ -161,10 +166,11 @@ test.each([
   const leader = await leaderThatSays(replicas);
   const client = clientWithin(5_000);
   const followers = Object.keys(replicas).map((id) => ({ id, url: 'http://127.0.0.1:1' }));
-  const settling = await waitForParity({ client, leader, followers }, TIMEOUT_MS, new AbortController().signal, new Set(gone));
+  const settling = await checkParity({ client, leader, followers }, { withinMs: TIMEOUT_MS, signal, gone: new Set(gone) });
   expect(settling.settleMs).toBeNull();
-  const looks = leader.seen.filter(({ target }) => target === '/admin/replica-status').length;
-  expect(looks > 1).toBe(isWaitedFor);
+  // The status is read at the start, once for the wait, and at the end.
+  const looks = leader.seen.filter(({ target }) => target === '/status').length;
+  expect(looks > 3).toBe(isWaitedFor);
 });
 
 const OPEN_LINK = { delay: '0', loss: 0, is_partitioned: false, one_way: null, blocked: 0 };
@@ -188,7 +194,7 @@ test('a follower that responds is waited for although its link is down, as it is
     },
   };
   const cluster = { client: clientWithin(5_000), leader, followers: [follower] };
-  const { rows, settleMs } = await waitForParity(cluster, NO_LIMIT_MS, new AbortController().signal);
+  const { rows, settleMs } = await checkParity(cluster, { withinMs: NO_LIMIT_MS, signal });
   expect(rows.map(({ status }) => status)).toEqual(['match']);
   expect(settleMs).not.toBeNull();
 });
@@ -201,7 +207,7 @@ test.for([
   const leader = await leaderWithLinkDown(link);
   const follower = status === 'lag' ? await node({ id: 'n2' }) : { id: 'n2', url: 'http://127.0.0.1:1' };
   const cluster = { client: clientWithin(5_000), leader, followers: [follower] };
-  const { rows, settleMs } = await waitForParity(cluster, NO_LIMIT_MS, new AbortController().signal);
+  const { rows, settleMs } = await checkParity(cluster, { withinMs: NO_LIMIT_MS, signal });
   expect(rows.map((row) => row.status)).toEqual([status]);
   expect(settleMs).toBeNull();
 });

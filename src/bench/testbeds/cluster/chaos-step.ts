@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeAction } from '../../../cluster/model/action.ts';
-import { type SettleResult, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { type Parity, tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { judgeLocalReads } from '../../../history/local-reads.ts';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -47,7 +47,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   const watching = new AbortController();
   if (step.hasFailover) watchTakeovers(context, history, watching.signal);
   const nemesis = nemesisOf(context, step, history, nowMs);
-  let settling: SettleResult | null = null;
+  let settling: Parity | null = null;
   let error: unknown = null;
   try {
     settling = await disturb(context, step, clients, nemesis);
@@ -86,7 +86,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   return `${faults.filter((fault) => fault.took_effect).length} of ${faults.length} faults took effect`;
 }
 
-function expectParity({ recorder }: StepContext, { step }: ChaosStep, settling: SettleResult | null): void {
+function expectParity({ recorder }: StepContext, { step }: ChaosStep, settling: Parity | null): void {
   const late = (settling?.rows ?? []).filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
   recorder.recordExpectation(step, 'parity==match', late.join(', ') || 'match', late.length === 0);
 }
@@ -122,7 +122,7 @@ function nemesisOf(context: StepContext, step: ChaosStep, history: HistoryFile, 
  * Injects the faults while the clients work, then undoes them and compares the
  * replicas. Returns null if the run was interrupted before that.
  */
-async function disturb(context: StepContext, step: ChaosStep, clients: Clients, nemesis: Nemesis): Promise<SettleResult | null> {
+async function disturb(context: StepContext, step: ChaosStep, clients: Clients, nemesis: Nemesis): Promise<Parity | null> {
   const { cluster, recorder, signal } = context;
   context.progress({ phase: 'acting', text: 'clients begin' });
   clients.begin();
@@ -136,7 +136,7 @@ async function disturb(context: StepContext, step: ChaosStep, clients: Clients, 
   // A failover may replace the leader meanwhile, and then the next one gets the settings.
   await retryUntilLeading(() => context.control.faults.recoverAll(), signal);
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
-  const settling = await waitForParity(cluster, SETTLE_MS, signal);
+  const settling = await tryCheckParity(cluster, { withinMs: SETTLE_MS, signal });
   recorder.recordParity(step.step, context.nowMs(), settling.rows);
   return settling;
 }

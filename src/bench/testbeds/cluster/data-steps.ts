@@ -3,7 +3,7 @@
  * `wait`, and `parity`. The results of the comparisons go to the recorder.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { tryCompareReplicas, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { pollFor, sleep } from '../../../io/wait.ts';
@@ -117,10 +117,7 @@ async function look({ cluster, control }: StepContext, client: KvClient, selecto
 export async function runParityStep(context: StepContext, { step, withinMs }: ParityStep): Promise<StepOutcome> {
   const { cluster, signal, recorder, control } = context;
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
-  const rows =
-    withinMs === null
-      ? await tryCompareReplicas(cluster.client, cluster)
-      : (await waitForParity(cluster, withinMs, signal, control.faults.unableToFollow)).rows;
+  const { rows } = await tryCheckParity(cluster, { withinMs: withinMs ?? 0, signal, gone: control.faults.unableToFollow });
   recorder.recordParity(step, context.nowMs(), rows);
   const unequal = rows.filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
   if (withinMs !== null) recorder.recordExpectation(step, 'parity==match', unequal.join(', ') || 'match', unequal.length === 0);

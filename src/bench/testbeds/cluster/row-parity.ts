@@ -9,7 +9,7 @@
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
-import { tryCompareReplicas, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { QuorumResult } from '../../analysis/result-schema.ts';
@@ -49,16 +49,20 @@ export function settleTimeoutMs(delays: ReadonlyMap<string, Distribution>): Ms {
   return SETTLE_MS + Math.max(0, ...[...delays.values()].map((distribution) => quantileOf(distribution, 0.9999)));
 }
 
-export async function readReplicas({ cluster, nowMs }: StepContext): Promise<ReplicaReading> {
+export async function readReplicas({ cluster, control, signal, nowMs }: StepContext): Promise<ReplicaReading> {
   const beganMs = nowMs();
-  const rows = await tryCompareReplicas(cluster.client, cluster);
+  const { rows } = await tryCheckParity(cluster, { withinMs: 0, signal, gone: control.faults.unableToFollow });
   return { rows, beganMs, endedMs: nowMs() };
 }
 
 export async function readWhenInSync(context: StepContext, delays: ReadonlyMap<string, Distribution>): Promise<FinalReading> {
   const { cluster, control, signal, nowMs } = context;
   const beganMs = nowMs();
-  const { rows, settleMs } = await waitForParity(cluster, settleTimeoutMs(delays), signal, control.faults.unableToFollow);
+  const { rows, settleMs } = await tryCheckParity(cluster, {
+    withinMs: settleTimeoutMs(delays),
+    signal,
+    gone: control.faults.unableToFollow,
+  });
   return { rows, endedMs: nowMs(), inSyncMs: settleMs === null ? null : beganMs + settleMs };
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
-import { waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { sleepUntil } from '../../../io/clock.ts';
@@ -50,7 +50,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     }
   };
   await Promise.all(Array.from({ length: writersOf(step) }, (_, place) => writer(place)));
-  await waitForParity(cluster, settleTimeoutMs(found.delays), signal, control.faults.unableToFollow);
+  await tryCheckParity(cluster, { withinMs: settleTimeoutMs(found.delays), signal, gone: control.faults.unableToFollow });
   if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(found.quorum);
   const trace = isOfDatabase
     ? reads.map(({ version }) => constantTrace(version, quorum, found.up))

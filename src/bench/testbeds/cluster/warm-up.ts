@@ -1,6 +1,6 @@
 /** Sends the initial warm-up of a cluster, as plan/warm-up.ts has planned it. */
 
-import { waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { assert } from '../../../lib/assert.ts';
 import type { ReplicaStatus } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -57,7 +57,7 @@ export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun): P
   try {
     if (keepsDelays) await send({ writes, connections: Math.max(concurrency, CONNECTIONS_WITH_DELAYS), requestQuorum: 0 });
     else await sendRounds(cluster, { writes, quorum, signal }, send);
-    await waitForParity(cluster, settleTimeoutMs(delays), signal);
+    await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays), signal });
   } finally {
     if (!keepsDelays) await client.setNetwork(leader.url, before);
   }
