@@ -232,3 +232,6 @@ function kindOf(code: ErrorCode): ErrorKind | undefined {
   if (code in INTERNAL_ERRORS) return INTERNAL_ERRORS[code as InternalErrorCode];
   return undefined;
 }
+
+/** The errors of a node that does not lead, or does not yet. */
+export const NOT_LEADING_ERRORS: ReadonlySet<string | null> = new Set(['not_leader', 'not_open', 'deposed', 'draining']);

@@ -68,6 +68,14 @@ export function nodeCommands({ home, names }: CliFixture): Commands {
         });
       },
     }),
+    'wait-for-writes': command({
+      args: { id: text },
+      run: async ({ id }) => {
+        const count = async () => (await client.network(nodes.nodeOf(id).url)).writes_since_seed;
+        const before = await count();
+        await until(`${id} takes two more writes`, async () => (await count()) >= before + 2);
+      },
+    }),
     'other-client': command({
       options: { quorum: number, 'n3-delay': text },
       run: async ({ quorum, 'n3-delay': delay }) => {
@@ -77,7 +85,7 @@ export function nodeCommands({ home, names }: CliFixture): Commands {
     }),
     'abandon-run': command({
       run: async () => {
-        await openRunningCluster(loadState('default', home.path));
+        await openRunningCluster(loadState('default', home.path), new AbortController().signal, () => undefined);
         changeClusterState(home.path, ({ run }) => (run === undefined ? {} : { run: { ...run, start_time: 'before' } }));
       },
     }),

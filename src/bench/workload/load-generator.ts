@@ -12,6 +12,7 @@
 import { setImmediate as immediate } from 'node:timers/promises';
 import { sleepUntil } from '../../io/clock.ts';
 import { sleep } from '../../io/wait.ts';
+import { NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type LoadClient, type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
@@ -78,8 +79,6 @@ export interface LoadOutcome {
 
 /** Pause after a request that got no response or reached a node that does not lead. It prevents a busy loop of failures. */
 const FAILURE_BACKOFF_MS = 20;
-/** The errors of a node that does not lead, or does not yet. */
-export const NOT_LEADING_ERRORS: ReadonlySet<string | null> = new Set(['not_leader', 'not_open', 'deposed', 'draining']);
 /** How often an unused connection checks whether the ramp needs it now. */
 const RAMP_STEP_MS = 10;
 /** Number of overdue requests that an open loop sends before it lets the event loop process responses. */

@@ -4,6 +4,7 @@ import type { ClusterChoice } from '../../bench/plan/plan.ts';
 import type { Experiment } from '../../bench/run-experiment.ts';
 import { openRunningCluster, restoreAfterKilled, viewRunningCluster } from '../../bench/testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
+import { waitForOtherBenchmark } from '../../cluster/admin/settings-lease.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
@@ -38,6 +39,12 @@ interface ChosenCluster extends Pick<Experiment, 'openTestbed'> {
 export async function chooseCluster(context: Context, options: ClusterChoiceOptions, isForecast = false): Promise<ChosenCluster> {
   const cluster = await runningCluster(context, options);
   if (cluster === null) return temporaryCluster(context, options);
+  if (!isForecast) {
+    requireFit(cluster, options);
+    // The plan must begin with the user's settings, and the cluster may have changed after a wait.
+    const hasWaited = await waitForOtherBenchmark(cluster, context.signal, (text) => context.out.note(text));
+    if (hasWaited) return chooseCluster(context, options);
+  }
   const isNamed = context.remote !== null || context.clusterName !== DEFAULT_NAME;
   try {
     return await useRunning(context, cluster, options, isForecast);
@@ -62,7 +69,7 @@ async function useRunning(context: Context, cluster: Cluster, options: ClusterCh
     cluster: { kind: 'running', view },
     seed: options.seed ?? view.seed,
     delay: options.delay === undefined ? null : parseDelayOption(options.delay),
-    openTestbed: (plan) => ClusterTestbed.open(plan, () => openRunningCluster(cluster)),
+    openTestbed: (plan) => ClusterTestbed.open(plan, () => openRunningCluster(cluster, context.signal, (text) => context.out.note(text))),
   };
 }
 

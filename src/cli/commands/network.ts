@@ -10,7 +10,7 @@ import type { NetworkRequest, NetworkResponse } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, parsedBy, share, usage } from '../options/parsers.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
-import { warnOfKilledRun } from '../views/killed-run.ts';
+import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settings.ts';
 
 interface NetworkOptions {
   readonly delay?: DelayPlan;
@@ -47,6 +47,7 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
   }
   const selected = await selectedFollowers(target, options.node, Object.keys(before.nodes));
   const change = changeOf(options, selected);
+  noteRunningBenchmark(context, target.cluster);
   if (change === null) {
     await warnOfKilledRun(context, target.cluster);
     return context.out.result({ table: () => show(context, before, selected), json: { leader: node.id, ...before }, rows: rowsOf(before) });

@@ -12,7 +12,7 @@ import { quorumCurl } from '../../store/api/curl.ts';
 import type { Context } from '../context.ts';
 import { examples, integer } from '../options/parsers.ts';
 import { targetNodeOf } from '../target.ts';
-import { warnOfKilledRun } from '../views/killed-run.ts';
+import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settings.ts';
 
 interface QuorumOptions {
   readonly force?: boolean;
@@ -52,6 +52,7 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   const promotion = promotionOf(write_quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
   const useless = k === undefined || failoverMsOf(cluster) === 0 ? null : failoverWarning(write_quorum, followers);
   if (useless !== null) context.out.warn(useless);
+  noteRunningBenchmark(context, target.cluster);
   if (k === undefined) await warnOfKilledRun(context, cluster);
   const change = k === undefined ? `quorum ${write_quorum}` : describeChange(previous, k);
   const caveat = quorumCaveat(storeOf(cluster), write_quorum);

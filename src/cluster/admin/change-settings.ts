@@ -5,8 +5,7 @@
  * change of the network is made at the leader, sent to the other nodes, one of which may lead next, and recorded in the state
  * file for nodes that are restarted.
  *
- * While a benchmark uses the cluster, the member `run` of the state file has the settings that the benchmark restores at its end. A
- * change by the user is recorded there, too, so that it outlasts the benchmark.
+ * A change during a benchmark is also recorded in the backup that the benchmark restores at its end (backup-store.ts).
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -20,9 +19,9 @@ import { accessTo, type Cluster, storeOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
 import { decodeLinks, encodeLinks, type Settings, settingsWith, withLinks } from '../spec/runtime-settings.ts';
 import { specDelays } from '../spec/spec.ts';
-import { type LockOptions, withLock } from '../state/lock.ts';
-import { clusterPaths } from '../state/paths.ts';
-import { type ClusterState, isRunAlive, loadState, type NodeAddress, withLeader, writeState } from '../state/state-file.ts';
+import { type ClusterState, idsIn, loadState, type NodeAddress, type SettingsBackup, withLeader } from '../state/state-file.ts';
+import { benchmarkPid, updateBackup, withSettingsLock } from './backup-store.ts';
+import { changeState } from './change-state.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
 /** The cluster, the node that the change is made at, and a client for both. */
@@ -33,8 +32,6 @@ export interface ChangeTarget {
   readonly signal: AbortSignal;
 }
 
-/** A change that has succeeded waits this long for the lock of the state file. After that it is not recorded. */
-const LOCK_TIMEOUT_MS = 1_000;
 /** Timeout for sending a follower a change that the leader has made already. */
 const FOLLOWER_TIMEOUT_MS = 2_000;
 
@@ -43,22 +40,29 @@ export interface Recorded {
   readonly warning: string | null;
 }
 
+interface QuorumChange {
+  readonly write_quorum: number;
+  readonly previous: number;
+}
+
+interface ChangedNetwork extends Recorded {
+  readonly answer: NetworkResponse;
+}
+
 /** Throws the node's error. If too few nodes respond, a hint is added to it. */
 export async function changeQuorum(
   { cluster, client, node, signal }: ChangeTarget,
   quorum: number,
   isForced = false,
-): Promise<{ readonly write_quorum: number; readonly previous: number }> {
-  const answer = await client
-    .setQuorum(node.url, quorum, isForced ? { force: true } : {})
-    .catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
-  // The stored quorum takes precedence over this note, except after the end of a gateway that an earlier version has started.
-  await changeState(cluster, { signal }, (state) => ({
-    ...state,
-    spec: { ...state.spec, quorum },
-    ...(state.run === undefined ? {} : { run: { ...state.run, quorum } }),
-  }));
-  return answer;
+): Promise<QuorumChange> {
+  const change = async (): Promise<QuorumChange> => {
+    const answer = await client.setQuorum(node.url, quorum, isForced ? { force: true } : {});
+    await updateBackup(cluster, ({ typed_quorums: typed = [] }) => ({ quorum, typed_quorums: [...typed, quorum] }));
+    // The stored quorum takes precedence over this note, except after the end of a gateway that an earlier version has started.
+    await changeState(cluster, { signal }, (state) => ({ ...state, spec: { ...state.spec, quorum } }));
+    return answer;
+  };
+  return withSettingsLock(cluster, change, signal).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
 }
 
 /**
@@ -80,35 +84,49 @@ export async function promote(
   const response = await client.promote(node.url, request).catch(async (error: unknown) => {
     throw error instanceof KvctlError ? await (await import('../inspect/advice.ts')).withRefinedSteps(error, cluster) : error;
   });
-  if (request.dry_run || cluster.target === 'remote') return { response, warning: null };
+  if (request.dry_run) return { response, warning: null };
+  const { quorum } = request;
+  if (quorum !== undefined) await withSettingsLock(cluster, () => updateBackup(cluster, () => ({ quorum })));
+  if (cluster.target === 'remote') return { response, warning: null };
   const failure = await changeState(cluster, { signal }, (state) =>
-    withLeader({ ...state, spec: { ...state.spec, quorum: request.quorum ?? state.spec.quorum } }, response.node),
+    withLeader({ ...state, spec: { ...state.spec, quorum: quorum ?? state.spec.quorum } }, response.node),
   );
   // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
   if (!isDatabase(cluster.spec.store)) {
-    const state = loadState(cluster.name);
-    if (!isRunAlive(state)) await sendRecorded(state, [node.id], ['links']);
+    await withSettingsLock(cluster, async () => {
+      if (benchmarkPid(cluster) === null) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
+    });
   }
   return { response, warning: warningOf('the new leader could not be recorded', failure) };
 }
 
 /** Changes the network between the leader and its followers. */
-export async function changeNetwork(
-  { cluster, client, node: leader, signal }: ChangeTarget,
-  request: NetworkRequest,
-): Promise<{ readonly answer: NetworkResponse } & Recorded> {
-  const answer = await client.setNetwork(leader.url, request);
-  const failure = await changeState(cluster, { signal }, (state) => withNetworkChange(state, request, answer));
-  const warning = warningOf('nodes that are started again will have the old network', failure);
+export function changeNetwork({ cluster, client, node: leader, signal }: ChangeTarget, request: NetworkRequest): Promise<ChangedNetwork> {
+  const change = async (): Promise<ChangedNetwork> => {
+    const answer = await client.setNetwork(leader.url, request);
+    await updateBackup(cluster, (backup) => networkAfter(backup, request));
+    const failure = await changeState(cluster, { signal }, (state) => withNetworkChange(state, request, answer));
+    await sendToFollowers(cluster, leader, (id) => requestForFollower(id, request, answer));
+    return { answer, warning: warningOf('nodes that are started again will have the old network', failure) };
+  };
+  return withSettingsLock(cluster, change, signal);
+}
+
+/** Changes the network at each follower that responds, because one of them may lead next. */
+export async function sendToFollowers(cluster: Cluster, leader: NodeAddress, requestFor: (id: string) => NetworkRequest): Promise<void> {
   // A database has one process for all links.
-  if (isDatabase(storeOf(cluster))) return { answer, warning };
-  const followerClient = new KvClient({ ...accessTo(cluster), timeoutMs: FOLLOWER_TIMEOUT_MS });
-  const send = ({ id, url }: Cluster['nodes'][number]) => followerClient.setNetwork(url, requestForFollower(id, request, answer));
+  if (isDatabase(storeOf(cluster))) return;
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: FOLLOWER_TIMEOUT_MS });
   // Skip stopped nodes: another program may have their ports, and they get the settings when they are started or promoted.
   const observed = cluster.target === 'remote' ? [] : await observeNodes(cluster);
-  const down = observed.filter(({ state }) => state === 'stopped').map(({ node }) => node.id);
-  await Promise.allSettled(cluster.nodes.filter(({ id }) => id !== leader.id && !down.includes(id)).map(send));
-  return { answer, warning };
+  const skipped = [leader.id, ...idsIn(observed, 'stopped')];
+  const followers = cluster.nodes.filter(({ id }) => !skipped.includes(id));
+  await Promise.allSettled(followers.map(({ id, url }) => client.setNetwork(url, requestFor(id))));
+}
+
+function networkAfter(backup: SettingsBackup, request: NetworkRequest): Partial<SettingsBackup> {
+  const { links } = withLinks({ links: decodeLinks(backup.links) }, request.nodes ?? {});
+  return { seed: request.seed ?? backup.seed, links: encodeLinks(links), network_changes: (backup.network_changes ?? 0) + 1 };
 }
 
 /**
@@ -122,9 +140,7 @@ function withNetworkChange(state: ClusterState, request: NetworkRequest, ofLeade
   const userSeed = state.run?.seed ?? ofLeader.seed;
   const settings = withLinks(withLinks(recordedSettings(state), userLinks), request.nodes ?? {});
   const seed = request.seed ?? userSeed;
-  const changed = withNetwork(state, settings, seed);
-  if (state.run === undefined) return changed;
-  return { ...changed, run: { ...state.run, seed, links: encodeLinks(settings.links) } };
+  return withNetwork(state, settings, seed);
 }
 
 /**
@@ -216,27 +232,6 @@ function withNetwork({ loss: _, ...state }: ClusterState, settings: Settings, se
     spec: { ...state.spec, delay, seed },
     ...(lossy.length === 0 ? {} : { loss: Object.fromEntries(lossy) }),
   };
-}
-
-/**
- * Changes the state file, and returns null. If that fails, it returns the error's message: on a full disk, for example, or if another
- * command holds the lock for longer than `timeoutMs`. The next start then uses the old setting.
- */
-export async function changeState(
-  cluster: Cluster,
-  options: Pick<LockOptions, 'signal' | 'timeoutMs'>,
-  change: (state: ClusterState) => ClusterState,
-): Promise<string | null> {
-  if (cluster.target === 'remote') return null;
-  const paths = clusterPaths(cluster.name);
-  try {
-    await withLock(paths.lock, { doing: 'kvctl', timeoutMs: LOCK_TIMEOUT_MS, ...options }, async () => {
-      writeState(paths, change(loadState(cluster.name)));
-    });
-    return null;
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  }
 }
 
 function warningOf(consequence: string, failure: string | null): string | null {

@@ -3,6 +3,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import type { NodeAddress } from '../state/state-file.ts';
+import type { SettingsLease } from './settings-lease.ts';
 
 export interface ControlledCluster {
   readonly name: string;
@@ -11,6 +12,8 @@ export interface ControlledCluster {
   readonly nodes: readonly NodeAddress[];
   /** The last known leader. `LeaderTracker` updates it. */
   leader: NodeAddress;
+  /** Present for a cluster that was running before, whose settings belong to its user. */
+  readonly lease?: SettingsLease;
   /** True for a cluster elsewhere, some of whose nodes may be unreachable from here. */
   readonly isRemote?: boolean | undefined;
   /** The program that a restarted node runs, if it is not kvctl's node. */

@@ -45,8 +45,9 @@ export class DesiredSettings {
 
   /** Returns the previous quorum, once writes need the new one. */
   async setQuorum(quorum: number, isForced = false): Promise<number> {
-    const { access, leader } = this.#cluster;
+    const { access, leader, lease } = this.#cluster;
     this.record({ kind: 'quorum', quorum });
+    if (lease !== undefined) return lease.setQuorum(quorum);
     return setMeasuredQuorum(new KvClient({ ...access, timeoutMs: QUORUM_TIMEOUT_MS }), leader.url, quorum, isForced);
   }
 

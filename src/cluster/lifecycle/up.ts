@@ -5,11 +5,12 @@
  */
 
 import { KvctlError } from '../../lib/errors.ts';
-import { sendSettingsAfterStart, setSpecQuorum } from '../admin/change-settings.ts';
+import { recordedSettings, sendSettingsAfterStart, setSpecQuorum } from '../admin/change-settings.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
+import { encodeLinks } from '../spec/runtime-settings.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import { withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
@@ -84,9 +85,21 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
     if (existing !== null) await (await driverOf(existing)).release(existing, paths, shouldPurge);
     if (shouldPurge) discard(paths);
     const owner = existing?.owner?.is_exclusive && isOwnerAlive(existing) ? existing.owner : options.owner;
-    const state = await startCluster({ spec, reused, paths, isQuorumExplicit, deadlineMs }, { ...options, owner });
+    const state = await startCluster(
+      { spec, reused: reused && withRequestedBackup(reused, spec, isQuorumExplicit), paths, isQuorumExplicit, deadlineMs },
+      { ...options, owner },
+    );
     return { state, isAlreadyRunning: false, stopped: [], paused: [] };
   });
+}
+
+/** The options of this start outlast a benchmark that has not restored its backup yet. */
+function withRequestedBackup(state: ClusterState, spec: ClusterSpec, isQuorumExplicit: boolean): ClusterState {
+  if (state.run === undefined) return state;
+  const quorum = isQuorumExplicit ? spec.quorum : state.run.quorum;
+  const isSameDelay = spec.delay === state.spec.delay;
+  const links = isSameDelay ? state.run.links : encodeLinks(recordedSettings({ ...state, spec }).links);
+  return { ...state, run: { ...state.run, quorum, links, seed: spec.seed } };
 }
 
 interface ClusterStart {

@@ -113,13 +113,13 @@ export function linkChanges(change: Pick<NetworkChange, 'delay' | 'loss'>, selec
   return Object.fromEntries(changes);
 }
 
-function updateLinks(settings: Settings, updates: LinkUpdates): Settings {
+function updateLinks<Links extends Pick<Settings, 'links'>>(settings: Links, updates: LinkUpdates): Links {
   const links = new Map([...settings.links].map(([id, link]) => [id, { ...link, ...updates.get('*'), ...updates.get(id) }]));
   return { ...settings, links };
 }
 
 /** Returns the settings after a request to `POST /admin/network`, or with the links of its response. */
-export function withLinks(settings: Settings, changes: LinkChanges): Settings {
+export function withLinks<Links extends Pick<Settings, 'links'>>(settings: Links, changes: LinkChanges): Links {
   const updates = new Map<string, Partial<Link>>();
   for (const [id, { delay, loss }] of Object.entries(changes)) {
     if (delay !== undefined) updates.set(id, { delay: decodeDelay(delay) });

@@ -2,6 +2,8 @@
  * The files in which kvctl keeps its state between commands.
  *
  *   <home>/locks/<name>.lock          held while a cluster is changed; not in its directory, because `down --purge` removes that
+ *   <home>/locks/<name>.settings.lock held while the quorum or the network is changed
+ *   <home>/backups/<hash>.json        the settings that a benchmark restores, for a cluster without a state file
  *   <home>/locks/.ports.lock          held while ports are chosen
  *   <home>/clusters/<name>/state.json what was started, and state.json.copy; mode 0600, because they hold the token
  *   <home>/clusters/<name>/data/<node>, <home>/clusters/<name>/logs/<node>.log

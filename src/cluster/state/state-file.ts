@@ -51,6 +51,21 @@ export interface NodeAddress {
 
 export type NodeState = z.infer<typeof nodeState>;
 
+/** The process of a `kvctl bench`, and the settings that it restores at its end; see admin/backup-store.ts. */
+export const settingsBackup = z.object({
+  pid: z.int(),
+  start_time: z.string(),
+  leader: z.string(),
+  seed: z.number(),
+  quorum: z.int(),
+  links: z.record(z.string(), z.object({ delay: z.string(), loss: z.number() })),
+  /** The arguments of `kvctl quorum` since the benchmark began. */
+  typed_quorums: z.optional(z.array(z.int())),
+  /** How often `kvctl network` has changed the network since the benchmark began. */
+  network_changes: z.optional(z.int()),
+});
+export type SettingsBackup = z.infer<typeof settingsBackup>;
+
 const clusterState = z.object({
   schema_version: z.literal(SCHEMA_VERSION),
   name: z.string(),
@@ -92,20 +107,8 @@ const clusterState = z.object({
    * ownership, unless it is exclusive and the owner still runs.
    */
   owner: z.optional(z.object({ pid: z.int(), start_time: z.string(), is_exclusive: z.optional(z.boolean()) })),
-  /**
-   * The process of a `kvctl bench` that uses this cluster, and the settings that it restores at its end (admin/settings-backup.ts).
-   * Absent without one.
-   */
-  run: z.optional(
-    z.object({
-      pid: z.int(),
-      start_time: z.string(),
-      leader: z.string(),
-      seed: z.number(),
-      quorum: z.int(),
-      links: z.record(z.string(), z.object({ delay: z.string(), loss: z.number() })),
-    }),
-  ),
+  /** Absent unless a benchmark uses this cluster, or was killed while it did. */
+  run: z.optional(settingsBackup),
   /** The machine that last started nodes. On others that share the state directory, the pids mean nothing. */
   machine: z.object({ host: z.string(), id: z.string() }),
   /**
@@ -414,11 +417,6 @@ export function withProcess(state: ClusterState, id: string, identity: ProcessId
   }
   const process = { pid: identity?.pid ?? null, start_time: identity?.start_time ?? null };
   return { ...state, nodes: state.nodes.map((node) => (node.id === id ? { ...node, ...process } : node)) };
-}
-
-/** Returns true if a benchmark is using the cluster. One on another machine cannot be checked, and counts as running. */
-export function isRunAlive({ run, machine }: ClusterState): boolean {
-  return run !== undefined && (!isThisMachine(machine) || sameProcess(run) !== null);
 }
 
 export function withoutProcesses(state: ClusterState): ClusterState {

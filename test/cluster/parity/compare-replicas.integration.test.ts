@@ -165,7 +165,9 @@ test.each([
 ])('whether settling waits: %s', async (_whom, replicas, gone, isWaitedFor) => {
   const leader = await leaderThatSays(replicas);
   const client = clientWithin(5_000);
-  const followers = Object.keys(replicas).map((id) => ({ id, url: 'http://127.0.0.1:1' }));
+  const followers = await Promise.all(
+    Object.entries(replicas).map(([id, { lag, isUp }]) => (isUp && lag === 0 ? node({ id }) : { id, url: 'http://127.0.0.1:1' })),
+  );
   const settling = await checkParity({ client, leader, followers }, { withinMs: TIMEOUT_MS, signal, gone: new Set(gone) });
   expect(settling.settleMs).toBeNull();
   // The status is read at the start, once for the wait, and at the end.

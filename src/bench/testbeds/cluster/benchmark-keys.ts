@@ -1,10 +1,9 @@
 /** The keys of a benchmark on a cluster that others use: they have names of their own, and are removed afterwards. */
 import { randomBytes } from 'node:crypto';
-import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import type { AtLeader, ClusterWithLeader } from '../../../cluster/admin/settings-lease.ts';
+import { storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { MeasuredStore } from '../../../store/api/store.ts';
-import type { KvClient } from '../../../store/client/kv-client.ts';
 
 /** No other program is expected to use this name. */
 const OWN_PREFIX = 'kvctl_bench_';
@@ -13,33 +12,31 @@ const AT_A_TIME = 50;
 /** How long keys are removed, in ms. With hundreds of thousands of them, it would take minutes. */
 const REMOVE_MS: Ms = 20_000;
 
-interface KeyPlace {
-  readonly client: KvClient;
-  readonly leader: NodeAddress;
-  readonly store: MeasuredStore;
-}
-
-/** Returns the beginning of the names of one run, because another one may use the cluster at the same time. */
+/** Returns the beginning of the names of one run, because one on another machine may use the cluster at the same time. */
 export function newPrefix(): string {
   return `${OWN_PREFIX}${randomBytes(3).toString('hex')}_`;
 }
 
 /** Removes the keys that begin with `prefix`, by default those of all runs. Returns a message if some remain. */
-export async function removeBenchmarkKeys({ client, leader, store }: KeyPlace, prefix: string = OWN_PREFIX): Promise<string[]> {
-  const deadlineMs = performance.now() + REMOVE_MS;
-  // A delete that waits for no follower does not wait for the simulated delays either.
-  const options = traitsOf(store).canSkipQuorum ? { quorum: 0 } : {};
+export async function removeBenchmarkKeys(atLeader: AtLeader, prefix: string = OWN_PREFIX): Promise<string[]> {
   try {
-    while (performance.now() < deadlineMs) {
-      const { items } = await client.list(leader.url, { prefix, limit: PAGE });
-      if (items.length === 0) return [];
-      for (let from = 0; from < items.length; from += AT_A_TIME) {
-        const some = items.slice(from, from + AT_A_TIME);
-        await Promise.all(some.map(({ key }) => client.del(leader.url, key, options)));
-      }
-    }
+    return await atLeader((target) => removeKeys(target, prefix));
   } catch (error) {
     return [`the keys that begin with ${prefix} were not removed: ${(error as Error).message}`];
+  }
+}
+
+async function removeKeys({ cluster, client, leader }: ClusterWithLeader, prefix: string): Promise<string[]> {
+  const deadlineMs = performance.now() + REMOVE_MS;
+  // A delete that waits for no follower does not wait for the simulated delays either.
+  const options = traitsOf(storeOf(cluster)).canSkipQuorum ? { quorum: 0 } : {};
+  while (performance.now() < deadlineMs) {
+    const { items } = await client.list(leader.url, { prefix, limit: PAGE });
+    if (items.length === 0) return [];
+    for (let from = 0; from < items.length; from += AT_A_TIME) {
+      const some = items.slice(from, from + AT_A_TIME);
+      await Promise.all(some.map(({ key }) => client.del(leader.url, key, options)));
+    }
   }
   return [`some keys that begin with ${prefix} remain, because removing all takes too long`];
 }

@@ -15,6 +15,7 @@ import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trac
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
+import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
@@ -27,9 +28,11 @@ import { parityFromTrace } from '../../analysis/trace-parity.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, partName, type TimedAction } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
+import { retryUntilLeading } from './leader-change.ts';
 import { type LoadSegment, segmentsOf } from './load-segments.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
+import { ownTrace } from './other-clients.ts';
 import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
 import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
 import { detectSlowDisk } from './slow-disk.ts';
@@ -142,8 +145,13 @@ class RowMeasurement {
     }
 
     const hasNewLeader = leaders.length > 1;
-    const after = await readStateAfter(context, step, { settings, leaders, before, load });
+    let after = await readStateAfter(context, step, { settings, leaders, before, load });
     this.#trace = await traceSince(cluster, before.status.head);
+    if (context.otherClients !== null) {
+      this.#trace = ownTrace(this.#trace, this.#samples);
+      const changes = context.otherClients.changesIn({ step, settings, network: before.network, trace: this.#trace });
+      if (!hasNewLeader) after = withChanges(after, changes);
+    }
     if (!hasNewLeader) warnOfShortTrace(context, step, this.#trace, load);
     this.#samples = withFloors(this.#samples, this.#traceFacts(settings, after));
     // Lost writes are counted by the epochs and versions of kvctl's own nodes, so not for a database.
@@ -264,7 +272,10 @@ function readSettingsWhenConnected(context: StepContext): Promise<RowSettings> {
   const { cluster, control, plan, signal } = context;
   const isConnected = ({ up }: RowSettings) => signal.aborted || cluster.followers.every(({ id }) => up.has(id) || hasFault(context, id));
   const withinMs = plan.testbed.kind === 'temporary' ? RECONNECT_TIMEOUT_MS : 0;
-  return pollFor(() => readRowSettings(cluster, control.faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });
+  return retryUntilLeading(async (isRetry) => {
+    if (isRetry) await control.leadership.refresh();
+    return pollFor(() => readRowSettings(cluster, control.faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });
+  }, signal);
 }
 
 /**
@@ -323,7 +334,14 @@ async function readStateAfter(
   const unplannedChanges = async (): Promise<readonly Caveat[]> => {
     if (step.during.length > 0) return [];
     if (leaders.length > 1) return [{ code: 'leader_changed', nodes: leaders.slice(1) }];
-    return changesSince(cluster, settings, before.network, context.control.faults.unavailable).catch(() => []);
+    try {
+      return await changesSince(cluster, settings, before.network, context.control.faults.unavailable);
+    } catch (error) {
+      if (!(error instanceof KvctlError)) throw error;
+      // The leader has just been replaced, or is down.
+      await context.control.leadership.refresh(NOT_LEADING_ERRORS.has(error.code) ? FAILOVER_TIMEOUT_MS : 0);
+      return cluster.leader.id === before.leader.id ? [] : [{ code: 'leader_changed', nodes: [cluster.leader.id] }];
+    }
   };
   // The requests are concurrent, because any wait would give the followers time to catch up before the first comparison.
   const [status, first, changes] = await Promise.all([
@@ -347,6 +365,11 @@ async function readStateAfter(
       othersBusy: othersBetween(before.machine, machine),
     },
   };
+}
+
+function withChanges(after: StateAfter, found: readonly Caveat[]): StateAfter {
+  const added = found.filter(({ code }) => !after.changes.some((known) => known.code === code));
+  return { ...after, changes: [...after.changes, ...added] };
 }
 
 /** Only the leader knows the partitions that a running cluster had before the run. */

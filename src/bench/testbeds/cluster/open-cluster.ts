@@ -6,20 +6,24 @@
  * If opening fails, everything that was started is removed first.
  */
 
-import { setMeasuredQuorum, settingsInForce } from '../../../cluster/admin/change-settings.ts';
 import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
-import { backUpSettings, dropSettingsBackup, type SettingsBefore, settingsBeforeKilled } from '../../../cluster/admin/settings-backup.ts';
+import { backupOfKilledRun } from '../../../cluster/admin/settings-backup.ts';
+import { type AtLeader, type ClusterWithLeader, SettingsLease, waitForOtherBenchmark } from '../../../cluster/admin/settings-lease.ts';
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
-import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
+import type { Leadership } from '../../../cluster/inspect/leader-rules.ts';
+import { isRunning, recoveryHints } from '../../../cluster/inspect/liveness.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
 import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
-import { decodeLinks, encodeLinks, linksFrom } from '../../../cluster/spec/runtime-settings.ts';
+import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
+import { clusterPaths } from '../../../cluster/state/paths.ts';
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import { readState } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
+import { pollFor } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
@@ -27,9 +31,10 @@ import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts'
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
 import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
+import { retryUntilLeading } from './leader-change.ts';
 
-/** How long a node may take to report its settings, in ms. */
-const RESPONSE_TIMEOUT_MS = 5_000;
+const LEADER_CHANGE_TIMEOUT_MS = 5_000;
+const POLL_MS = 50;
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
@@ -50,15 +55,8 @@ export interface ExperimentCluster extends ControlledCluster {
   /**
    * Removes a temporary cluster, or restores the settings of one that was running before. Never throws, but returns a message for each
    * setting that it could not restore, and for each that another client changed.
-   * @param lastApplied the settings that the run applied last; null if it changed none
    */
-  close(lastApplied: RunSettings | null): Promise<string[]>;
-}
-
-/** The quorum, the delays and losses, and the seed of a cluster. */
-export interface RunSettings {
-  readonly quorum: number;
-  readonly network: NetworkResponse;
+  close(): Promise<string[]>;
 }
 
 export interface OpenOptions extends Pick<LaunchOptions, 'entry' | 'waitTimeoutMs' | 'onStep'> {
@@ -88,18 +86,19 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
   });
 }
 
-/** Opens a cluster that is already running, and backs up its settings before anything changes them. Throws like viewRunningCluster. */
-export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCluster> {
-  const access = accessTo(cluster);
+/** Opens a cluster that is already running, when no other benchmark uses it. Throws like viewRunningCluster. */
+export async function openRunningCluster(
+  cluster: Cluster,
+  signal: AbortSignal,
+  onWait: (text: string) => void,
+): Promise<ExperimentCluster> {
+  await waitForOtherBenchmark(cluster, signal, onWait);
+  const atLeader = atLeaderOf(cluster);
+  const initial = await atLeader(async (target) => target);
+  const lease = await SettingsLease.acquire(cluster, atLeader);
+  if (lease === null) return openRunningCluster(cluster, signal, onWait);
+  const access = accessTo(initial.cluster);
   const client = new KvClient(access);
-  const initialLeader = await requireOpenLeader(cluster);
-  const before: SettingsBefore = {
-    leader: initialLeader,
-    seed: (await client.network(initialLeader.url)).seed,
-    // If all followers are paused, none of them reports its link to the leader.
-    ...(await settingsInForce({ ...cluster, leader: initialLeader }, new KvClient({ ...access, timeoutMs: RESPONSE_TIMEOUT_MS }))),
-  };
-  await backUpSettings(cluster, before);
   const opened: ExperimentCluster = withFollowers({
     name: cluster.name,
     access,
@@ -109,16 +108,14 @@ export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCl
     mayChangeLeader: true,
     client,
     nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
-    leader: initialLeader,
+    leader: initial.leader,
     keyPrefix: newPrefix(),
-    requireRestorable: () => requireMajority(cluster, client, opened.leader, before.quorum),
-    close: async (lastApplied) => {
-      // The run has changed no settings, so the backup is not needed.
-      if (lastApplied === null) await dropSettingsBackup(cluster);
-      const leader = await requireOpenLeader(cluster).catch(() => opened.leader);
+    requireRestorable: () => atLeader((target) => requireMajority(target, lease.backup.quorum)),
+    lease,
+    close: async () => {
       // Delete the keys first: deletes draw random delays, and would advance the sequence that restoring the seed resets.
-      const cleanupErrors = await removeBenchmarkKeys({ client, leader, store: opened.store }, opened.keyPrefix);
-      const warnings = lastApplied === null ? [] : await restoreSettings({ cluster, client, leader }, before, lastApplied);
+      const cleanupErrors = await removeBenchmarkKeys(atLeader, opened.keyPrefix);
+      const warnings = await lease.release();
       await client.close();
       return [...cleanupErrors, ...warnings];
     },
@@ -131,22 +128,33 @@ export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCl
  * each setting that could not be restored. Throws `not_ready` if no leader accepts writes.
  */
 export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | null> {
-  const before = settingsBeforeKilled(cluster);
-  if (before === null) return null;
-  const client = new KvClient(accessTo(cluster));
-  try {
-    const leader = await requireOpenLeader(cluster);
-    return [
-      ...(await restoreSettings({ cluster, client, leader }, before, null)),
-      ...(await removeBenchmarkKeys({ client, leader, store: storeOf(cluster) })),
-    ];
-  } finally {
-    await client.close();
-  }
+  if (backupOfKilledRun(cluster) === null) return null;
+  await requireOpenLeader(cluster);
+  const atLeader = atLeaderOf(cluster);
+  const failures = await SettingsLease.restoreAfterKilled(cluster, atLeader);
+  if (failures === null) return null;
+  const cleanupErrors = await removeBenchmarkKeys(atLeader);
+  return [...failures, ...cleanupErrors];
+}
+
+function atLeaderOf(opened: Cluster, query?: LeaderQuery): AtLeader {
+  return (work) =>
+    retryUntilLeading(async () => {
+      const cluster = reload(opened);
+      const leader = await requireOpenLeader(cluster, query);
+      const client = new KvClient(accessTo(cluster));
+      return work({ cluster, client, leader }).finally(() => client.close());
+    });
+}
+
+/** Returns the cluster with its present processes, because another command may have restarted nodes. */
+function reload(cluster: Cluster): Cluster {
+  const state = cluster.target === 'remote' ? null : readState(clusterPaths(cluster.name));
+  return state?.token === cluster.token ? state : cluster;
 }
 
 /** A lower quorum takes effect only when a majority of the nodes has persisted it. Databases need no majority for that. */
-async function requireMajority(cluster: Cluster, client: KvClient, leader: NodeAddress, quorum: number): Promise<void> {
+async function requireMajority({ cluster, client, leader }: ClusterWithLeader, quorum: number): Promise<void> {
   if (traitsOf(storeOf(cluster)).hasGateway) return;
   const { replicas } = await client.replicaStatus(leader.url);
   const responding = 1 + replicas.filter(({ is_up }) => is_up).length;
@@ -180,8 +188,10 @@ function withFollowers(parts: Omit<ExperimentCluster, 'followers'>): ExperimentC
  * whatever requireLeader throws.
  */
 export async function viewRunningCluster(cluster: Cluster, query?: LeaderQuery): Promise<ClusterView> {
-  const client = new KvClient(accessTo(cluster));
-  const leader = await requireOpenLeader(cluster, query);
+  return atLeaderOf(cluster, query)(readView);
+}
+
+async function readView({ cluster, client, leader }: ClusterWithLeader): Promise<ClusterView> {
   const [network, { replicas }] = await Promise.all([client.network(leader.url), client.replicaStatus(leader.url)]);
   const nodes = cluster.nodes.map(({ id, url }) => ({ id, url }));
   const links = decodeLinks(network.nodes);
@@ -198,85 +208,21 @@ export async function viewRunningCluster(cluster: Cluster, query?: LeaderQuery):
   };
 }
 
+/** Waits for a node that is about to lead. */
 async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): Promise<NodeAddress> {
-  const found = await findLeader(cluster, query);
+  const isSettled = ({ leader }: Leadership): boolean => leader === null || leader.phase === 'open';
+  const found = await pollFor(() => findLeader(cluster, query), isSettled, { withinMs: LEADER_CHANGE_TIMEOUT_MS, everyMs: POLL_MS });
   const { leader } = found;
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
   if (cluster.target === 'remote') await requireLeader(cluster, found);
   if (found.timedOut !== undefined) throw noResponseError(cluster, 'not_ready', found.timedOut);
   const what = leader === null ? 'there is no leader' : `${leader.node} does not accept writes yet`;
+  if (cluster.target !== 'remote' && !(await isRunning(cluster))) throw new KvctlError('not_ready', `cluster "${cluster.name}" is stopped`);
   const status = `${suggest('status', optionOf(cluster))} shows why`;
   const advice =
     cluster.target === 'remote' ? status : `${status}, ${suggest('down', optionOf(cluster))} lets bench use a temporary cluster`;
   throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: ${advice}`);
-}
-
-/** A cluster, and where its settings are changed. */
-interface ClusterWithLeader {
-  readonly cluster: Cluster;
-  readonly client: KvClient;
-  readonly leader: NodeAddress;
-}
-
-/**
- * Restores the quorum, the delays and the seed, and returns warnings. A setting whose value differs from `lastApplied` was changed by
- * another client during the run, and is left alone.
- * @param lastApplied what the run has set last; null if that is not known, and everything is to be restored
- */
-async function restoreSettings(
-  { cluster, client, leader }: ClusterWithLeader,
-  before: SettingsBefore,
-  lastApplied: RunSettings | null,
-): Promise<string[]> {
-  const warnings: string[] = [];
-  let isRestored = true;
-  const attempt = async (what: string, work: () => Promise<unknown>, remedy = '') => {
-    try {
-      await work();
-    } catch (error) {
-      isRestored = false;
-      warnings.push(`could not restore ${what} (${error instanceof Error ? error.message : String(error)})${remedy}`);
-    }
-  };
-  const restoreQuorum = async () => {
-    const { write_quorum: current } = await client.quorum(leader.url);
-    if (current === before.quorum) return;
-    if (lastApplied !== null && current !== lastApplied.quorum) {
-      warnings.push(`another client set quorum ${current} during the run, so it stays`);
-      return;
-    }
-    await setMeasuredQuorum(client, leader.url, before.quorum).catch((error: unknown) => rethrowWithHint(error, cluster, before.quorum));
-  };
-  // A node that is promoted after the leader died keeps the quorum of the experiment.
-  const remedy = `; once a node leads, type ${suggest(`quorum ${before.quorum}`, optionOf(cluster))}`;
-  await attempt(`quorum ${before.quorum}`, restoreQuorum, remedy);
-  const restoreNetwork = async () => {
-    const current = await client.network(leader.url);
-    // After a failover, the new leader has a link to the old one, for which `lastApplied` has no entry. Such a link counts as unchanged.
-    const unchangedLinks = Object.keys(current.nodes).filter((id) =>
-      isSameLink(current.nodes[id], lastApplied?.network.nodes[id] ?? current.nodes[id]),
-    );
-    const nodes = encodeLinks(new Map([...before.links].filter(([id]) => unchangedLinks.includes(id))));
-    const isSeedUnchanged = lastApplied === null || current.seed === lastApplied.network.seed;
-    await client.setNetwork(leader.url, isSeedUnchanged ? { seed: before.seed, nodes } : { nodes });
-    if (unchangedLinks.length < Object.keys(current.nodes).length)
-      warnings.push('another client changed delays during the run, so they stay');
-  };
-  await attempt(`the network of seed ${before.seed}`, restoreNetwork);
-  // After a failover, the initial leader still has the delays of the run. Restore them there too, because it may lead again.
-  const { seed, leader: initialLeader } = before;
-  if (leader.id !== initialLeader.id)
-    await client.setNetwork(initialLeader.url, { seed, nodes: linksFrom(before, initialLeader.id) }).catch(() => undefined);
-  // After a failure the backup is kept, so that later commands can report the settings that were not restored.
-  if (isRestored) await dropSettingsBackup(cluster);
-  return warnings;
-}
-
-type Link = NetworkResponse['nodes'][string];
-
-function isSameLink(a: Link | undefined, b: Link | undefined): boolean {
-  return a?.delay === b?.delay && a?.loss === b?.loss;
 }
 
 /**

@@ -12,10 +12,13 @@ import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
 import type { ActStep } from '../../plan/plan.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
+import type { OtherClients } from './other-clients.ts';
 
 export interface StepContext extends PlanRun {
   readonly cluster: ExperimentCluster;
   readonly control: ClusterControl;
+  /** Null for a temporary cluster. */
+  readonly otherClients: OtherClients | null;
   /** The keys that earlier loads of this run have written to this cluster. */
   readonly writtenKeys: ReadonlySet<string>;
   /** Adds the keys of the acknowledged writes to `writtenKeys`. */

@@ -4,7 +4,6 @@
  */
 
 import { ClusterControl } from '../../../cluster/faults/control.ts';
-import type { NetworkResponse } from '../../../store/api/api.ts';
 import { isEngine } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
@@ -15,6 +14,7 @@ import { runDurabilityStep } from './durability-step.ts';
 import { retryUntilLeading } from './leader-change.ts';
 import { measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
+import { OtherClients } from './other-clients.ts';
 import { readRowSettings } from './settings-in-force.ts';
 import { runStaleStep } from './stale-reads-step.ts';
 import { runActStep, type StepContext } from './step-context.ts';
@@ -28,8 +28,7 @@ export class ClusterTestbed implements Testbed {
   readonly #openCluster: OpenCluster;
   #cluster: ExperimentCluster | null;
   #control: ClusterControl | null = null;
-  /** The network as this run set it; null before. */
-  #network: NetworkResponse | null = null;
+  #otherClients: OtherClients | null = null;
   #run: PlanRun | null = null;
   /** What could not be removed of clusters that were replaced. */
   readonly #failures: string[] = [];
@@ -49,10 +48,14 @@ export class ClusterTestbed implements Testbed {
     this.#run = run;
     const { plan, signal, recorder } = run;
     const cluster = this.#cluster as ExperimentCluster;
+    const { lease } = cluster;
+    if (lease !== undefined) this.#otherClients = new OtherClients(cluster, lease, run);
     await this.#withFirstLeader(cluster, signal, async () => {
       this.#control ??= await ClusterControl.open(cluster, signal);
+      await this.#otherClients?.watchForWriters();
       if (plan.delay !== null) await this.#control.settings.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
-      this.#network = { ...(await cluster.client.network(cluster.leader.url)), seed: plan.seed };
+      const network = await cluster.client.network(cluster.leader.url);
+      if (lease !== undefined) lease.network = { ...network, seed: plan.seed };
       recorder.cluster = (await readRowSettings(cluster)).facts;
       const { quorum } = this.#control.settings;
       if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
@@ -67,6 +70,7 @@ export class ClusterTestbed implements Testbed {
       ...run,
       cluster: this.#cluster as ExperimentCluster,
       control,
+      otherClients: this.#otherClients,
       writtenKeys: this.#writtenKeys,
       noteWrites: (samples) => this.#noteWrites(samples),
     };
@@ -103,8 +107,7 @@ export class ClusterTestbed implements Testbed {
       await keeping?.catch((error: Error) => failures.push(`could not keep the logs of the nodes: ${error.message}`));
     }
     this.#cluster = null;
-    const set = this.#network === null || this.#control === null ? null : { quorum: this.#control.settings.quorum, network: this.#network };
-    failures.push(...((await cluster?.close(set)) ?? []));
+    failures.push(...((await cluster?.close()) ?? []));
     await this.#control?.close();
     this.#control = null;
     return failures;
@@ -122,12 +125,13 @@ export class ClusterTestbed implements Testbed {
     return { isMet: true, detail: step.title };
   }
 
-  /** On a busy machine, a failover can replace n1 before the first step. It is promoted again, because the plan begins with it. */
+  /** On a busy machine, a failover can replace n1 before the first step. A temporary cluster promotes it again, as the plan expects. */
   #withFirstLeader(cluster: ExperimentCluster, signal: AbortSignal, prepare: () => Promise<void>): Promise<void> {
-    if (!this.isDisposable || !cluster.mayChangeLeader) return prepare();
+    if (!cluster.mayChangeLeader) return prepare();
     return retryUntilLeading(async (isRetry) => {
       // If it fails because an election is under way, so does `prepare`.
-      if (isRetry) await cluster.client.promote(cluster.leader.url, {}).catch(() => undefined);
+      if (isRetry && this.isDisposable) await cluster.client.promote(cluster.leader.url, {}).catch(() => undefined);
+      else if (isRetry) await this.#control?.leadership.refresh();
       await prepare();
     }, signal);
   }
@@ -137,6 +141,7 @@ export class ClusterTestbed implements Testbed {
     if (!isEngine(cluster.store) && run.plan.steps.some(({ kind }) => kind === 'partition'))
       await Promise.allSettled(cluster.nodes.map(({ url }) => cluster.client.setNetwork(url, { nodes: {} })));
     const samples = await warmUpCluster(cluster, run);
+    await this.#otherClients?.checkWrites(samples.length);
     run.recorder.recordWarmUp(samples.length);
     this.#writtenKeys.clear();
     this.#noteWrites(samples);

@@ -1,0 +1,113 @@
+/**
+ * Stores the user's settings while a benchmark has replaced them. The backup is a member of the state file. A cluster without a
+ * state file has it in a file that is named after its lineage, so only commands with the same state directory share it.
+ *
+ * Invariant: a command changes the settings of the nodes and the backup in one step, under `withSettingsLock`. If the state directory
+ * cannot be used, for example on a full disk, the command continues without lock and backup.
+ */
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { attempt } from '../../io/file-error.ts';
+import { ANOTHER_HOME, makePrivateDirectory, removePath, replaceFile } from '../../io/private-files.ts';
+import { sameProcess } from '../../io/process.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { parseJson } from '../../lib/text.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { Cluster } from '../inspect/cluster-ref.ts';
+import { withLock } from '../state/lock.ts';
+import { clusterPaths, requirePrivateHome, stateHome } from '../state/paths.ts';
+import { readableStates, readState, type SettingsBackup, settingsBackup } from '../state/state-file.ts';
+import { changeState } from './change-state.ts';
+
+/** How long to wait for another command that changes the cluster. */
+const LOCK_TIMEOUT_MS: Ms = 15_000;
+
+/** Returns null if there is no backup, or if it cannot be read. */
+export function readBackup(cluster: Cluster): SettingsBackup | null {
+  try {
+    const holder = holderOf(cluster);
+    if (holder.target === 'remote') return readFile(fileOf(holder));
+    const state = readState(clusterPaths(holder.name));
+    return state?.token === holder.token ? (state.run ?? null) : null;
+  } catch (error) {
+    return ignoreIoError(error);
+  }
+}
+
+/** Replaces the backup, or removes it for null. */
+export async function writeBackup(cluster: Cluster, backup: SettingsBackup | null): Promise<void> {
+  try {
+    const holder = holderOf(cluster);
+    if (holder.target === 'remote') return writeFile(fileOf(holder), backup);
+    // Another token means that the cluster was purged, and a new one has its name.
+    await changeState(holder, { timeoutMs: LOCK_TIMEOUT_MS }, (state) =>
+      state.token === holder.token ? { ...state, run: backup ?? undefined } : state,
+    );
+  } catch (error) {
+    ignoreIoError(error);
+  }
+}
+
+/** Changes the backup if there is one. */
+export async function updateBackup(cluster: Cluster, change: (backup: SettingsBackup) => Partial<SettingsBackup>): Promise<void> {
+  const backup = readBackup(cluster);
+  if (backup !== null) await writeBackup(cluster, { ...backup, ...change(backup) });
+}
+
+/** Returns the pid of the benchmark that uses the cluster; null if none does. */
+export function benchmarkPid(cluster: Cluster): number | null {
+  const backup = readBackup(cluster);
+  return backup !== null && sameProcess(backup) !== null ? backup.pid : null;
+}
+
+export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  let hasBegun = false;
+  try {
+    const path = join(stateHome(), 'locks', `${idOf(holderOf(cluster))}.settings.lock`);
+    return await withLock(path, { doing: 'kvctl', timeoutMs: LOCK_TIMEOUT_MS, signal }, () => {
+      hasBegun = true;
+      return work();
+    });
+  } catch (error) {
+    if (hasBegun) throw error;
+    ignoreIoError(error);
+    return work();
+  }
+}
+
+/** `--leader` may name a cluster that has a state file here. */
+function holderOf(cluster: Cluster): Cluster {
+  if (cluster.target !== 'remote') return cluster;
+  requirePrivateHome(stateHome());
+  return readableStates().find(({ token }) => token === cluster.token) ?? cluster;
+}
+
+/** A lineage comes from the network, so only its hash is safe as the name of a file. */
+function idOf(cluster: Cluster): string {
+  if (cluster.target !== 'remote') return cluster.name;
+  return createHash('sha256')
+    .update(cluster.lineage ?? cluster.name)
+    .digest('hex')
+    .slice(0, 16);
+}
+
+function fileOf(cluster: Cluster): string {
+  return join(stateHome(), 'backups', `${idOf(cluster)}.json`);
+}
+
+function readFile(path: string): SettingsBackup | null {
+  const text = attempt(`expected to read ${path}`, () => readFileSync(path, 'utf8'), ANOTHER_HOME);
+  return settingsBackup.safeParse(parseJson(text)).data ?? null;
+}
+
+function writeFile(path: string, backup: SettingsBackup | null): void {
+  if (backup === null) return removePath(path);
+  makePrivateDirectory(dirname(path));
+  replaceFile(path, `${JSON.stringify(backup)}\n`);
+}
+
+function ignoreIoError(error: unknown): null {
+  if (error instanceof KvctlError && error.code === 'io') return null;
+  throw error;
+}

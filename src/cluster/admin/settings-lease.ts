@@ -1,0 +1,196 @@
+/**
+ * Lends the quorum and the network of a running cluster to one benchmark at a time.
+ *
+ * The backup (backup-store.ts) has the user's settings meanwhile, and `kvctl quorum` and `kvctl network` change them there. A change
+ * over HTTP is detected because the leader has another value than the benchmark has set.
+ */
+import { thisProcess } from '../../io/process.ts';
+import { until } from '../../io/wait.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { NetworkRequest, NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
+import { rethrowWithHint } from '../inspect/liveness.ts';
+import { type EncodedLink, encodeLinks } from '../spec/runtime-settings.ts';
+import type { NodeAddress, SettingsBackup } from '../state/state-file.ts';
+import { benchmarkPid, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
+import { sendToFollowers, setMeasuredQuorum, settingsInForce } from './change-settings.ts';
+import { backupOfKilledRun } from './settings-backup.ts';
+
+/** A cluster, and where its settings are changed. */
+export interface ClusterWithLeader {
+  readonly cluster: Cluster;
+  readonly client: KvClient;
+  readonly leader: NodeAddress;
+}
+
+/** Calls `work` with the present leader, and again if another node takes over meanwhile. */
+export type AtLeader = <T>(work: (target: ClusterWithLeader) => Promise<T>) => Promise<T>;
+
+const POLL_MS: Ms = 100;
+/** If all followers are paused, none of them reports its link to the leader. */
+const RESPONSE_TIMEOUT_MS: Ms = 5_000;
+
+/** Returns true if it had to wait. There is no timeout, because a benchmark may run for hours. */
+export async function waitForOtherBenchmark(cluster: Cluster, signal: AbortSignal, onWait: (text: string) => void): Promise<boolean> {
+  const pid = otherBenchmarkPid(cluster);
+  if (pid === null) return false;
+  onWait(`waiting for another benchmark of this cluster (pid ${pid})`);
+  await until(() => otherBenchmarkPid(cluster) !== pid, { withinMs: Number.POSITIVE_INFINITY, everyMs: POLL_MS, signal });
+  return true;
+}
+
+function otherBenchmarkPid(cluster: Cluster): number | null {
+  const pid = benchmarkPid(cluster);
+  return pid === process.pid ? null : pid;
+}
+
+export class SettingsLease {
+  /** The network as the benchmark has set it; null if that is unknown, and all of it is to be restored. */
+  network: NetworkResponse | null = null;
+  readonly #cluster: Cluster;
+  readonly #atLeader: AtLeader;
+  /** Used only if the backup could not be stored. */
+  #fallback: SettingsBackup;
+  readonly #initialQuorum: number;
+  /** Every quorum that the benchmark has found or sent; null for one that was killed. */
+  readonly #ownQuorums: Set<number> | null;
+  /** The last of them, if the leader of that epoch has confirmed it. */
+  #confirmed: { readonly quorum: number; readonly epoch: number } | null = null;
+  #typedBefore = 0;
+
+  /** Returns null if another benchmark has the lease. A backup that was not restored stays, because it has the user's settings. */
+  static acquire(cluster: Cluster, atLeader: AtLeader): Promise<SettingsLease | null> {
+    return withSettingsLock(cluster, async () => {
+      if (otherBenchmarkPid(cluster) !== null) return null;
+      const found = await atLeader(readSettings);
+      const backup = { ...found, ...readBackup(cluster), ...thisProcess(), leader: found.leader, network_changes: undefined };
+      await writeBackup(cluster, backup);
+      return new SettingsLease(cluster, atLeader, backup, new Set([found.quorum]));
+    });
+  }
+
+  /** Returns null if no benchmark was killed, and otherwise a warning for each setting that could not be restored. */
+  static restoreAfterKilled(cluster: Cluster, atLeader: AtLeader): Promise<string[] | null> {
+    return withSettingsLock(cluster, async () => {
+      const backup = backupOfKilledRun(cluster);
+      return backup === null ? null : new SettingsLease(cluster, atLeader, backup, null).#restore();
+    });
+  }
+
+  private constructor(cluster: Cluster, atLeader: AtLeader, backup: SettingsBackup, ownQuorums: Set<number> | null) {
+    this.#cluster = cluster;
+    this.#atLeader = atLeader;
+    this.#fallback = backup;
+    this.#initialQuorum = backup.quorum;
+    this.#ownQuorums = ownQuorums;
+  }
+
+  get backup(): SettingsBackup {
+    return readBackup(this.#cluster) ?? this.#fallback;
+  }
+
+  /** Returns the arguments of `kvctl quorum` since the last `setQuorum`. */
+  get quorumsTypedSince(): readonly number[] {
+    return this.backup.typed_quorums?.slice(this.#typedBefore) ?? [];
+  }
+
+  /** Returns the previous quorum. If another client has set that one, it goes into the backup. */
+  setQuorum(quorum: number): Promise<number> {
+    const set = async (target: ClusterWithLeader): Promise<number> => {
+      const { epoch } = await this.#backUpForeignQuorum(target);
+      this.#ownQuorums?.add(quorum);
+      this.#confirmed = null;
+      const previous = await setMeasuredQuorum(target.client, target.leader.url, quorum);
+      this.#confirmed = { quorum, epoch };
+      this.#typedBefore = this.backup.typed_quorums?.length ?? 0;
+      return previous;
+    };
+    return withSettingsLock(this.#cluster, () => this.#atLeader(set));
+  }
+
+  /** Restores the user's settings. Returns a warning for each that could not be restored, or that has changed during the run. */
+  release(): Promise<string[]> {
+    return withSettingsLock(this.#cluster, () => this.#restore());
+  }
+
+  async #restore(): Promise<string[]> {
+    const failures: string[] = [];
+    const quorumWarnings = await this.#atLeader((target) => this.#restoreQuorum(target)).catch(({ message }: Error) => {
+      const setting = `quorum ${this.backup.quorum}`;
+      failures.push(`could not restore ${setting} (${message}); once a node leads, type ${suggest(setting, optionOf(this.#cluster))}`);
+      return [];
+    });
+    const networkWarnings = await this.#atLeader((target) => this.#restoreNetwork(target)).catch(({ message }: Error) => {
+      failures.push(`could not restore the network of seed ${this.backup.seed} (${message})`);
+      return [];
+    });
+    // After a failure the backup stays, so that later commands can report the settings that were not restored.
+    if (failures.length === 0) await writeBackup(this.#cluster, null);
+    return [...failures, ...quorumWarnings, ...networkWarnings];
+  }
+
+  async #restoreQuorum(target: ClusterWithLeader): Promise<string[]> {
+    const { cluster, client, leader } = target;
+    const { write_quorum: current } = await this.#backUpForeignQuorum(target);
+    const { quorum } = this.backup;
+    if (current !== quorum)
+      await setMeasuredQuorum(client, leader.url, quorum).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
+    return quorum === this.#initialQuorum ? [] : [`another client set quorum ${quorum} during the run, so it stays`];
+  }
+
+  /** Returns the leader's status. */
+  async #backUpForeignQuorum({ client, leader }: ClusterWithLeader): Promise<NodeStatus> {
+    const status = await client.status(leader.url);
+    if (status.phase === 'open' && !this.#hasOwnQuorum(status)) {
+      this.#fallback = { ...this.backup, quorum: status.write_quorum };
+      await writeBackup(this.#cluster, this.#fallback);
+    }
+    return status;
+  }
+
+  /** After a failed request or a change of the leader, any quorum of the benchmark may be in force. */
+  #hasOwnQuorum({ epoch, write_quorum: quorum }: NodeStatus): boolean {
+    if (this.#confirmed?.epoch === epoch) return this.#confirmed.quorum === quorum;
+    return this.#ownQuorums?.has(quorum) ?? true;
+  }
+
+  async #restoreNetwork({ cluster, client, leader }: ClusterWithLeader): Promise<string[]> {
+    const { backup } = this;
+    const current = await client.network(leader.url);
+    // A new leader may have other links without any change by a client.
+    const isSameLeader = leader.id === backup.leader;
+    const own = (isSameLeader ? this.network : null) ?? current;
+    const links = Object.entries(backup.links).map(([id, link]) => [id, usersLink(link, own.nodes[id], current.nodes[id])] as const);
+    const seed = current.seed === own.seed ? backup.seed : current.seed;
+    const requestFor = (node: string): NetworkRequest => ({ seed, nodes: Object.fromEntries(links.filter(([id]) => id !== node)) });
+    await client.setNetwork(leader.url, requestFor(leader.id));
+    // A follower has the links of the benchmark if it has led, or if `kvctl network` has passed them on.
+    const wasTyped = backup.network_changes !== undefined;
+    if (wasTyped || !isSameLeader) await sendToFollowers(cluster, leader, requestFor);
+    const isChanged = wasTyped || !haveSameLinks(own, current);
+    return isChanged && this.network !== null ? ['another client changed delays during the run, so they stay'] : [];
+  }
+}
+
+/** Returns the saved link, with the members that another client has changed since the benchmark set its own. */
+function usersLink(saved: EncodedLink, own: EncodedLink | undefined, current: EncodedLink | undefined): EncodedLink {
+  if (own === undefined || current === undefined) return saved;
+  return { delay: current.delay === own.delay ? saved.delay : current.delay, loss: current.loss === own.loss ? saved.loss : current.loss };
+}
+
+/** Compares the delays and losses of the followers that both responses have. */
+export function haveSameLinks(a: NetworkResponse, b: NetworkResponse): boolean {
+  return Object.entries(a.nodes).every(([id, link]) => {
+    const other = b.nodes[id] ?? link;
+    return other.delay === link.delay && other.loss === link.loss;
+  });
+}
+
+async function readSettings({ cluster, leader }: ClusterWithLeader): Promise<Omit<SettingsBackup, 'pid' | 'start_time'>> {
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: RESPONSE_TIMEOUT_MS });
+  const { seed } = await client.network(leader.url);
+  const { quorum, links } = await settingsInForce({ leader, nodes: cluster.nodes }, client);
+  return { leader: leader.id, seed, quorum, links: encodeLinks(links) };
+}

@@ -1,0 +1,75 @@
+/** The user's changes outlast a benchmark, however the two address the cluster. */
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { openRunningCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
+import { discover } from '../../../src/cluster/inspect/cluster-ref.ts';
+import { loadState } from '../../../src/cluster/state/state-file.ts';
+import { writeStateOfServers } from '../../cli/cluster-state.ts';
+import { succeed } from '../../cli/here.ts';
+import { finished, Home, MEASURED } from '../../cli/kvctl.ts';
+import { NodesHere } from '../../support/nodes-here.ts';
+import { TOKEN } from '../../support/real-node.ts';
+
+describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
+  /** Returns a cluster with quorum 2 and no delay, on which this process has set quorum 1 and a delay of 7 ms as a benchmark. */
+  async function duringBenchmark() {
+    const home = new Home();
+    vi.stubEnv('KVCTL_HOME', home.path);
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      home[Symbol.dispose]();
+    });
+    const nodes = await NodesHere.plan({ followers: 3, quorum: 2 });
+    await nodes.startAll();
+    const urls = nodes.cluster.nodes.map((node) => node.url);
+    const { url } = nodes.cluster.leader;
+    if (way !== '--leader') writeStateOfServers(home.path, urls, { quorum: 2 });
+    const cluster = way === 'a state file' ? loadState('default') : await discover({ url, token: TOKEN, nodeUrls: new Map() });
+    const benchmark = await openRunningCluster(cluster, new AbortController().signal, () => undefined);
+    const lease = benchmark.lease!;
+    lease.network = await benchmark.client.setNetwork(url, { nodes: { '*': { delay: '7' } } });
+    await lease.setQuorum(1);
+    const wordsOf = (line: string) => [...line.split(' '), ...(way === '--leader' ? ['--leader', url, '--token', TOKEN] : [])];
+    const type = async (line: string) => JSON.parse(await succeed(home, ...wordsOf(`${line} -o json`)));
+    return { home, benchmark, lease, wordsOf, type };
+  }
+
+  test('typed settings stay, even if the benchmark has the same value, and its delays reach no later leader', async () => {
+    const { benchmark, lease, type } = await duringBenchmark();
+    await type('quorum 1');
+    await type('network --node n3 --loss 0.01');
+    await type('network --node n4 --delay 7');
+    await lease.setQuorum(3);
+    await benchmark.close();
+    expect(await type('quorum')).toMatchObject({ write_quorum: 1 });
+    const network = { nodes: { n3: { delay: '0', loss: 0.01 }, n4: { delay: '7', loss: 0 } } };
+    expect(await type('network')).toMatchObject(network);
+    await type('promote n2');
+    expect(await type('network')).toMatchObject(network);
+  });
+
+  test('a quorum that is set over HTTP outlasts the later rows', async () => {
+    const { benchmark, lease, type } = await duringBenchmark();
+    await benchmark.client.setQuorum(benchmark.leader.url, 3);
+    await lease.setQuorum(2);
+    expect(await benchmark.close()).toEqual(['another client set quorum 3 during the run, so it stays']);
+    expect(await type('quorum')).toMatchObject({ write_quorum: 3 });
+  });
+
+  if (way === 'both') return;
+  test("a second benchmark waits, and then begins with the user's settings", async () => {
+    const { home, benchmark, wordsOf, type } = await duringBenchmark();
+    const second = home.start(wordsOf('bench --quorums 3 --writes 5 --initial-warmup 0 -o json'));
+    const ended = finished(second);
+    let said = '';
+    second.stderr?.on('data', (text) => {
+      said += text;
+    });
+    await expect.poll(() => said).toContain(`waiting for another benchmark of this cluster (pid ${process.pid})`);
+    await benchmark.close();
+    const { exitCode, stdout, stderr } = await ended;
+    expect(MEASURED, stderr).toContain(exitCode);
+    expect(stderr).not.toContain('other clients');
+    expect(JSON.parse(stdout).cluster.delay).toBe('0');
+    expect(await type('quorum')).toMatchObject({ write_quorum: 2 });
+  });
+});
