@@ -3,7 +3,7 @@ import { type Command, CommanderError } from 'commander';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
 import { usualUse } from './short-help.ts';
-import { suggestionFor, withoutHarmfulSuggestion } from './suggestions.ts';
+import { dashesHint, suggestionFor, withoutHarmfulSuggestion } from './suggestions.ts';
 
 const UNKNOWN_WORDS = ['commander.unknownCommand', 'commander.unknownOption', 'commander.excessArguments'];
 
@@ -81,7 +81,8 @@ function parseMessage(thrown: CommanderError, command: Command): string {
         .replace(/^command-argument value .* is invalid for argument '(\w+)'\. /s, '<$1>: ')
         .replaceAll('\n', ' ');
       if (guess !== null) return `${message.replace(/ \(Did you mean .*\?\)$/, '')} (${guess})`;
-      const harmless = withoutHarmfulSuggestion(message);
+      const dashes = dashesHint(thrown, command);
+      const harmless = withoutHarmfulSuggestion(message) + (dashes === null ? '' : ` (${dashes})`);
       // An option of another tool is often spelt like an unrelated one, so only a guessed command replaces the usual use.
       const isCorrected = thrown.code === 'commander.unknownCommand' && harmless.endsWith('?)');
       return UNKNOWN_WORDS.includes(thrown.code) && !isCorrected ? `${harmless}\n${usualUse(command)}` : harmless;

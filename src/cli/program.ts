@@ -50,7 +50,7 @@ export function createProgram(commands: CommandTable): Command {
     .addOption(nameOption());
   addRemoteOptions(program)
     .addOption(choice('-o, --output <format>', 'output format', FORMATS).default('table'))
-    .addOption(new Option('--json', 'the same as -o json').implies({ output: 'json' }))
+    .addOption(new Option('--json', 'print JSON, like -o json').implies({ output: 'json' }))
     .addOption(new Option('--color <when>', 'colour the output').choices(['auto', 'always', 'never']).default('auto'))
     .option('--wide', 'all columns of a table, also in Markdown')
     .option('-q, --quiet', 'hide progress and remarks on stderr')

@@ -6,7 +6,7 @@ import { examples } from './options/parsers.ts';
 
 /** The names of the options, and the words of each example after the command. */
 export const SHORT_HELP: Readonly<Record<string, readonly [options: string, ...examples: string[]]>> = {
-  up: ['followers quorum delay failover', '', '--followers 2 --quorum 1 --delay 0-200', '--engine postgres'],
+  up: ['followers quorum delay failover target', '', '--followers 2 --quorum 1 --delay 0-200', '--engine postgres'],
   exec: ['engine hold delay', '--engine postgres --hold -- npm test', '--engine mariadb --delay 50 -- pytest', '--engine redis -- sh'],
   bench: ['quorums delay writes concurrency keys expect', '--quorums 1-5 --delay 0-400', '--quorums 3 --expect "p(95) < 1000"', 'my-lab'],
   compare: ['expect min-change', 'before after', 'before after --expect "p(95) < 10%"', 'my-lab kvctl'],
@@ -40,8 +40,8 @@ export function usualUse(command: Command): string {
     return commandGroups(Object.fromEntries(command.commands.map((each) => [each.name(), { group: each.helpGroup().replace(/:$/, '') }])));
   const help = command.createHelp();
   help.prepareContext({ helpWidth: process.stderr.columns || 80 });
-  const options = usualOptionLines(command, help);
-  return [...(options.length === 0 ? [] : ['usual options:', ...options]), `example:\n  ${exampleOf(command)}`].join('\n');
+  const output = command.parent.options.filter(({ long }) => long === '--json');
+  return ['usual options:', ...usualOptionLines(command, help, output), 'example:', `  ${exampleOf(command)}`].join('\n');
 }
 
 /** Returns one line per group, with the names of its commands. */
@@ -51,9 +51,10 @@ export function commandGroups(commands: Readonly<Record<string, { readonly group
   return groups.map(([group, members]) => `${group.padEnd(width)}  ${members.map(([name]) => name).join(', ')}`).join('\n');
 }
 
-function usualOptionLines(command: Command, help: Help): string[] {
+function usualOptionLines(command: Command, help: Help, more: readonly Option[] = []): string[] {
   const named = (name: string): Option[] => command.options.filter(({ long }) => long === `--${name}`);
-  const options = SHORT_HELP[command.name()]?.[0].split(' ').flatMap(named) ?? command.options.filter(({ hidden }) => !hidden);
+  const own = SHORT_HELP[command.name()]?.[0].split(' ').flatMap(named) ?? command.options.filter(({ hidden }) => !hidden);
+  const options = [...own, ...more];
   const width = Math.max(...options.map(({ flags }) => flags.length));
   return options.map((option) => help.formatItem(option.flags, width, help.optionDescription(option), help));
 }

@@ -85,8 +85,8 @@ export function suggestionFor({ code, message }: CommanderError, command: Comman
   }
   if (code === 'commander.unknownCommand') return asQuestion(commandFor(`${command.args[0]}`.toLowerCase(), command));
   if (code === 'commander.unknownOption') {
-    const flag = /'([^'=]+)/.exec(message)?.[1] ?? '';
-    return hintWithoutOption(flag, command) ?? asQuestion(optionOf(flag, command)) ?? dashesHint(flag, command);
+    const flag = flagIn(message);
+    return hintWithoutOption(flag, command) ?? asQuestion(optionOf(flag, command));
   }
   return code === 'commander.excessArguments' ? excessHint(command) : null;
 }
@@ -122,9 +122,15 @@ function excessHint(command: Command): string | null {
 }
 
 /** Any text can be a key or a value, so an unknown option of these commands may be one. */
-function dashesHint(flag: string, command: Command): string | null {
+export function dashesHint({ code, message }: CommanderError, command: Command): string | null {
+  if (code !== 'commander.unknownOption') return null;
+  const flag = flagIn(message);
   const isOfData = ['put', 'get', 'del', 'list'].includes(command.name());
   return isOfData && !flag.startsWith('--') ? afterDashes(flag) : null;
+}
+
+function flagIn(message: string): string {
+  return /'([^'=]+)/.exec(message)?.[1] ?? '';
 }
 
 export function afterDashes(word: string): string {

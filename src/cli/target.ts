@@ -9,6 +9,7 @@ import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
+import { selectNodes } from '../cluster/spec/selector.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
 import { type ClusterState, loadState, readState } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
@@ -103,6 +104,10 @@ async function leaderNode(context: Context, cluster: Cluster, timeoutMs: number 
 }
 
 async function selectedNode(cluster: Cluster, selector: string): Promise<TargetNode['node']> {
+  const known = cluster.nodes.map(({ id }) => id);
+  // The message of `resolveNodes` would offer lists of nodes.
+  if (!selectNodes(selector, known, null).ok)
+    throw usage(`--node: expected one of ${known.join(', ')} or leader, got ${JSON.stringify(selector)}`);
   const ids = await resolveNodes(cluster, selector);
   return onlyNode(cluster, ids, selector);
 }

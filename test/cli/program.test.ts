@@ -54,7 +54,7 @@ test.each(Object.keys(COMMANDS))('the usual use of %s has an example, and fits a
   const command = createProgram(COMMANDS).commands.find((each) => each.name() === name)!;
   (await COMMANDS[name]!.load()).describe(command);
   const lines = usualUse(command).split('\n');
-  expect(lines.includes('usual options:')).toBe(command.options.length > 0);
+  expect(lines.filter((line) => line.startsWith('  -')).length).toBeGreaterThan(Math.min(1, command.options.length));
   expect(lines.at(-1)).toContain(`kvctl ${name}${command.registeredArguments.some(({ required }) => required) ? ' ' : ''}`);
   expect(lines.length).toBeLessThanOrEqual(19);
 });

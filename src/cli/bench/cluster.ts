@@ -14,6 +14,7 @@ import { runRepeatedly } from '../experiment/repeat-runs.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
 import { storesOf } from '../options/engine.ts';
 import { withLimits } from '../options/fail-on.ts';
+import { warnOfIgnoredVariables } from '../options/ignored-variables.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { withInitialWarmUp } from '../options/warm-up.ts';
 import { type PlacedNode, withZones } from '../options/zones.ts';
@@ -53,6 +54,7 @@ async function prepare(context: Context, given: BenchOptions): Promise<ClusterRe
 
 async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
   const { plan } = experiment;
+  if (plan.testbed.kind === 'temporary') warnOfIgnoredVariables(context.out, '--quorums');
   for (const warning of unreachableWarnings(plan)) context.out.warn(warning);
   if (isForecast) {
     context.out.result(showForecast(context.out, plan, [...describePlan(plan, runs), ...afterwards(experiment)], runs));
