@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { sharedHome } from '../../e2e/home-per-test.ts';
-import { has, needs } from '../../support/capabilities.ts';
+import { needs } from '../../support/capabilities.ts';
 import { NODE } from '../kvctl.ts';
 
 const home = sharedHome();
@@ -83,8 +83,8 @@ describe('steps', () => {
     expect(text).not.toMatch(/\u001b\[3\d/);
   });
 
-  test.each(['TERM=dumb', 'ACCESSIBLE=1'])('are plain lines on a terminal with %s', (variable) => {
-    if (!has('a terminal of `script -c`')) return;
+  test.for(['TERM=dumb', 'ACCESSIBLE=1'])('are plain lines on a terminal with %s', (variable, ctx) => {
+    needs(ctx, 'a terminal of `script -c`');
     const text = onTerminal(`${variable} "${NODE}" "${program}"`);
     expect(text.replaceAll('\r', '')).toBe(
       'starting six nodes\nquorum 1\nquorum 2\ncaught: it broke\nwaiting in vain\ngave up after 2\ninterrupted\nport 8000\n',
