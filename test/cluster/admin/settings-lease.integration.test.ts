@@ -4,7 +4,7 @@ import { openRunningCluster } from '../../../src/bench/testbeds/cluster/open-clu
 import { discover } from '../../../src/cluster/inspect/cluster-ref.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { writeStateOfServers } from '../../cli/cluster-state.ts';
-import { succeed } from '../../cli/here.ts';
+import { runHere } from '../../cli/here.ts';
 import { finished, Home, MEASURED } from '../../cli/kvctl.ts';
 import { NodesHere } from '../../support/nodes-here.ts';
 import { TOKEN } from '../../support/real-node.ts';
@@ -28,9 +28,13 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
     const lease = benchmark.lease!;
     lease.network = await benchmark.client.setNetwork(url, { nodes: { '*': { delay: '7' } } });
     await lease.setQuorum(1);
-    const wordsOf = (line: string) => [...line.split(' '), ...(way === '--leader' ? ['--leader', url, '--token', TOKEN] : [])];
-    const type = async (line: string) => JSON.parse(await succeed(home, ...wordsOf(`${line} -o json`)));
-    return { home, benchmark, lease, wordsOf, type };
+    const env = way === '--leader' ? { KVCTL_LEADER: url, KVCTL_TOKEN: TOKEN } : {};
+    const type = async (line: string) => {
+      const { exitCode, stdout, stderr } = await runHere(home, `${line} -o json`.split(' '), { env });
+      expect(exitCode, stderr).toBe(0);
+      return JSON.parse(stdout);
+    };
+    return { home, benchmark, lease, env, type };
   }
 
   test('typed settings stay, even if the benchmark has the same value, and its delays reach no later leader', async () => {
@@ -57,8 +61,8 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
 
   if (way === 'both') return;
   test("a second benchmark waits, and then begins with the user's settings", async () => {
-    const { home, benchmark, wordsOf, type } = await duringBenchmark();
-    const second = home.start(wordsOf('bench --quorums 3 --writes 5 --initial-warmup 0 -o json'));
+    const { home, benchmark, env, type } = await duringBenchmark();
+    const second = home.start('bench --quorums 3 --writes 5 --initial-warmup 0 -o json'.split(' '), { env });
     const ended = finished(second);
     let said = '';
     second.stderr?.on('data', (text) => {
