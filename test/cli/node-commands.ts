@@ -14,7 +14,8 @@ import { type CliFixture, namesOfNodes } from './fixture.ts';
 function stateText(home: string): string {
   const { spec, asked, loss, cut, run, nodes } = loadState('default', home);
   const leaders = nodes.flatMap(({ id, role }) => (role === 'leader' ? id : []));
-  const parts = { leaders, quorum: spec.quorum, delay: spec.delay, seed: spec.seed, asked, loss, cut, run: run && [run.quorum, run.links] };
+  const links = Object.fromEntries(Object.entries(run?.links ?? {}).sort());
+  const parts = { leaders, quorum: spec.quorum, delay: spec.delay, seed: spec.seed, asked, loss, cut, run: run && [run.quorum, links] };
   return Object.entries(parts)
     .flatMap(([name, value]) => (value === undefined ? [] : `${name}: ${JSON.stringify(value)}`))
     .join('\n');
