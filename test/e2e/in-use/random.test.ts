@@ -18,7 +18,7 @@ import { Prng } from '../../../src/lib/prng.ts';
 import { Observer } from '../../../src/pages/dashboard/observer.ts';
 import type { NetworkResponse } from '../../../src/store/api/api.ts';
 import { succeed } from '../../cli/here.ts';
-import { MEASURED } from '../../cli/kvctl.ts';
+import { MEASURED, type Ran } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../home-per-test.ts';
 import { Writer } from './writer.ts';
@@ -116,10 +116,16 @@ class Session {
   async #bench(): Promise<void> {
     this.#runs += 1;
     const folder = join(this.#home.path, `run-${this.#runs}`);
-    const quorums = this.#pick(['1', '3', '1,3', '1-3']);
+    const quorums = this.#pick(['1', '3', '1,3', '1,2,3']);
     const delay = this.#pick(['', ` --delay ${this.#pick(DELAYS)}`]);
     const line = `bench --quorums ${quorums}${delay} --writes 40 --initial-warmup 20 --out run-${this.#runs} -o json`;
-    const { results, cluster } = JSON.parse(await this.#type(line, MEASURED)) as BenchResult;
+    const { exitCode, stdout, stderr } = await this.#type(line, [...MEASURED, 1]);
+    expect(stdout, this.#after(stderr)).not.toBe('');
+    const { results, cluster } = JSON.parse(stdout) as BenchResult;
+    expect(results.map(({ row }) => row.replace('quorum=', '')).join(), this.#after(stderr)).toBe(quorums);
+    // A promotion really fails the writes that are in flight.
+    const wasPromoted = results.some(({ fails, caveats }) => fails > 0 && caveats.some(({ code }) => code === 'leader_changed'));
+    if (!wasPromoted) expect(MEASURED, this.#after(stderr + JSON.stringify(results))).toContain(exitCode);
     const [shortest = 0, longest = 0] = cluster.delay.split('-').map(Number);
     for (const { row, settle_ms: settleMs, caveats } of results) {
       expect(settleMs, this.#after(`the followers of ${row} are never in sync`)).not.toBeNull();
@@ -139,11 +145,11 @@ class Session {
     expect({ quorum, delays }, this.#after("the user's settings are gone")).toEqual({ quorum: this.#quorum, delays: [this.#delay] });
   }
 
-  async #type(line: string, exitCodes: readonly (number | null)[] = [0]): Promise<string> {
+  async #type(line: string, exitCodes: readonly (number | null)[] = [0]): Promise<Ran> {
     this.#typed.push(line);
-    const { exitCode, stdout, stderr } = await this.#home.kvctl(line.split(' '));
-    expect(exitCodes, `${this.#after(`${line} fails`)}\n${stderr}${stdout.slice(0, 1000)}`).toContain(exitCode);
-    return stdout;
+    const ran = await this.#home.kvctl(line.split(' '));
+    expect(exitCodes, `${this.#after(`${line} fails`)}\n${ran.stderr}${ran.stdout.slice(0, 1000)}`).toContain(ran.exitCode);
+    return ran;
   }
 
   #after(finding: string): string {
