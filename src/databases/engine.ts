@@ -23,6 +23,8 @@ export interface EngineOptions {
   readonly dataRoot?: string | undefined;
   /** True if the cluster is removed after one run, so that data which are replaced need not be kept (replaced-data.ts). */
   readonly isTemporary?: boolean | undefined;
+  /** Called when the engine has set the data of a node aside. */
+  readonly onCopy?: (node: number, directory: string) => void;
 }
 
 /**
@@ -127,6 +129,8 @@ export interface EngineStatus {
   readonly mayHaveLostWrites?: boolean;
   /** True if it will never apply, or pass on, what it has received beyond `position`. It may still acknowledge writes. */
   readonly hasReplayFailed?: boolean;
+  /** True if it is known to have no data and no log, as after a purge. */
+  readonly isEmpty?: boolean;
 }
 
 /** Returns true if a node has applied all that its source had. Positions that cannot be compared never count. */
@@ -154,6 +158,8 @@ export interface Roles {
 export interface LeadOrder {
   readonly epoch: number;
   readonly quorum: number;
+  /** The position that the node had before it went backwards (gateway/rewind-watch.ts). Its new log must begin beyond that. */
+  readonly rewoundFrom?: number | undefined;
   /** Throws if the node is to have another role by now. Call it after each wait, because a frozen server can resume at any time. */
   readonly throwIfSuperseded: () => void;
 }
@@ -175,6 +181,12 @@ export interface PrimaryControl {
   incarnationOf(node: number): Promise<string>;
   /** Rejects while one of the two does not respond, or still reads its log. */
   compareLog(node: number, other: number): Promise<LogRelation>;
+  /** Like `compareLog`, by the files, for a node that `isStarting`. It never returns `replaced`. */
+  compareFiles?(node: number, other: number): LogRelation;
+  /** Returns the position of `Engine.status` at little cost. Present if an administrator can reset the log of a running server. */
+  positionOf?(node: number): Promise<number>;
+  /** Returns true if a replica ends its handshake with this message. It is short, and the replica sends it in one piece. */
+  readonly isLogRequest: (message: Buffer) => boolean;
   /** Returns true if the server has started, and rejects a new connection. Absent if a replica accepts them without its primary's log. */
   isStarting?(node: number): Promise<boolean>;
   /**
@@ -196,6 +208,10 @@ export interface PrimaryControl {
   keepData?(node: number, source: number): Promise<void>;
   /** Returns false if this running server could not fill an empty replica. Absent if it always can. */
   canRefill?(source: number): Promise<boolean>;
+  /** Returns false if the source would send a log that does not continue the node's data, and neither server would detect that. */
+  canFollow?(node: number, source: number): Promise<boolean>;
+  /** Adds to a finding how a replica gets new data. Absent if its restart is always enough. */
+  withRemedy?(finding: string, node: number, primary: number): Promise<Advice>;
   /** Sets the log of a node aside whose replay has failed, because its promotion discards what it has not applied. */
   keepUnapplied?(node: number): Promise<void>;
   /** Returns which sessions block the replay of a replica, with the statement that ends them; null if none does. Only reads. */

@@ -67,12 +67,14 @@ const UNAPPLIED = 'kvctl-unapplied';
 export class ReplacedData {
   readonly #dataRoot: string | undefined;
   readonly #logFiles: RegExp;
+  readonly #onCopy: EngineOptions['onCopy'];
   readonly #copying = new Map<number, Promise<void>>();
 
   /** @param logFiles matches the paths, within a data directory, of the files that have all writes */
-  constructor({ dataRoot, isTemporary }: EngineOptions, logFiles: RegExp) {
+  constructor({ dataRoot, isTemporary, onCopy }: EngineOptions, logFiles: RegExp) {
     this.#dataRoot = isTemporary ? undefined : dataRoot;
     this.#logFiles = logFiles;
+    this.#onCopy = onCopy;
   }
 
   /** False in a temporary cluster, and for a container, whose files cannot be read from here. */
@@ -83,7 +85,7 @@ export class ReplacedData {
   /** Resolves when the node's data may be replaced. The server must not write its log meanwhile. */
   async keep(node: number): Promise<void> {
     if (!this.isKept(node)) return;
-    const copying = this.#copying.get(node) ?? copyAside(this.#dataDirOf(node), this.#logFiles).finally(() => this.#copying.delete(node));
+    const copying = this.#copying.get(node) ?? this.#copy(node).finally(() => this.#copying.delete(node));
     this.#copying.set(node, copying);
     await copying.catch((cause: Error) => {
       throw new Error(notKeptMessage(`n${node + 1}`, cause.message), { cause });
@@ -104,15 +106,21 @@ export class ReplacedData {
     return this.isKept(node) && existsSync(join(this.#dataDirOf(node), UNAPPLIED));
   }
 
+  async #copy(node: number): Promise<void> {
+    const dataDir = this.#dataDirOf(node);
+    const files = (await readdir(dataDir, { recursive: true })).filter((file) => this.#logFiles.test(file));
+    // A replica may connect many times before its data are replaced.
+    if (await isInNewestCopy(dataDir, files)) return;
+    await copyAside(dataDir, files);
+    this.#onCopy?.(node, listCopies(dataDir).at(-1) as string);
+  }
+
   #dataDirOf(node: number): string {
     return join(this.#dataRoot as string, `n${node + 1}`);
   }
 }
 
-async function copyAside(dataDir: string, logFiles: RegExp): Promise<void> {
-  const files = (await readdir(dataDir, { recursive: true })).filter((file) => logFiles.test(file));
-  // A replica may connect many times before its data are replaced.
-  if (await isInNewestCopy(dataDir, files)) return;
+async function copyAside(dataDir: string, files: readonly string[]): Promise<void> {
   await addCopy(dataDir, async (temporary) => {
     // A copy that fills the disk would make the other servers fail.
     const { bavail, bsize } = await statfs(dataDir);

@@ -19,6 +19,8 @@ export interface PrepareOptions {
   readonly isManagedServer: () => boolean;
   /** See `EngineOptions`. */
   readonly isTemporary: boolean;
+  /** The ids of the replicas with writes that the primary has lost. They keep their data, so that they can be promoted. */
+  readonly diverged?: readonly string[];
 }
 
 export interface Server {

@@ -100,15 +100,16 @@ export async function startBehindGateway(name: EngineName) {
   const records = openRecords(termFileOf(paths), IDS.length, 1);
   const members = nodes.map(({ id, url }) => ({ id, url }));
   const config = { engine: name, members, quorum: 1, lineage: 'l', delay: '0', seed: 1, quorumTimeoutMs: 20_000 };
+  const log = openLog(() => 'gateway', 'silent');
   const gateway: Gateway = new Gateway(config, {
     engine,
     links,
     records,
     time: SYSTEM_TIME,
     processes: processesIn(paths.stateFile),
+    log,
     halt: ({ message }) => expect.fail(message),
   });
-  const log = openLog(() => 'gateway', 'silent');
   const servers = createServers(gateway, { token: TOKEN, log });
   onTestFinished(async () => {
     gateway.stop();
@@ -129,6 +130,7 @@ export async function startBehindGateway(name: EngineName) {
     nodes,
     gateway,
     engine,
+    links,
     start: run,
     signal,
     wipe,

@@ -9,6 +9,7 @@ import {
   prepareApplication,
 } from '../../cluster/admin/application.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
+import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
 import { startTemporary, type TemporaryCluster, temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { type ClusterSpec, followersNamed, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
@@ -66,6 +67,7 @@ export async function run(context: Context, options: ExecOptions, command: reado
     const exitCode = await runUserCommand(context, command, { ...(await guardVariables(state)), ...connection, KVCTL_HOME: stateHome() });
     if (exitCode === 0 && (await isReplicaUnused(state))) out.warn('nothing connected to REPLICA_DATABASE_URL');
     if (await haveCatchUpsOverlapped(state, leaderOf(state))) out.warn(overlapWarning(options));
+    for (const warning of tablespaceWarnings(state)) out.warn(warning);
     return exitCode;
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;

@@ -69,7 +69,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
       painter,
     );
   if (!dryRun) context.setInterruptMessage(`interrupted after the promotion: ${outcome((_, text) => text)}`);
-  // This waits for the followers. An epoch is open with a majority, and until the others have responded, they seem to be cut off.
+  // This waits for the followers. An epoch is open with a majority, and until the others have responded, they are connecting.
   const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context.signal);
   const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
   context.out.result({
@@ -111,7 +111,9 @@ function describeAnswer(
   const { node, dry_run: isDryRun, missing, recovered, write_quorum: quorum } = answer;
   const isAgain = wasLeader && !answer.forced;
   const leads = `${node} leads ${isAgain ? 'already' : 'now'}, with write quorum ${quorum}`;
-  const given = answer.gather === 'none' || missing.length === 0 ? `${node} lacks` : `only ${missing.join(', ')} had`;
+  // A replica that is not complete may have diverged, and its writes are then given up, or those of all others.
+  const areAllComplete = answer.responders.every((id) => answer.log?.compared.includes(id) ?? true);
+  const given = answer.gather === 'none' || missing.length === 0 || !areAllComplete ? `${node} lacks` : `only ${missing.join(', ')} had`;
   const lines = [
     paint('bold', isDryRun && !wasLeader ? `${node} could lead` : leads),
     describeNodes(answer, nodes),

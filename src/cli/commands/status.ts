@@ -6,6 +6,7 @@ import { adviceFor, commandsFor } from '../../cluster/inspect/cluster-ref.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
+import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
 import { bringBack, type DiagnosisText } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
 import { decodePlans, encodePlans } from '../../lib/next-step.ts';
@@ -53,8 +54,8 @@ export function describe(command: Command): void {
     .addHelpText(
       'after',
       `
-state    running; catching up: it receives missed writes; connecting: the leader of a new cluster has not reached it yet; \
-cut off: from the leader; paused; stopped; \
+state    running; catching up: it receives missed writes; connecting: it has no connection to the leader yet; \
+cut off: from the leader, by a partition; paused; stopped; \
 unreachable: it does not respond; unknown: kvctl reaches neither this node nor its leader; \
 failed: it runs but accepts nothing until it is restarted; taking over: a candidate that takes no writes yet; \
 no data: it is new or was purged, and no leader fills it yet; \
@@ -96,17 +97,35 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   );
   const copies = await findCopies(cluster);
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
+  const warnings = tablespaceWarnings(cluster);
+  const warningLines = warnings.map((warning) => context.out.paint('red', `warning: ${warning}`));
   const view = { isWide, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
   return {
-    table: () => [renderStatus(context, status, diagnosis, view), ...rollbacks, ...formatCopies(copies), ...leftoverLines].join('\n'),
+    table: () =>
+      [renderStatus(context, status, diagnosis, view), ...rollbacks, ...formatCopies(copies), ...leftoverLines, ...warningLines].join('\n'),
     json: {
       ...status,
       trouble: diagnosis && { ...diagnosis, advice: adviceLine(diagnosis, view), next: encodePlans(diagnosis.next) },
       left_by_run: leftovers,
       ...(copies.length > 0 && { copies }),
+      ...(warnings.length > 0 && { warnings }),
     },
     // Only some nodes have these members. They are left out, so that all rows have the same columns.
-    rows: status.nodes.map(({ is_behind, is_blocked, stuck, replaced_data, damage, reported_by, waiting_finding, ...row }) => row),
+    rows: status.nodes.map(
+      ({
+        is_behind,
+        is_blocked,
+        is_connecting,
+        is_empty,
+        has_diverged,
+        stuck,
+        replaced_data,
+        damage,
+        reported_by,
+        waiting_finding,
+        ...row
+      }) => row,
+    ),
   };
 }
 
@@ -126,8 +145,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
   );
   const noLeaderText = isLeaderUnknown ? 'leader unknown' : 'no leader';
   const leaderText = !hasLeader ? noLeaderText : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
-  const stateCell = (row: NodeRow): string =>
-    out.paint(stateText(row, view) === row.state ? STYLES[row.state] : 'yellow', stateText(row, view));
+  const stateCell = (row: NodeRow): string => out.paint(stateText(row) === row.state ? STYLES[row.state] : 'yellow', stateText(row));
   const table = isWide
     ? out.table(
         ['node', 'role', 'state', 'phase/link', '>epoch', '>head', '>watermark', '>lag', '>age', '>pid', 'url'],
@@ -176,16 +194,15 @@ function roleText({ role, phase }: NodeRow): string | null {
 }
 
 /** Returns the state of the process, or for a running node what keeps it from working normally. */
-function stateText(row: NodeRow, view: StatusView): string {
+function stateText(row: NodeRow): string {
   const { state, role, phase, is_replaced: isReplaced } = row;
   if (state !== 'running') return state;
   if (isReplaced || phase === 'deposed') return 'replaced';
-  if (row.is_blank && row.link === null) return 'no data';
+  if ((row.is_blank || (row.is_empty && role === 'follower')) && row.link === null) return 'no data';
   if (row.is_outdated) return 'outdated';
   if (row.is_blocked) return 'blocked';
   if (role === 'leader') return phase === 'open' ? state : 'taking over';
-  const condition = conditionOfRow(row);
-  return view.isStarting && condition === 'cut off' ? 'connecting' : condition;
+  return conditionOfRow(row);
 }
 
 /** Returns one line for each reason why nodes wait. `hasAdvice` is true if a diagnosis of the cluster is printed, too. */
@@ -196,7 +213,7 @@ function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean, co
     // The advice of a follower is about added nodes, which a local cluster cannot have.
     return target !== 'remote' && role === 'follower' ? (finding ?? reason) : reason;
   };
-  const waiting = nodes.filter(({ waiting_for }) => waiting_for !== null);
+  const waiting = nodes.filter(({ waiting_for, stuck }) => waiting_for !== null || stuck !== undefined);
   const hasLeader = nodes.some(({ phase }) => phase === 'open');
   return waiting.map(({ stuck, ...row }) => {
     if (stuck === undefined) return `${row.node} ${REASON_VERBS[row.state] ?? 'waits'}: ${reasonOf(row)}`;
@@ -211,11 +228,14 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
   /** Leaves out nodes that have a line with their reason, except failed ones with undamaged data, which a restart repairs. */
   const nodesInState = (condition: string): string[] => {
     const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (condition === 'failed' && damage === undefined);
-    return nodes.filter((row) => stateText(row, view) === condition && needsCommand(row)).map(({ node }) => node);
+    return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
   };
   const waiting = waitingReasons(status, diagnosis !== null, commands);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
   if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} restores these links`);
+  const connecting = view.isStarting ? '' : nodesInState('connecting').join(',');
+  const logs = target === 'remote' ? `the log of ${connecting}` : suggest(`logs ${connecting}`);
+  if (connecting !== '') waiting.push(`connecting: if that lasts, see ${suggest('network')} and ${logs}`);
   if (target === 'remote') {
     const down = bringBack(
       nodes.flatMap(({ node: id, state }) => (state === 'stopped' || state === 'paused' ? { id, condition: state } : [])),
@@ -231,7 +251,6 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
     stopped: 'restart',
     failed: 'restart',
     paused: 'resume',
-    ...(cuts.size === 0 ? { 'cut off': 'heal' } : {}),
     unreachable: 'logs',
   };
   return [

@@ -12,6 +12,7 @@ import {
   type Availability,
   type DiagnosisText,
   diagnose,
+  diagnoseConnecting,
   formatDiagnosis,
   refinePlans,
   type SeenCluster,
@@ -52,7 +53,7 @@ export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, qu
   if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
   const seen = await seenCluster(cluster, status);
   const asked = { ...seen, quorum: quorum ?? seen.quorum };
-  const trouble = diagnose(asked);
+  const trouble = diagnose(asked) ?? diagnoseConnecting(asked);
   return trouble === null ? null : formatDiagnosis(asked, trouble, commandsFor(cluster));
 }
 
@@ -123,6 +124,8 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
       candidacy: dryRuns.get(row.node)?.candidacy ?? null,
       isBlank: row.is_blank ?? false,
       isOutdated: row.is_outdated ?? false,
+      isEmpty: row.is_empty ?? false,
+      hasDiverged: row.has_diverged ?? false,
       ...(row.stuck && { repair: decodePlans(row.stuck.next) }),
       ...(damages[index] && { damage: damages[index] }),
     })),
@@ -148,7 +151,7 @@ export function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean 
   const isNew = cluster.target === 'remote' ? Date.now() - (cluster.compose?.startedAt ?? 0) < SLOW_START_MS : cluster.born_at === null;
   const hasFault = ({ state, cut_from: cut }: NodeRow): boolean => ['stopped', 'paused', 'failed'].includes(state) || Boolean(cut?.length);
   if (!isNew || nodes.some(hasFault)) return false;
-  const isSlow = (row: NodeRow): boolean => ['unreachable', 'cut off'].includes(conditionOfRow(row));
+  const isSlow = (row: NodeRow): boolean => ['unreachable', 'connecting'].includes(conditionOfRow(row));
   return nodes.some(isSlow) || nodes.every(({ head }) => head === '0.0' || head === '1.0');
 }
 

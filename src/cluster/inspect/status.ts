@@ -76,6 +76,11 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly is_blocked?: true;
   /** Present if a database's replica will never catch up by itself. */
   readonly stuck?: NonNullable<NodeStatus['stuck']>;
+  /** Present if the node runs, and its link is down although no partition separates it from the leader. */
+  readonly is_connecting?: true;
+  /** These two are as in `NodeStatus`. */
+  readonly is_empty?: true;
+  readonly has_diverged?: true;
   /** Present if earlier data of a database's node were set aside: the directory of the newest copy. */
   readonly replaced_data?: string;
   readonly lag_ms: number | null;
@@ -114,6 +119,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   // The containers of Compose all publish their ports, so a leader that does not respond there is down.
   const reported = !areProcessesKnown(cluster) && leader === null ? reportedLeaderOf(statuses) : null;
   const newest = newestOf(statuses);
+  const cutFromLeader = reports.find(({ item }) => item.id === leader?.node)?.cutFrom ?? [];
   const kMins = statuses.flatMap(({ k_min: kMin }) => kMin ?? []);
   return {
     name: cluster.name,
@@ -130,8 +136,10 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       const row = rowOf(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
       const fromOthers = isRemote && status === null && item.process === 'running' ? reportedByOthers(item.id, leader, reported) : {};
       const replaced = copyDirectories(cluster, item.id).at(-1);
+      const isCut = cutFromLeader.includes(item.id) || cutFrom?.some((other) => other === leader?.node);
       return {
         ...row,
+        ...(row.state === 'running' && row.link === 'down' && !isCut && { is_connecting: true as const }),
         ...(replaced !== undefined && { replaced_data: replaced }),
         ...fromOthers,
         is_replaced: isOld,
@@ -278,6 +286,8 @@ function rowOf(
 ): Omit<NodeRow, 'is_replaced' | 'is_outdated' | 'unseen_rollbacks'> {
   const isLeader = status !== null && status.node === leader?.node && !status.is_outdated;
   const link = leader?.replicas.find((replica) => replica.node === id);
+  // The leader's response may be the later one.
+  const stuck = status && !status.is_blocked && (status.stuck ?? link?.stuck);
   return {
     node: id,
     role: status?.role ?? null,
@@ -291,7 +301,9 @@ function rowOf(
     watermark: status?.watermark ?? null,
     lag_records: isLeader ? 0 : (link?.lag_records ?? null),
     ...(link?.is_behind && { is_behind: true }),
-    ...(status?.stuck && { stuck: status.stuck }),
+    ...(stuck && { stuck }),
+    ...(status?.is_empty && { is_empty: true }),
+    ...(status?.has_diverged && { has_diverged: true }),
     ...(status?.is_blocked && { is_blocked: true }),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,
@@ -311,10 +323,11 @@ function stateOf(state: ProcessState, status: NodeStatus | null, failure: Failur
 }
 
 /** Returns the condition of a node by the same rules as the dashboard. */
-export function conditionOfRow({ state, link, stuck }: NodeRow): NodeCondition {
+export function conditionOfRow({ state, link, stuck, is_connecting: isConnecting }: NodeRow): NodeCondition {
   return conditionOf({
     process: state === 'paused' || state === 'stopped' ? state : 'running',
-    isCut: state === 'running' && link === 'down',
+    isCut: state === 'running' && link === 'down' && !isConnecting,
+    isConnecting: isConnecting === true,
     isAnswering: state === 'running' || (state === 'unreachable' && link === 'stream'),
     isStuck: stuck !== undefined,
     isStreaming: link === null || link === 'stream',

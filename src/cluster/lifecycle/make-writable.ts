@@ -42,7 +42,7 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   return { ...outcome, state: status.leader === null ? state : withLeader(state, status.leader), stopped, restarted, trouble };
 }
 
-/** Waits while the cluster repairs itself: by a failover, or because all nodes run. */
+/** Waits while the cluster repairs itself: by a failover, because followers connect, or because all nodes run. */
 function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): Promise<Examination> {
   const reconnectedMs = performance.now() + RECONNECT_MS;
   const look = async (): Promise<Examination> => {
@@ -52,7 +52,8 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
   };
   const isFinal = ({ state, status, trouble }: Examination): boolean => {
     if (trouble === null) return true;
-    if (trouble.next[0]?.[0]?.kind === 'wait') return false;
+    const step = trouble.next[0]?.[0]?.kind;
+    if (step === 'wait' || (step === 'status' && status.nodes.some((row) => row.is_connecting))) return false;
     const haveAllResponded = status.nodes.every((row) => row.state !== 'unreachable');
     return (
       hasPauseOrCut(state, status) ||

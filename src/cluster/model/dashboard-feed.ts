@@ -289,7 +289,8 @@ function signalsOf(
     isCut,
     isAnswering,
     isStuck: replica?.stuck !== undefined,
-    isStreaming: replica === undefined || (replica.is_up && replica.link === 'stream'),
+    isConnecting: replica?.is_up === false,
+    isStreaming: replica === undefined || replica.link === 'stream',
   };
 }
 

@@ -11,18 +11,21 @@ import type { CommandsFor } from '../../lib/suggested-command.ts';
 import type { StoreName } from '../../store/api/store.ts';
 
 /**
- * `cut off`: no message passes between the node and the leader, or only in one direction.
+ * `cut off`: a partition separates the node from the leader, in one direction or both.
+ * `connecting`: it responds, but its link to the leader is down, and no partition explains that.
  * `catching up`: it was away, or is new, and gets what it missed.
  * `stuck`: a database's replica that will never catch up by itself.
  * `unreachable`: its process runs, or runs elsewhere, and does not respond.
  */
-export type NodeCondition = 'running' | 'catching up' | 'stuck' | 'cut off' | 'paused' | 'stopped' | 'unreachable';
+export type NodeCondition = 'running' | 'connecting' | 'catching up' | 'stuck' | 'cut off' | 'paused' | 'stopped' | 'unreachable';
 
 /** What is known of a node, from outside and by its leader. */
 export interface NodeSignals {
   readonly process: 'running' | 'paused' | 'stopped' | 'elsewhere';
-  /** True if no message passes between the node and the leader, or only in one direction. */
+  /** True if a partition separates the node from the leader. */
   readonly isCut: boolean;
+  /** True if the leader reports its link as down. */
+  readonly isConnecting?: boolean;
   /** True if it responds, or if the leader says so: only the leader has to reach it. */
   readonly isAnswering: boolean;
   /** False if the leader still sends it what it missed. */
@@ -31,11 +34,12 @@ export interface NodeSignals {
 }
 
 /** Every part of kvctl that names the condition of a node has it from here. */
-export function conditionOf({ process, isCut, isAnswering, isStreaming, isStuck }: NodeSignals): NodeCondition {
+export function conditionOf({ process, isCut, isConnecting, isAnswering, isStreaming, isStuck }: NodeSignals): NodeCondition {
   if (process === 'paused' || process === 'stopped') return process;
   if (isCut) return 'cut off';
   if (!isAnswering) return 'unreachable';
   if (isStuck) return 'stuck';
+  if (isConnecting) return 'connecting';
   return isStreaming ? 'running' : 'catching up';
 }
 
@@ -57,6 +61,10 @@ export interface SeenNode {
   readonly isBlank?: boolean;
   /** True for a node that lost the end of its log. It counts for no majority, but can be forced to lead. */
   readonly isOutdated?: boolean;
+  /** True for a database's node without data. */
+  readonly isEmpty?: boolean;
+  /** True for a database's replica whose promotion would give up the writes of all other nodes. */
+  readonly hasDiverged?: boolean;
   /** True if a partition keeps the node from others, and a `heal` that names it would be refused, or would not be enough. */
   readonly isCut?: boolean;
   /** Set if the node cannot run with its files, so that a plain restart does not help. */
@@ -91,8 +99,8 @@ export interface SeenCluster {
 }
 
 export interface Diagnosis {
-  /** `too few`: a node leads, but fewer followers than the quorum can have a write. */
-  readonly kind: 'too few' | 'no leader';
+  /** `too few`: a node leads, but fewer followers than the quorum can have a write. `connecting`: enough can, once they connect. */
+  readonly kind: 'too few' | 'connecting' | 'no leader';
   /** How many nodes can have a write: followers if one leads, else all. */
   readonly available: number;
   /** The last leader, if its process runs and does not respond: perhaps it is only slow. */
@@ -103,9 +111,9 @@ export interface Diagnosis {
   readonly plans: Plans;
 }
 
-/** Whether the node can store writes now, so that a quorum may count on it. */
+/** Whether the node can store writes without a repair, so that a quorum may count on it. */
 export function isAvailable({ condition }: Pick<SeenNode, 'condition'>): boolean {
-  return condition === 'running' || condition === 'catching up';
+  return condition === 'running' || condition === 'connecting' || condition === 'catching up';
 }
 
 export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'isBlank'>;
@@ -152,13 +160,19 @@ function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly N
   return nodes.filter((node) => isAvailable(node) && !node.isBlank && !node.isOutdated);
 }
 
-/** Returns null if the cluster can take writes. */
+/** Returns null if the cluster needs no repair to take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, lastLeader, isStarting } = cluster;
   const seen = ignoringStuck(cluster);
   const diagnosis =
     leader === null ? markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), lastLeader) : diagnoseQuorum(cluster, leader);
   return diagnosis !== null && isStarting ? { ...diagnosis, plans: [[{ kind: 'status' }]] } : diagnosis;
+}
+
+/** For a cluster that needs no repair. Returns null unless its quorum depends on followers that are connecting. */
+export function diagnoseConnecting(cluster: SeenCluster): Diagnosis | null {
+  const available = reachableFollowers(cluster).filter(({ condition }) => condition !== 'connecting').length;
+  return cluster.quorum <= available ? null : { kind: 'connecting', available, unresponsiveLeader: null, plans: [[{ kind: 'status' }]] };
 }
 
 function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null {
@@ -193,7 +207,8 @@ function isStuck({ condition }: Availability): boolean {
 
 /** A stuck replica is repaired only under a leader, because its restart could otherwise discard the only copy of a write. */
 function ignoringStuck(cluster: SeenCluster): SeenCluster {
-  return { ...cluster, nodes: cluster.nodes.map((node) => (isStuck(node) ? { ...node, condition: 'catching up' } : node)) };
+  const asAvailable = (node: SeenNode): SeenNode => ({ ...node, condition: 'catching up', repair: node.repair ?? [] });
+  return { ...cluster, nodes: cluster.nodes.map((node) => (isStuck(node) ? asAvailable(node) : node)) };
 }
 
 /** A leader that is paused or does not respond may still have every write, so force is advised only once it is known to be gone. */
@@ -244,10 +259,18 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
     return { kind: 'no leader', available, unresponsiveLeader, plans: [forcedRefillSteps(cluster, returning)] };
   const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(cluster);
   // A dry run would only report that nodes are missing.
-  const haveAllDeclined = nodes.filter(isAvailable).every(({ candidacy }) => candidacy?.kind === 'impossible');
+  const haveAllDeclined = nodes.filter(isAvailable).every(({ candidacy, isEmpty }) => isEmpty || candidacy?.kind === 'impossible');
   if (promotionSteps[0]?.kind === 'ask' && haveAllDeclined && returning.length > 0)
     return { kind: 'no leader', available, unresponsiveLeader, plans: [bringBack(returning)] };
-  const byPromotion = [...bringBack(others.slice(0, neededNodes)), ...promotionSteps];
+  const byPromotion = withFollowers(cluster, promotionSteps, [...others, ...(last ? [last] : [])].slice(0, neededNodes));
+  // Only empty nodes run.
+  if (last === undefined && byPromotion.length === 0)
+    return {
+      kind: 'no leader',
+      available,
+      unresponsiveLeader,
+      plans: [returning.length > 0 ? bringBack(returning) : [{ kind: 'status' }]],
+    };
   // A leader that lost its data must not lead the others again.
   if (last === undefined || isEmptied) {
     const mayBecomeSafe = promotionSteps.some((step) => step.kind === 'promote' && step.isForced) && returning.length > 0;
@@ -255,6 +278,20 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   }
   const byReturn = bringBack([last, ...others].slice(0, Math.max(1, neededNodes)));
   return { kind: 'no leader', available, unresponsiveLeader, plans: promotionSteps.length === 0 ? [byReturn] : [byReturn, byPromotion] };
+}
+
+/**
+ * Adds to a promotion the steps that bring back the followers which its quorum needs. A restart comes afterwards, because it fails
+ * without a leader, unless the node may make force unnecessary, which a database that has restarted cannot. So does the last leader,
+ * which would otherwise lead again.
+ */
+function withFollowers({ lastLeader, store }: SeenCluster, promotion: readonly NextStep[], needed: readonly SeenNode[]): NextStep[] {
+  const [step] = promotion;
+  const others = needed.filter(({ id }) => id !== lastLeader);
+  if (step?.kind !== 'promote') return [...bringBack(others), ...promotion];
+  const mayAvoidForce = step.isForced && !traitsOf(store).hasGateway;
+  const before = others.filter(({ condition }) => mayAvoidForce || condition === 'paused' || condition === 'cut off');
+  return [...bringBack(before), step, ...bringBack(needed.filter((node) => !before.includes(node)))];
 }
 
 function isDamaged({ damage }: SeenNode): boolean {
@@ -302,14 +339,15 @@ function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[])
 
 /**
  * The last leader comes first if it is intact, because it has every write. Outdated nodes come next, because their rows are certainly
- * kept only if they are forced to lead.
+ * kept only if they are forced to lead. Replicas that are stuck come last, and empty ones are left out.
  */
 function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
-  const rankOf = ({ id, isOutdated, isBlank }: SeenNode): number => {
+  const rankOf = ({ id, isOutdated, isBlank, hasDiverged, repair }: SeenNode): number => {
+    if (hasDiverged || repair !== undefined) return 3;
     if (isOutdated) return 1;
     return id === lastLeader && !isBlank ? 0 : 2;
   };
-  return nodes.toSorted((a, b) => rankOf(a) - rankOf(b));
+  return nodes.filter(({ isEmpty }) => !isEmpty).sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Recommends a safe promotion if there is one, else a forced one, else a dry run that shows why no node can lead. */
@@ -317,7 +355,8 @@ function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
   const select = (kind: Candidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
   const next = select('safe') ?? select('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: [next.id], isForced: next.candidacy?.kind === 'unsafe' }];
-  const first = intactNodes(cluster.nodes)[0] ?? cluster.nodes.find(isAvailable);
+  const filled = cluster.nodes.filter(({ isEmpty }) => !isEmpty);
+  const first = intactNodes(filled)[0] ?? filled.find(isAvailable);
   return first === undefined ? [] : [{ kind: 'ask', nodes: [first.id] }];
 }
 
@@ -364,11 +403,16 @@ export function formatDiagnosis(
   target: CommandsFor,
 ): DiagnosisText {
   const followers = quorum === 1 ? '1 follower' : `${quorum} followers`;
+  const advice = formatPlans(plans, target);
+  if (kind === 'connecting') {
+    const finding = `a write needs ${followers}, and ${available === 0 ? 'none' : `only ${available}`} ${available > 1 ? 'have' : 'has'} connected so far`;
+    return { finding, next: plans, advice };
+  }
   const why =
     kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
   const finding =
     unresponsiveLeader === null
       ? `${hasStuckFollower ? 'writes may fail' : 'every write fails'}: ${why}`
       : `the last leader, ${unresponsiveLeader}, does not respond`;
-  return { finding, next: plans, advice: formatPlans(plans, target) };
+  return { finding, next: plans, advice };
 }

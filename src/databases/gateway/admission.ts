@@ -23,6 +23,7 @@ export async function admitsReplica(context: Context, opening: Opening, node: nu
     (await tryWithin(WAIT_MS, servers.incarnationOf(roles.source), time)) === (transfer ?? phase).incarnation;
   await opening.compare(node);
   if ((transfer === null && !replicas.mayFollow(node)) || !(await isSameSource())) return false;
+  if ((await engine.control?.canFollow?.(node, roles.source)) === false) return false;
   await engine.control?.keepData?.(node, roles.source);
   return (await isSameSource()) && phase === leadership.phase;
 }

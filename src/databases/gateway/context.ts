@@ -37,6 +37,7 @@ export interface Host {
   readonly time: Time;
   readonly records: Records;
   readonly processes: Processes;
+  readonly log: Record<'info' | 'warn', (fields: object, message: string) => void>;
   /** Ends the gateway's process at once. */
   readonly halt: (error: Error) => never;
 }

@@ -46,7 +46,7 @@ export function shouldBeHeld({ hold, replicas, leadership }: GatewayState, node:
   return hold.isOn && !hold.isReleased && node !== leadership.roles.primary && !replicas.isConnecting(node);
 }
 
-/** A link gets its delay when its replica streams, because the handshakes of a database would otherwise take seconds. */
+/** A link gets its delay when its replica first streams from a primary, so that no delay makes `up` or a promotion time out. */
 export function desiredLink({ leadership, network, replicas, hold }: GatewayState, node: number): LinkState {
   const { primary, source } = leadership.roles;
   return {

@@ -30,6 +30,7 @@ import { RefillWatch } from './refill-watch.ts';
 import { requireLeader } from './refusals.ts';
 import { Replicas } from './replicas.ts';
 import { Reporter } from './reporter.ts';
+import { RewindWatch } from './rewind-watch.ts';
 import { Servers } from './servers.ts';
 import type { GatewayState } from './state.ts';
 import { TermStore } from './term-store.ts';
@@ -51,20 +52,21 @@ export class Gateway {
   readonly #reporter: Reporter;
 
   constructor(config: GatewayConfig, { records, halt, ...host }: Host) {
-    const { engine, links, time } = host;
+    const { engine, links, time, processes } = host;
     const ids = config.members.map(({ id }) => id);
     const leadership = new Leadership(new TermStore(records.term, halt), config.quorum, () => this.#onChange());
     const state: GatewayState = {
       leadership,
       replicas: new Replicas(ids, engine.rollsBack, records.diverged),
       refills: new RefillWatch(records.refills),
+      rewinds: new RewindWatch(leadership),
       quorums: new EarlierQuorums(records.quorums, leadership.quorum),
       network: new GatewayNetwork(ids, config.delay, config.seed),
       hold: new Hold(records.hold),
     };
     this.config = config;
     this.engine = engine;
-    this.servers = new Servers({ state, engine, time, ids, title: traitsOf(config.engine).title });
+    this.servers = new Servers({ state, engine, time, processes, ids, title: traitsOf(config.engine).title });
     this.#context = { ...state, ...host, config, servers: this.servers, reconciler: new Reconciler(state, engine, links) };
     this.#opening = new Opening(this.#context);
     this.#monitor = new Monitor(this.#context, this.#opening, () => this.onReplicaStart());

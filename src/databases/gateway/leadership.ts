@@ -3,7 +3,7 @@
  * desired.ts derives from it what each server and link should do.
  *
  *   transition        from                        to           when
- *   primaryStarted    any but promoting           opening      the primary's server has a new incarnation
+ *   primaryStarted    any but promoting           opening      the primary's server has a new incarnation: a start, or a new log
  *   foundOutdated     opening                     outdated     a replica has records that the primary lacks
  *   foundCurrent      opening, outdated           installing   no replica has, or its promotion has given them up
  *   installed         installing                  open         the server takes writes with the quorum
@@ -13,7 +13,8 @@
  *                     promoting                   opening      it failed, and the primary was opening or outdated before
  *   elected           any but promoting           the same     the members of etcd have chosen another primary
  *
- * The first phase is `opening`. Only `open` admits writes. `claim`, `release` and `commitQuorum` leave the phase as it is.
+ * The first phase is `opening`. Only `open` admits writes. `claim`, `release`, `commitQuorum` and `disconnectReplicas` leave the phase as
+ * it is.
  *
  * Invariants:
  * - At most one change is under way. It claims the leadership before it reads anything, and only it can release its claim.
@@ -134,6 +135,11 @@ export class Leadership {
     if (seen !== this.#phase || seen.name === 'promoting' || seen.incarnation === incarnation) return false;
     this.#enter({ name: 'opening', incarnation, since: now });
     return true;
+  }
+
+  disconnectReplicas(): void {
+    this.#linkGeneration += 1;
+    this.#onChange();
   }
 
   foundOutdated(seen: Phase): void {

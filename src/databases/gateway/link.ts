@@ -1,6 +1,7 @@
 /**
  * The simulated network between the primary of an engine and one replica: a TCP proxy to which the replica connects instead of the
- * primary. It delays what the primary sends; what the replica sends passes at once.
+ * primary. It delays what the primary sends after the replica has asked for the log. The handshake before that, which has many round
+ * trips and no write, passes at once, and so does all that the replica sends.
  *
  * A stream keeps its order, so a chunk never leaves before the one in front of it. Delays drawn again for each chunk would therefore add up
  * to more than their mean, depending on how the engine cuts its stream into chunks. This is why a link has one constant delay.
@@ -41,6 +42,8 @@ export class ProxyLink {
   loss = 0;
   /** Decides about each new connection, which waits meanwhile. It must not reject. */
   admits: () => Promise<boolean> = async () => true;
+  /** See `PrimaryControl.isLogRequest`. Null delays a connection from its first byte. */
+  isLogRequest: ((chunk: Buffer) => boolean) | null = null;
   readonly #upstream: () => number;
   readonly #ownerByGreeting: ((greeting: string) => ProxyLink | null) | null;
   readonly #isManagedServer: (port: number) => boolean;
@@ -145,9 +148,14 @@ export class ProxyLink {
       lastOwner = owner ?? lastOwner;
       return owner;
     };
-    const drawDelay = () => {
+    let hasAskedForLog = this.isLogRequest === null;
+    replica.on('data', (data: Buffer) => {
+      hasAskedForLog ||= this.isLogRequest?.(data) === true;
+    });
+    const drawDelay = (): Ms => {
       const owner = resolveOwner();
-      return owner === null ? 0 : owner.#admitChunk();
+      const delayMs = owner === null ? 0 : owner.#admitChunk();
+      return hasAskedForLog ? delayMs : 0;
     };
     const drawLoss = (): boolean => {
       const owner = resolveOwner();

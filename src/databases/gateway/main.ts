@@ -62,7 +62,8 @@ async function main(): Promise<void> {
   const owns = ownersIn(stateFile);
   const isManagedServer = (node: number) => owns(node, ports[node] as number);
   const isTemporary = process.env['IS_TEMPORARY'] === 'true';
-  const options = { ports, linkPorts, password: token, isManagedServer, dataRoot: dirname(termFile), isTemporary };
+  const onCopy = (node: number, directory: string): void => log.warn({ directory }, `the data of ${members[node]?.id} were set aside`);
+  const options = { ports, linkPorts, password: token, isManagedServer, dataRoot: dirname(termFile), isTemporary, onCopy };
   const name = setting('ENGINE') as EngineName;
   const engine = new (await DATABASES[name].engine())(options);
   const roles = (): Roles => gateway.roles;
@@ -77,7 +78,7 @@ async function main(): Promise<void> {
     seed: Number(setting('SEED')),
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };
-  const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile), halt });
+  const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile), log, halt });
   gateway.onReplicaStart = () => rolePorts?.replica.endFallbacks();
   await Promise.all(links.map((link) => link.open()));
   for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) {

@@ -11,6 +11,7 @@ import type { Context } from './context.ts';
 import type { Phase } from './leadership.ts';
 import type { Opening } from './opening.ts';
 import { forgetReplicatedQuorums, recordRaisedQuorum } from './quorum-change.ts';
+import { ReplicaLog } from './replica-log.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 
 /** How often a restart is looked for. That needs no call while the connection to the server is open. */
@@ -42,6 +43,7 @@ export class Monitor {
   readonly #context: Context;
   readonly #opening: Opening;
   readonly #onReplicaStart: () => void;
+  readonly #replicaLog: ReplicaLog;
   readonly #watches: readonly Watch[];
   readonly #startedAt: Ms;
   /** When another member of etcd was first seen to lead, in a phase in which the primary is not open. */
@@ -52,6 +54,7 @@ export class Monitor {
     this.#context = context;
     this.#opening = opening;
     this.#onReplicaStart = onReplicaStart;
+    this.#replicaLog = new ReplicaLog(context, opening);
     this.#startedAt = context.time.now();
     this.#watches = context.servers.all.map(() => ({
       incarnation: null,
@@ -64,10 +67,12 @@ export class Monitor {
 
   start(): void {
     for (const [node, watch] of this.#watches.entries()) void this.#run(node, watch);
+    this.#replicaLog.start();
   }
 
   stop(): void {
     this.#isStopped = true;
+    this.#replicaLog.stop();
     this.wake();
   }
 
@@ -86,6 +91,7 @@ export class Monitor {
         const isSettled = await this.#poll(node).catch(() => false);
         watch.dueAt = Math.min(watch.dueAt, time.now() + this.#pauseMs(node, watch, isSettled));
       }
+      this.#replicaLog.update(node);
       await new Promise<void>((resolve) => {
         watch.endPause = resolve;
         time.after(Math.min(watch.rejectsSince === null ? TICK_MS : REJECTING_MS, watch.dueAt - time.now()), resolve);
@@ -110,6 +116,7 @@ export class Monitor {
   async #contact(node: number, watch: Watch): Promise<boolean> {
     const { servers, replicas, leadership, engine, time } = this.#context;
     const incarnation = await servers.incarnationOf(node).catch((error: Error) => error);
+    this.#replicaLog.contacted(node, incarnation);
     watch.rejectsSince = engine.isServerError(incarnation) ? (watch.rejectsSince ?? time.now()) : null;
     if (typeof incarnation !== 'string') {
       this.#opening.failed(node, incarnation);
@@ -130,6 +137,7 @@ export class Monitor {
   async #poll(node: number): Promise<boolean> {
     const { leadership, reconciler, engine } = this.#context;
     if (node === leadership.roles.primary) await this.#opening.advance();
+    else await this.#opening.detectPurge(node);
     await reconciler.maintain(node);
     if (leadership.phase.name === 'open') await this.#opening.compare(node);
     const { phase, roles } = leadership;

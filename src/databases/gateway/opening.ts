@@ -6,6 +6,7 @@
 import { within } from '../../io/wait.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
+import { UNKNOWN_POSITION } from '../engine.ts';
 import type { Context } from './context.ts';
 import type { Phase } from './leadership.ts';
 
@@ -17,6 +18,8 @@ const REPLICAS_MS: Ms = 20_000;
 export class Opening {
   readonly #context: Context;
   readonly #comparisons = new Map<number, { readonly phase: Phase; readonly done: Promise<void> }>();
+  /** By node: the error of its last comparison. */
+  readonly #failures = new Map<number, string>();
   #obstacle: string | null = null;
   #version = { incarnation: null as string | null, text: '' };
 
@@ -34,11 +37,16 @@ export class Opening {
     return this.#version.text;
   }
 
+  whyNotCompared(node: number): string | null {
+    return this.#failures.get(node) ?? null;
+  }
+
   /** Takes the primary as far as it can go now. Rejects if its server fails, and waits for a frozen one without limit. */
   async advance(): Promise<void> {
     const { leadership } = this.#context;
     const { primary } = leadership.roles;
     try {
+      await this.#context.servers.watchPrimary();
       await this.detectStart();
       const obstacle = await this.#examine(leadership.phase);
       await this.#install(leadership.phase);
@@ -54,22 +62,47 @@ export class Opening {
     if (node === this.#context.leadership.roles.primary) this.#obstacle = message;
   }
 
-  /** Closes a primary that has started again. */
+  /** Closes a primary that has started again, or has begun a new log. */
   async detectStart(): Promise<void> {
     const { leadership, servers, replicas, time } = this.#context;
     const { phase, roles } = leadership;
-    if (phase.name === 'promoting' || !leadership.primaryStarted(phase, await servers.incarnationOf(roles.primary), time.now())) return;
+    if (phase.name === 'promoting') return;
+    const incarnation = await servers.incarnationOf(roles.primary);
+    if (phase === leadership.phase) this.#recordRewind();
+    if (!leadership.primaryStarted(phase, incarnation, time.now())) return;
     for (const node of servers.all) replicas.needsComparison(node);
+  }
+
+  #recordRewind(): void {
+    const { leadership, rewinds, replicas, servers, log } = this.#context;
+    if (!rewinds.isUnrecorded) return;
+    const { primary } = leadership.roles;
+    replicas.primaryRewound(primary);
+    rewinds.recorded();
+    leadership.disconnectReplicas();
+    log.warn({ from: rewinds.rewoundFrom }, `the position of ${servers.idOf(primary)} went backwards, so it has a new log`);
   }
 
   /**
    * Call it as soon as a replica connects to its link, which shows that it has read its own log. If it still accepts no queries then, it
-   * cannot be compared before it has received more. A new copy of a running PostgreSQL is in that state.
+   * is a new copy of a running PostgreSQL, of which only the files can be compared.
    */
   async asksForLog(node: number): Promise<void> {
-    const { engine, replicas, time } = this.#context;
+    const { engine, leadership, replicas, processes, time } = this.#context;
     const isStarting = replicas.mayFollow(node) ? undefined : engine.control?.isStarting?.(node);
-    if (isStarting !== undefined && (await within(COMPARE_MS, isStarting, time))) replicas.compared(node, null, 'unknown', false);
+    if (isStarting === undefined || !(await within(COMPARE_MS, isStarting, time))) return;
+    const relation = engine.control?.compareFiles?.(node, leadership.roles.primary) ?? 'unknown';
+    if (relation === 'ahead') return replicas.stranded(node, processes.pidOf(node));
+    replicas.dataReplaced(node);
+    replicas.compared(node, null, relation, false);
+  }
+
+  /** Ends the divergence of a replica that was emptied. Unlike a comparison, this needs no primary. */
+  async detectPurge(node: number): Promise<void> {
+    const { replicas, servers } = this.#context;
+    if (!replicas.mayHaveDiverged(node)) return;
+    const seen = await servers.tryObserve(node, COMPARE_MS);
+    if (seen?.isEmpty && replicas.mayHaveDiverged(node)) replicas.dataReplaced(node);
   }
 
   /** Compares a replica that is not known to fit the primary. One that was excluded may have got a new copy. */
@@ -91,11 +124,13 @@ export class Opening {
     const { engine, leadership, replicas, servers } = this.#context;
     const { primary } = leadership.roles;
     const compared = await servers.incarnationOf(node).catch(() => null);
-    const relation = await (engine.control?.compareLog(node, primary).catch(() => null) ?? 'contained');
+    const relation = await (engine.control?.compareLog(node, primary).catch((error: Error) => error) ?? 'contained');
     const incarnation = await servers.incarnationOf(primary).catch(() => null);
     if (phase !== leadership.phase) return;
     this.#comparisons.delete(node);
-    if (relation !== null && incarnation === phase.incarnation) replicas.compared(node, compared, relation, phase.name === 'open');
+    this.#failures.delete(node);
+    if (relation instanceof Error) this.#failures.set(node, relation.message);
+    else if (incarnation === phase.incarnation) replicas.compared(node, compared, relation, phase.name === 'open');
   }
 
   /** Returns what the primary waits for; null if it does not. */
@@ -131,12 +166,16 @@ export class Opening {
 
   async #install(phase: Phase): Promise<void> {
     if (phase.name !== 'installing') return;
-    const { leadership, reconciler, refills, engine } = this.#context;
+    const { leadership, reconciler, refills, rewinds, engine } = this.#context;
     const { primary } = leadership.roles;
     const { incarnation } = phase;
     if (incarnation !== this.#version.incarnation) this.#version = { incarnation, text: await engine.version(primary) };
     await reconciler.reconcile(primary);
-    if (phase === leadership.phase && engine.control !== null) refills.primaryOpened(primary, incarnation);
+    const position = (await engine.control?.positionOf?.(primary)) ?? UNKNOWN_POSITION;
+    if (phase === leadership.phase && engine.control !== null) {
+      refills.primaryOpened(primary, incarnation);
+      rewinds.primaryOpened(incarnation, position);
+    }
     leadership.installed(phase);
   }
 }

@@ -81,7 +81,8 @@ export class Reconciler {
 
   async #pass(node: number): Promise<void> {
     const server = this.#progressOf(node);
-    const incarnation = (await this.#engine.control?.incarnationOf(node)) ?? '';
+    const start = (await this.#engine.control?.incarnationOf(node)) ?? '';
+    const incarnation = this.#state.rewinds.incarnationOf(node, start);
     if (incarnation !== server.incarnation) Object.assign(server, { incarnation, role: null });
     const role = desiredRole(this.#state, node);
     if (role === null) return;
@@ -119,7 +120,8 @@ export class Reconciler {
     if (role.name !== 'primary' || (control === null && this.#state.leadership.phase.name === 'open')) return;
     if (control !== null && role.incarnation !== this.#progressOf(node).incarnation) throw new Error('it has started again');
     this.#state.quorums.willUse(role.quorum);
-    await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, throwIfSuperseded });
+    const { rewoundFrom } = this.#state.rewinds;
+    await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, rewoundFrom, throwIfSuperseded });
   }
 
   async #set(node: number, role: ServerRole): Promise<void> {

@@ -33,12 +33,17 @@ export function openRecords(termFile: string, nodes: number, quorum: number): Re
     ),
     quorums: new RecordFile(directory, 'quorums.json', quorumsSchema, { recent, earlier: [] }),
     refills: new RecordFile(directory, 'refills.json', refillsSchema, []),
-    diverged: new RecordFile(directory, 'diverged.json', z.array(z.number()), []),
+    diverged: openDiverged(directory),
     hold: storedBy(
       () => existsSync(holdFile),
       () => writeFileSync(holdFile, ''),
     ),
   };
+}
+
+/** The driver reads it, too, because it must not replace the data of these replicas unasked. */
+export function openDiverged(directory: string): Records['diverged'] {
+  return new RecordFile(directory, 'diverged.json', z.array(z.number()), []);
 }
 
 function storedBy<T>(read: () => T, write: (value: T) => void): Stored<T> {

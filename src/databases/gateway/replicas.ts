@@ -1,4 +1,8 @@
-/** What the gateway has found out about the replicas: how their logs relate to that of the primary, and whether they stream. */
+/**
+ * What the gateway has found out about the replicas: how their logs relate to that of the primary, and whether they stream.
+ *
+ * Invariant: the record of a divergence ends only by a conclusive comparison, by new data, or by the promotion that chooses one log.
+ */
 import type { Advice } from '../../lib/next-step.ts';
 import type { LogRelation } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
@@ -7,11 +11,13 @@ import { byReseeding } from '../stuck-replica.ts';
 export class Replicas {
   readonly #ids: readonly string[];
   readonly #rollsBack: boolean;
-  /** The replicas that were found ahead of a primary that was open. */
+  /** The replicas that were found ahead of a primary that was open, or whose primary has begun a new log. */
   readonly #diverged: Stored<number[]>;
   /** A replica that is ahead stays so until it is compared again. */
   readonly #relations = new Map<number, LogRelation>();
   readonly #comparedIncarnations = new Map<number, string | null>();
+  /** By node: the process that waits for a log which the primary lacks. It accepts no queries, so it has no incarnation. */
+  readonly #stranded = new Map<number, number | null>();
   /** By node: the last `Leadership.linkGeneration` in which the replica has streamed. */
   readonly #streamedIn = new Map<number, number>();
   readonly #connecting = new Set<number>();
@@ -32,9 +38,9 @@ export class Replicas {
     return this.ahead.filter((node) => this.#diverged.value.includes(node));
   }
 
-  /** True if the replica had diverged, and was not compared since. It may have got other data meanwhile. */
+  /** True if a divergence is on record, even if this gateway has not confirmed it. */
   mayHaveDiverged(node: number): boolean {
-    return !this.isCompared(node) && this.#diverged.value.includes(node);
+    return this.#diverged.value.includes(node);
   }
 
   /** True if a promotion can still recover what the primary has lost. */
@@ -43,7 +49,11 @@ export class Replicas {
   }
 
   isCompared(node: number): boolean {
-    return this.#relations.has(node);
+    return this.#relations.has(node) || this.#stranded.has(node);
+  }
+
+  strandedProcessOf(node: number): number | null {
+    return this.#stranded.get(node) ?? null;
   }
 
   /** False for a replica that was not compared. The primary would overwrite the data of the others, or count their acknowledgements. */
@@ -52,9 +62,9 @@ export class Replicas {
     return relation !== undefined && relation !== 'ahead' && (relation !== 'replaced' || this.#rollsBack);
   }
 
-  /** Returns why a replica may not follow the primary; null if it may, or if this incarnation was not compared. */
+  /** Returns why a replica may not follow; null if it may, or if this incarnation was not compared. The first plan is to reseed it. */
   whyExcluded(node: number, incarnation: string, primary: number): Advice | null {
-    if (!this.isCompared(node) || this.mayFollow(node) || this.#comparedIncarnations.get(node) !== incarnation) return null;
+    if (!this.#relations.has(node) || this.mayFollow(node) || this.#comparedIncarnations.get(node) !== incarnation) return null;
     const [id = '', primaryId] = [this.#ids[node], this.#ids[primary]];
     if (this.#relations.get(node) === 'replaced')
       return { finding: `${id} has writes that the promotion of ${primaryId} gave up`, next: byReseeding(node) };
@@ -64,25 +74,46 @@ export class Replicas {
   }
 
   /** @param hasPrimaryOpened true if the primary may have taken writes since its start */
-  compared(node: number, incarnation: string | null, relation: LogRelation, hasPrimaryOpened: boolean): void {
-    // The primary has removed the part of its log that showed the divergence, and the replica still has the same data.
-    const isSame = incarnation !== null && incarnation === this.#comparedIncarnations.get(node);
-    if (relation === 'unknown' && isSame && this.diverged.includes(node)) return;
+  compared(node: number, incarnation: string | null, found: LogRelation, hasPrimaryOpened: boolean): void {
+    // The primary has removed the part of its log that showed the divergence.
+    const relation = found === 'unknown' && this.mayHaveDiverged(node) ? 'ahead' : found;
+    this.#stranded.delete(node);
     this.#relations.set(node, relation);
     this.#comparedIncarnations.set(node, incarnation);
-    const diverged = this.#diverged.value;
-    if (diverged.includes(node)) {
-      if (relation !== 'ahead') this.#diverged.save(diverged.filter((other) => other !== node));
-    } else if (relation === 'ahead' && hasPrimaryOpened) this.#diverged.save([...diverged, node]);
+    if (relation !== 'ahead') this.#endDivergence(node);
+    else if (hasPrimaryOpened && !this.mayHaveDiverged(node)) this.#diverged.save([...this.#diverged.value, node]);
+  }
+
+  /** Records that the replica is empty, or has a new copy. */
+  dataReplaced(node: number): void {
+    this.#relations.delete(node);
+    this.#endDivergence(node);
+  }
+
+  stranded(node: number, pid: number | null): void {
+    this.#relations.delete(node);
+    this.#stranded.set(node, pid);
+  }
+
+  /** The primary may have taken writes in its new log, so each replica has diverged until a comparison shows otherwise. */
+  primaryRewound(primary: number): void {
+    this.#relations.clear();
+    this.#diverged.save([...this.#ids.keys()].filter((node) => node !== primary));
+  }
+
+  #endDivergence(node: number): void {
+    if (this.mayHaveDiverged(node)) this.#diverged.save(this.#diverged.value.filter((other) => other !== node));
   }
 
   /** Records that the replica or the primary has started, perhaps with other data. */
   needsComparison(node: number): void {
+    this.#stranded.delete(node);
     if (this.#relations.get(node) !== 'ahead') this.#relations.delete(node);
   }
 
   /** All other logs are of earlier epochs now. */
   promoted(primary: number): void {
+    this.#stranded.clear();
     this.#relations.clear();
     if (this.#rollsBack) for (const node of this.#ids.keys()) if (node !== primary) this.#relations.set(node, 'unknown');
     if (this.#diverged.value.length > 0) this.#diverged.save([]);

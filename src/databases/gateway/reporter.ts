@@ -1,15 +1,20 @@
 /** What a node reports about itself, its replicas and its links. It only reads the servers and the state of the gateway. */
 
+import { until } from '../../io/wait.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { type Advice, encodePlans } from '../../lib/next-step.ts';
 import { formatAdvice } from '../../lib/next-step-text.ts';
 import { currentCluster } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
-import { type EngineStatus, formatSeq, hasApplied, isRefused, versionOf } from '../engine.ts';
+import { type EngineStatus, formatSeq, isRefused, versionOf } from '../engine.ts';
 import type { Context, Member } from './context.ts';
 import { type Opening, whyOutdated } from './opening.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
+
+/** How long a status waits for the comparisons after a rewind. Until they end, the primary would seem to need a successor. */
+const REOPEN_MS: Ms = 2_000;
+const POLL_MS: Ms = 10;
 
 type Condition = Pick<
   NodeStatus,
@@ -31,11 +36,11 @@ export class Reporter {
 
   async status(node: number): Promise<NodeStatus> {
     const { leadership, servers, config, quorums, engine, processes, time } = this.#context;
-    // A primary that is still starting gets a status that says what it waits for. If its port is closed, it is down: the error
+    // A server that is still starting gets a status that says what it waits for. If its port is closed, it is down: the error
     // is passed on, so that another node can be promoted.
-    const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS).catch((error) => {
+    const seen = await this.#observe(node).catch((error) => {
       const isStarting = node === leadership.roles.primary && leadership.phase.name !== 'open' && this.#opening.obstacle !== null;
-      if (isStarting && !isRefused(error.cause)) return null;
+      if ((isStarting || servers.whyNeverOpens(node) !== null) && !isRefused(error.cause)) return null;
       throw error;
     });
     const { roles, quorum } = leadership;
@@ -48,6 +53,8 @@ export class Reporter {
       lineage: config.lineage,
       incarnation: servers.idOf(node),
       is_blank: false,
+      ...(seen?.isEmpty && { is_empty: true }),
+      ...(this.#context.replicas.mayHaveDiverged(node) && !seen?.isEmpty && { has_diverged: true }),
       is_draining: false,
       members: [...config.members],
       leader: servers.idOf(roles.primary),
@@ -93,6 +100,14 @@ export class Reporter {
     return { seed: network.seeding.seed, writes_since_seed: network.seeding.writes, nodes };
   }
 
+  async #observe(node: number): Promise<Observation> {
+    const { servers, rewinds, leadership, time } = this.#context;
+    const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
+    if (node !== leadership.roles.primary || rewinds.rewoundFrom === undefined) return seen;
+    await until(() => rewinds.rewoundFrom === undefined, { withinMs: REOPEN_MS, everyMs: POLL_MS, time });
+    return servers.observe(node, NODE_STATUS_TIMEOUT_MS);
+  }
+
   async #primaryCondition(seen: Observation | null): Promise<Condition> {
     const { leadership, servers } = this.#context;
     const { name, incarnation } = leadership.phase;
@@ -116,22 +131,23 @@ export class Reporter {
   }
 
   async #replicaStatus(node: number, primary: EngineStatus): Promise<ReplicaStatus> {
-    const { servers, config, replicas, network, leadership, time } = this.#context;
+    const { servers, config, network, leadership, time } = this.#context;
     const seen = await servers.tryObserve(node);
     const now = time.now();
-    if (seen !== null) this.#heardAt.set(node, now);
-    const isCaughtUp = seen !== null && hasApplied(seen, primary) && replicas.mayFollow(node);
+    const stranded = servers.whyNeverOpens(node);
+    if (seen !== null || stranded !== null) this.#heardAt.set(node, now);
+    const isCaughtUp = seen !== null && (await servers.isInSync(node, seen, primary));
     if (isCaughtUp) this.#caughtUpAt[node] = now;
     const heardAt = this.#heardAt.get(node);
     // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
-    const stuck = seen && (await servers.whyReplicaIsStuck(node, primary.position - seen.position));
+    const stuck = seen === null ? stranded : await servers.whyReplicaIsStuck(node, primary.position - seen.position);
     const isStuck = stuck !== null;
     const lag = seen && (isCaughtUp ? 0 : lagOf(seen, primary));
     const { id, url } = config.members[node] as Member;
     return {
       node: id,
       url,
-      link: seen === null || (seen.isStreaming && seen.isComplete && !isStuck && this.#isSettled(node)) ? 'stream' : 'catch-up',
+      link: !isStuck && (seen === null || (seen.isStreaming && seen.isComplete && this.#isSettled(node))) ? 'stream' : 'catch-up',
       is_up: (seen?.isStreaming === true || isStuck) && !network.isCut(node, leadership.roles.primary),
       silent_ms: heardAt === undefined ? null : now - heardAt,
       is_blank: false,

@@ -1,4 +1,4 @@
-/** Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. It only reads. */
+/** Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. It changes no server and no file. */
 
 import { type Time, tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -6,7 +6,9 @@ import type { Advice } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { asKvctlError } from '../../store/node/response.ts';
-import type { Engine, EngineStatus } from '../engine.ts';
+import { type Engine, type EngineStatus, hasApplied } from '../engine.ts';
+import { byReseeding } from '../stuck-replica.ts';
+import type { Processes } from './owners.ts';
 import type { GatewayState } from './state.ts';
 
 /** The timeout for polling one node among many. A frozen node never responds. */
@@ -24,6 +26,7 @@ interface ServersOptions {
   readonly state: GatewayState;
   readonly engine: Engine;
   readonly time: Time;
+  readonly processes: Processes;
   /** The ids of all nodes, n1 first. */
   readonly ids: readonly string[];
   /** The name of the database. */
@@ -54,9 +57,11 @@ export class Servers {
     return this.all.filter((other) => other !== node);
   }
 
-  /** See `PrimaryControl.incarnationOf`. Members that elect their primary protect their logs themselves, and need none. */
+  /** Changes with each start and each rewind (rewind-watch.ts). Members that elect their primary protect their logs, and need none. */
   async incarnationOf(node: number): Promise<string> {
-    return (await this.#options.engine.control?.incarnationOf(node)) ?? '';
+    const { engine, state } = this.#options;
+    const start = (await engine.control?.incarnationOf(node)) ?? '';
+    return state.rewinds.incarnationOf(node, start);
   }
 
   /** Throws `storage_failed` after a timeout or an error of the database. */
@@ -78,18 +83,61 @@ export class Servers {
         : state.refills.isComplete(node, incarnation);
     };
     const wasComplete = isComplete();
+    const { log } = state.rewinds;
     const status = await engine.status(node);
     if ((await this.incarnationOf(node)) !== incarnation) throw new Error('it has started again');
+    const { phase, roles } = state.leadership;
+    if (node === roles.primary && log?.incarnation === incarnation) {
+      state.rewinds.sawPrimary(log, status.position);
+      if (state.rewinds.isUnrecorded) return this.#observe(node);
+    }
+    const isFollowing =
+      node !== roles.primary && phase.name === 'open' && wasComplete && status.isStreaming && state.replicas.mayFollow(node);
+    if (isFollowing && log?.incarnation === phase.incarnation) state.rewinds.reached(log, status.position);
     return { ...status, incarnation, isComplete: engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites) };
   }
 
-  /** See `Engine.whyReplicaIsStuck`. */
+  /** Looks for a rewind, if the engine can do that at little cost. Waits for a frozen primary without limit. */
+  async watchPrimary(): Promise<void> {
+    const { engine, state } = this.#options;
+    const [{ log }, { primary }] = [state.rewinds, state.leadership.roles];
+    if (log === null || engine.control?.positionOf === undefined) return;
+    const position = await engine.control.positionOf(primary);
+    if ((await this.incarnationOf(primary)) === log.incarnation) state.rewinds.sawPrimary(log, position);
+  }
+
+  /** Returns true if a replica has applied what the primary had just before, in a log that the primary continues. */
+  async isInSync(node: number, seen: EngineStatus, primary: EngineStatus): Promise<boolean> {
+    const { state, time } = this.#options;
+    if (!hasApplied(seen, primary)) return false;
+    // The primary has either written on, or gone backwards.
+    if (seen.position > primary.position) await tryWithin(POLL_TIMEOUT_MS, this.watchPrimary(), time);
+    return state.replicas.mayFollow(node) && !state.rewinds.isUnrecorded;
+  }
+
+  /** See `Engine.whyReplicaIsStuck`. Null also if the replica does not respond. */
   whyReplicaIsStuck(node: number, behind = Number.POSITIVE_INFINITY): Promise<Advice | null> {
-    const { engine, state, time } = this.#options;
+    return tryWithin(POLL_TIMEOUT_MS, this.#askWhyStuck(node, behind), this.#options.time);
+  }
+
+  async #askWhyStuck(node: number, behind: number): Promise<Advice | null> {
+    const { engine, state } = this.#options;
     const { primary } = state.leadership.roles;
-    const ask = async (): Promise<Advice | null> =>
-      state.replicas.whyExcluded(node, await this.incarnationOf(node), primary) ?? engine.whyReplicaIsStuck(node, behind, primary);
-    return tryWithin(POLL_TIMEOUT_MS, ask(), time);
+    const excluded = this.whyNeverOpens(node) ?? state.replicas.whyExcluded(node, await this.incarnationOf(node), primary);
+    if (excluded === null) return engine.whyReplicaIsStuck(node, behind, primary);
+    const [reseeding, ...otherPlans] = excluded.next;
+    if (reseeding === undefined || engine.control?.withRemedy === undefined) return excluded;
+    const { finding, next } = await engine.control.withRemedy(excluded.finding, node, primary);
+    return { finding, next: [...next, ...otherPlans] };
+  }
+
+  /** Returns why a replica that runs will never accept queries; null if no reason is known. */
+  whyNeverOpens(node: number): Advice | null {
+    const { state, processes } = this.#options;
+    const pid = state.replicas.strandedProcessOf(node);
+    if (pid === null || pid !== processes.pidOf(node) || !processes.isRunning(node)) return null;
+    const finding = `${this.idOf(node)} cannot start without the rest of a log that ${this.idOf(state.leadership.roles.primary)} has lost`;
+    return { finding, next: byReseeding(node) };
   }
 
   /** See `PrimaryControl.whyReplayIsBlocked`. */

@@ -5,11 +5,13 @@ import type { GatewayNetwork } from './network.ts';
 import type { EarlierQuorums } from './quorum.ts';
 import type { RefillWatch } from './refill-watch.ts';
 import type { Replicas } from './replicas.ts';
+import type { RewindWatch } from './rewind-watch.ts';
 
 export interface GatewayState {
   readonly leadership: Leadership;
   readonly replicas: Replicas;
   readonly refills: RefillWatch;
+  readonly rewinds: RewindWatch;
   readonly quorums: EarlierQuorums;
   readonly network: GatewayNetwork;
   readonly hold: Hold;

@@ -14,16 +14,15 @@ export interface SurveyOrder extends Candidacy {
 
 /** Throws `not_lossless` if acknowledged writes could be lost, unless that is forced; `storage_failed` if the candidate does not respond. */
 export async function survey(context: Context, order: SurveyOrder, asked: readonly number[]): Promise<Assessment> {
-  const { servers, network, replicas, leadership } = context;
+  const { servers, network, replicas, rewinds, leadership } = context;
   const { candidate, statusMs, force } = order;
   const observe = (node: number): Promise<Observation | null> | null => {
     if (node === candidate) return servers.observe(node, NODE_STATUS_TIMEOUT_MS);
     return asked.includes(node) && !network.isCut(candidate, node) ? servers.tryObserve(node, statusMs) : null;
   };
   const seen = await Promise.all(servers.all.map(observe));
-  // The record stands in only for a node that cannot be compared, so that an outdated one never changes the source.
-  const recorded = servers.except(leadership.roles.primary).filter((node) => seen[node] === null && replicas.mayHaveDiverged(node));
-  const first = assess(context, order, seen, [...replicas.diverged, ...recorded]);
+  const hasDiverged = (node: number): boolean => (rewinds.isUnrecorded || replicas.mayHaveDiverged(node)) && !seen[node]?.isEmpty;
+  const first = assess(context, order, seen, servers.except(leadership.roles.primary).filter(hasDiverged));
   const assessment = assess(context, order, seen, [...first.diverged, ...(await findDiverged(context, order, first))]);
   if (assessment.isLossless) return assessment;
   if (force) return { ...assessment, source: await sourceOfForced(context, order, assessment) };

@@ -13,7 +13,9 @@ export function createLinks(engine: Engine, { ports, linkPorts, peerPorts }: Por
   // A replica connects only to the source, by a link of its own.
   if (engine.control !== null) {
     const isManagedServer = (port: number): boolean => owns(ports.indexOf(port), port);
-    return linkPorts.map((port) => new ProxyLink(port, () => ports[roles().source] as number, null, isManagedServer));
+    const links = linkPorts.map((port) => new ProxyLink(port, () => ports[roles().source] as number, null, isManagedServer));
+    for (const link of links) link.isLogRequest = engine.control.isLogRequest;
+    return links;
   }
   // The members of etcd all connect to each other, so each has a link in front of it. What the leader sends travels on connections that
   // the followers have made to it, and these have the delays of the followers.

@@ -47,15 +47,17 @@ import {
   becomeReplica,
   discardData,
   headOf,
+  isEmpty,
   LOG_FILES,
   type Role,
   resumeReplication,
   roleOf,
   setQuorum,
+  skipTo,
   stepDown,
 } from './roles.ts';
 import { DATABASE, USERS } from './schema.ts';
-import { hasWholeLog } from './whole-log.ts';
+import { hasFirstStatement, hasWholeLog } from './whole-log.ts';
 
 /** Below max_connections of the configuration that kvctl writes, so that the control connection can always be opened. */
 const MAX_CONNECTIONS = 150;
@@ -78,6 +80,9 @@ const SCAN = `select name, value, seq from kv where name >= ? order by name limi
 /** No UTF-8 text has this byte, so a prefix followed by it comes after all keys with that prefix. */
 const LAST_BYTE = Buffer.of(0xff);
 
+/** A packet has three bytes of length, and then its number, which is 0 for a command. */
+const [PACKET_NUMBER_AT, COMMAND_AT, COM_BINLOG_DUMP] = [3, 4, 0x12];
+
 const SEMI_SYNC_OFF_REASON =
   'MariaDB has committed it without waiting: no replica acknowledged a commit within rpl_semi_sync_master_timeout';
 
@@ -98,6 +103,10 @@ export class MariadbEngine implements Engine {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
     canRefill: (source) => this.#canRefill(source),
+    canFollow: (node, source) => this.#canFollow(node, source),
+    withRemedy: (finding, node, primary) => this.#withRemedy(finding, node, primary),
+    positionOf: async (node) => (await this.#roleOf(node)).position,
+    isLogRequest: (message) => message[PACKET_NUMBER_AT] === 0 && message[COMMAND_AT] === COM_BINLOG_DUMP,
     keepUnapplied: (node) => this.#replaced.keep(node),
     pausesReplay: true,
     setHeld: (node, isHeld) => this.#connections.withControl(node, (server) => (this.#appliers[node] as Applier).setHeld(server, isHeld)),
@@ -129,13 +138,21 @@ export class MariadbEngine implements Engine {
     });
   }
 
-  async lead(node: number, { epoch, quorum, throwIfSuperseded }: LeadOrder): Promise<void> {
+  async lead(node: number, { epoch, quorum, rewoundFrom = 0, throwIfSuperseded }: LeadOrder): Promise<void> {
     if (this.#replaced.hasUnapplied(node)) await this.#replaced.keep(node);
     await this.#connections.withControl(node, async (server) => {
-      const { isReadOnly } = await roleOf(server);
+      const { isReadOnly, position } = await roleOf(server);
       throwIfSuperseded();
-      if (isReadOnly) await becomePrimary(server, epoch, quorum, (last) => this.#gaps.nextAfter(last, epoch));
-      else await setQuorum(server, quorum);
+      const nextAfter = (last: number): number => this.#gaps.nextAfter(last, epoch, rewoundFrom);
+      if (isReadOnly) return becomePrimary(server, epoch, quorum, nextAfter);
+      await setQuorum(server, quorum);
+      if (position >= Math.max(rewoundFrom, this.#gaps.end)) return;
+      const helper = await this.#connect(node, USERS.admin, POOL_CONNECT_MS);
+      try {
+        await skipTo(server, helper, nextAfter(position));
+      } finally {
+        helper.close();
+      }
     });
   }
 
@@ -232,7 +249,8 @@ export class MariadbEngine implements Engine {
       const { position, received, hasReplayFailed, link } = await roleOf(server, this.#appliers[node]?.isHeld);
       const isStreaming = link?.state === 'streaming' && position >= (this.#catchUpTargets.get(node) ?? 0);
       const mayHaveLostWrites = hasReplayFailed || link?.hasConnected === false;
-      return { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites, hasReplayFailed };
+      const progress = { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites, hasReplayFailed };
+      return { ...progress, isEmpty: received === 0 && (await isEmpty(server)) };
     });
   }
 
@@ -243,6 +261,8 @@ export class MariadbEngine implements Engine {
   async whyReplicaIsStuck(node: number, _behind: number, primary: number): Promise<Advice | null> {
     const [id, role] = [`n${node + 1}`, await this.#roleOf(node)];
     if (role.link?.state === 'failed') return this.#withRemedy(`${id} cannot apply the log (${role.link.error})`, node, primary);
+    if (role.received === 0 && !(await this.#canFollow(node, primary)))
+      return this.#withRemedy(`the log of n${primary + 1} does not begin where the data of ${id} end`, node, primary);
     const { persistentIn, whyNotKept, error } = this.#refusals[node] as Refusals;
     if (persistentIn === null || role.link?.state === 'streaming') return null;
     if (persistentIn !== (await this.#describeSituation(node, role, primary))) return null;
@@ -256,6 +276,16 @@ export class MariadbEngine implements Engine {
     const { dataRoot } = this.#options;
     if (dataRoot !== undefined && existsSync(join(dataRoot, `n${primary + 1}`))) return { finding, next: byReseeding(primary, node) };
     return { finding: `${finding}, and n${primary + 1} lacks the whole log to fill it: dump its data into a new cluster`, next: [] };
+  }
+
+  /** A replica without a position gets the log from its beginning. After `RESET MASTER` on either side, that is the wrong part. */
+  async #canFollow(node: number, source: number): Promise<boolean> {
+    const { received } = await this.#roleOf(node);
+    if (received > 0 || (await this.#connections.withControl(source, isEmpty))) return true;
+    const needsAll = await this.#connections.withControl(node, isEmpty);
+    const getsAll = await this.#connections.withControl(source, hasFirstStatement);
+    // It may have begun to apply the log meanwhile.
+    return needsAll === getsAll || (await this.#roleOf(node)).received > 0;
   }
 
   #canRefill(source: number): Promise<boolean> {

@@ -1,7 +1,8 @@
 /**
  * Numbers the first transaction after each start of a primary. A primary that lost the end of its log would give the same GTIDs to
  * other transactions, and a replica that has the lost ones would take them for its own. So each start leaves a gap, and a replica whose
- * position is in one has transactions that the primary lacks.
+ * position is in one has transactions that the primary lacks. The first start leaves one, too, so that the numbers with which the
+ * server begins again after `RESET MASTER` are far below all earlier ones.
  */
 import * as z from 'zod/mini';
 import { EPOCH_SIZE } from '../engine.ts';
@@ -20,13 +21,20 @@ export class Gaps {
     this.#file = new RecordFile(dataRoot, 'gaps.json', gapsSchema, []);
   }
 
-  /** Records a start, and returns the number of the next transaction. */
-  nextAfter(last: number, epoch: number): number {
+  /** The number with which the newest gap ends. A primary that has opened is below it only after its log was reset. */
+  get end(): number {
+    return this.#file.value.at(-1)?.next ?? 0;
+  }
+
+  /**
+   * Records a start, and returns the number of the next transaction.
+   * @param rewoundFrom see `LeadOrder`
+   */
+  nextAfter(last: number, epoch: number, rewoundFrom = 0): number {
     const first = (epoch - 1) * EPOCH_SIZE;
     const known = this.#file.value.filter(({ next }) => next >= first);
     // The log that was lost may have had gaps, too.
-    const used = Math.max(last, ...known.map(({ next }) => next));
-    if (used === 0 && first === 0) return 1;
+    const used = Math.max(last, rewoundFrom, ...known.map(({ next }) => next));
     if (used >= first + LAST_GAP_AT) return last + 1;
     const next = used < first ? first : used + GAP;
     this.#file.save([...known.filter((gap) => gap.next <= last), { last, next }]);

@@ -10,6 +10,7 @@ import { EPOCH_SIZE } from '../engine.ts';
 import type { Connection } from './connection.ts';
 import { endLockHolders, endSession } from './locks.ts';
 import { DATABASE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
+import { FIRST_STATEMENT } from './whole-log.ts';
 
 /** What a server reports about its replication. */
 export interface Role {
@@ -72,6 +73,8 @@ where user not in ('', 'PUBLIC', 'mariadb.sys', 'mysql', '${APPLICATION}', '${Ob
  */
 const OPEN_MEMORY_TABLES = `
 select table_rows from information_schema.tables where engine = 'MEMORY' and table_schema not in ('${SYSTEM_DATABASES.join(`', '`)}')`;
+/** The first transaction after a gap (gaps.ts). */
+const GAP_STATEMENT = `create /* after a gap */ database if not exists ${DATABASE}`;
 /** The binary log, which has every transaction since the cluster was created, and the relay log. */
 export const LOG_FILES = /^(?:binlog|relay)\.\d+$/;
 /** How long a replica may take to apply what it has received, in s. */
@@ -116,8 +119,18 @@ function stateOf(status: SlaveStatus): ReplicaLink['state'] {
   return status.Slave_IO_Running === 'Yes' && status.Master_Log_File !== '' ? 'streaming' : 'connecting';
 }
 
-function numberOf(gtid: string): number {
-  return Number(gtid.split('-').at(-1));
+/** Reads the default domain from a list of GTIDs. Only an administrator can write in another one. */
+function numberOf(gtids: string): number {
+  const gtid = gtids.split(',').find((each) => each.startsWith('0-'));
+  return Number(gtid?.split('-').at(-1) ?? 0);
+}
+
+/** Returns true if a server has never led or applied a transaction. An empty log does not show that, because it may have been reset. */
+export async function isEmpty(server: Connection): Promise<boolean> {
+  const rows = await server.query(
+    `select 1 from kv_seq where next_not_cached_value = 0 and concat(@@gtid_binlog_pos, @@gtid_slave_pos) = ''`,
+  );
+  return rows.length > 0;
 }
 
 /**
@@ -131,6 +144,9 @@ export async function becomePrimary(server: Connection, epoch: number, quorum: n
   await server.query('stop slave');
   await server.query('reset slave all');
   await setQuorum(server, 0);
+  const statement = (await isEmpty(server)) ? FIRST_STATEMENT : GAP_STATEMENT;
+  await server.query('set gtid_seq_no = ?', [nextAfter((await roleOf(server)).position)]);
+  await server.query(statement);
   const first = (epoch - 1) * EPOCH_SIZE;
   // Each primary sets its own sequence. In the log, this statement could deadlock the parallel threads of a replica.
   await withoutLog(server, async () => {
@@ -138,11 +154,19 @@ export async function becomePrimary(server: Connection, epoch: number, quorum: n
     // The first number takes a commit of its own, for which no write should wait.
     await server.query('do nextval(kv_seq)');
   });
-  await server.query('set gtid_seq_no = ?', [nextAfter((await roleOf(server)).position)]);
-  // This changes nothing, but is logged with that number.
-  await server.query(`create database if not exists ${DATABASE}`);
   await setQuorum(server, quorum);
   await server.query('set global read_only = 0');
+}
+
+/**
+ * Lets a primary that takes writes go on with this number. It returns when that is logged, because the commit may wait for a replica.
+ * @param helper a second connection of the administrator, which the caller closes afterwards
+ */
+export async function skipTo(server: Connection, helper: Connection, next: number): Promise<void> {
+  await helper.query('set gtid_seq_no = ?', [next]);
+  // A statement about kvctl's own database would lock it while the commit waits.
+  const committed = helper.query(`drop database if exists ${DATABASE}_gap_${next}`);
+  while ((await within(POLL_MS, committed)) === null) if ((await roleOf(server)).position >= next) return;
 }
 
 async function applyReceived(server: Connection): Promise<void> {

@@ -7,6 +7,8 @@
  * the quorum was not met: so warnings are read.
  */
 
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Client, DatabaseError } from 'pg';
 import { sleep, tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -43,6 +45,7 @@ import { FENCED } from './fence.ts';
 import { describeLowLimit, LIMITS_QUERY, type LimitsRow } from './limits.ts';
 import { BLOCKING_SESSIONS } from './locks.ts';
 import { compareWal } from './wal.ts';
+import { compareCopiedWal } from './wal-files.ts';
 
 interface Connection {
   readonly client: Client;
@@ -109,6 +112,8 @@ export class PostgresEngine implements Engine {
   readonly control: PrimaryControl = {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
+    compareFiles: (node, other) => this.#compareFiles(node, other),
+    isLogRequest: (message) => message.includes('START_REPLICATION'),
     isStarting: (node) => this.#isStarting(node),
     fence: (node) => this.#fence(node),
     maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
@@ -173,6 +178,14 @@ export class PostgresEngine implements Engine {
       (text, values) => this.#query(node, text, values),
       (text, values) => this.#query(other, text, values),
     );
+  }
+
+  /** The files of a container are not visible from here. */
+  #compareFiles(node: number, other: number): LogRelation {
+    const { dataRoot } = this.#options;
+    if (dataRoot === undefined) return 'unknown';
+    const dataDir = join(dataRoot, `n${node + 1}`);
+    return existsSync(dataDir) ? compareCopiedWal(join(dataRoot, `n${other + 1}`), dataDir) : 'unknown';
   }
 
   /** An attempt of the control connection may have begun before this call, so it opens another one. */

@@ -171,7 +171,7 @@ const INITDB_OPTIONS = ['--auth=scram-sha-256', '--encoding=UTF8', '--no-locale'
 async function preparePostgres(
   nodes: readonly ServerNode[],
   primary: ServerNode,
-  { isManagedServer, isTemporary }: PrepareOptions,
+  { isManagedServer, isTemporary, diverged = [] }: PrepareOptions,
 ): Promise<void> {
   for (const node of nodes) removeStaleLock(node);
   const isPrimaryStarting = nodes.some(({ id }) => id === primary.id);
@@ -183,6 +183,7 @@ async function preparePostgres(
   const timeline = newestTimelineOf(dataDirOf(primary));
   const isUsableStandby = (node: ServerNode): boolean => {
     if (!existsSync(join(dataDirOf(node), 'standby.signal'))) return false;
+    if (diverged.includes(node.id)) return true;
     const own = newestTimelineOf(dataDirOf(node));
     return own > timeline || (own === timeline && !hasRemovedWalOf(dataDirOf(primary), dataDirOf(node)));
   };

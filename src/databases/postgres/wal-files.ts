@@ -1,6 +1,7 @@
 /** Reads the log in the data directory of a server, which need not run. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { LogRelation } from '../engine.ts';
 import { recoveryBeginOf } from './control-file.ts';
 
 /** It must match `--wal-segsize` (server.ts). */
@@ -37,6 +38,19 @@ export function containsWalOf(primaryDir: string, dataDir: string): boolean {
   } catch {
     // Files that are missing or too short prove nothing.
     return false;
+  }
+}
+
+/** Compares the log of a node that was copied from a running server. Any page of it may lack its end, because the server wrote on. */
+export function compareCopiedWal(primaryDir: string, dataDir: string): LogRelation {
+  const checkpoint = recoveryBeginOf(dataDir);
+  for (let begin = checkpoint - (checkpoint % SEGMENT_BYTES); ; begin += SEGMENT_BYTES) {
+    const written = writtenPartOf(readSegment(dataDir, begin), begin);
+    if (written.length === 0) return 'contained';
+    const original = readSegment(primaryDir, begin);
+    if (original === null) return hasRemovedWalOf(primaryDir, dataDir) ? 'unknown' : 'ahead';
+    if (original.subarray(0, written.length).equals(written)) continue;
+    if (written.some((byte, at) => byte !== 0 && byte !== original[at])) return 'ahead';
   }
 }
 

@@ -122,6 +122,7 @@ export class RedisEngine implements Engine {
     maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
     fence: (node, isPromoting = false) => this.#fence(node, isPromoting),
     keepData: (node, source) => this.#keepData(node, source),
+    isLogRequest: (message) => message.includes('SYNC\r\n'),
     pausesReplay: false,
     setHeld: async (node, isHeld) =>
       void (isHeld && (await this.#connections.withControl(node, (client) => client.sendCommand(NO_TIMEOUT)))),
@@ -277,7 +278,20 @@ export class RedisEngine implements Engine {
     const { log, offset, isLinkUp, session } = report;
     const position = this.#logs.positionOf(this.#knownLogOf(node, report), offset);
     const marked = this.#marked.get(node);
-    return { head, position, received: position, log, isStreaming: isLinkUp && marked?.session === session && offset >= marked.offset };
+    const isStreaming = isLinkUp && marked?.session === session && offset >= marked.offset;
+    return { head, position, received: position, log, isStreaming, isEmpty: await this.#isEmpty(node, report) };
+  }
+
+  /** A server whose keys were deleted is not empty, because its log has that write. */
+  async #isEmpty(node: number, { log, offset, isWriting }: Report): Promise<boolean> {
+    if (isWriting || this.#logs.positionOf(log, offset) !== UNKNOWN_POSITION) return false;
+    const databases = await this.#connections.withControl(node, (client) => infoOf(client, 'keyspace'));
+    if (databases?.size !== 0) return false;
+    // The files change while the server receives a copy.
+    return this.#fileOf(node).then(
+      (file) => !file?.sections.length,
+      () => false,
+    );
   }
 
   /** A server also rewrites its file by itself, when that has grown or when it gets a copy, and then needs a new mark. */
@@ -317,11 +331,8 @@ export class RedisEngine implements Engine {
     if (ours.log === theirs.log) return ours.offset <= theirs.offset ? 'contained' : 'ahead';
     if (ours.log === theirs.previous.log && ours.offset <= theirs.previous.offset) return 'contained';
     if (ours.isWriting) throw new Error('it still reads or writes its log');
+    if (await this.#isEmpty(node, ours)) return 'contained';
     const ourFile = await this.#fileOf(node);
-    if (!ourFile?.sections.length && this.#logs.positionOf(ours.log, ours.offset) === UNKNOWN_POSITION) {
-      const databases = await this.#connections.withControl(node, (client) => infoOf(client, 'keyspace'));
-      if (databases?.size === 0) return 'contained';
-    }
     const theirFile = await this.#fileOf(other);
     return ourFile === null || theirFile === null ? 'unknown' : compareFiles(ourFile, theirFile);
   }

@@ -1,6 +1,7 @@
 /** The picture in the middle: the clients, the nodes, and which node has which write. */
 
 import type { VNode } from 'preact';
+import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import { formatDelaysByNode } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { count } from '../../lib/text.ts';
@@ -90,7 +91,7 @@ function squares({ cluster }: ShownWithCluster, { columns }: Matrix, { tell }: C
           const isLeader = id === cluster.leader;
           const lost = isLeader && fate === 'lost' ? 'lost' : '';
           const kind = has[index] ? 'full' : lost;
-          const isAway = condition !== 'running' && condition !== 'catching up' && !isLeader;
+          const isAway = !isAvailable({ condition }) && !isLeader;
           return el('i', { class: `cell ${kind}${isLeader ? ' leader' : ''}${isAway ? ' away' : ''}` });
         }),
       ),

@@ -148,6 +148,9 @@ export const nodeStatus = z.object({
   /** Present if a session on a database's replica blocks its replay. `waiting_for` names the session. */
   is_blocked: z.optional(z.literal(true)),
   stuck: z.optional(stuckReport),
+  /** Present if the server of a database has no data, and if its log and that of the primary have diverged. */
+  is_empty: z.optional(z.literal(true)),
+  has_diverged: z.optional(z.literal(true)),
   /** `waiting_for` without its advice. Absent if the node does not wait, or runs an older kvctl. */
   waiting_finding: z.optional(z.string()),
   /** The variable HOSTNAME, which identifies the container of the node. */

@@ -3,13 +3,14 @@ import { expect, test } from 'vitest';
 import {
   type Candidacy,
   diagnose,
+  diagnoseConnecting,
   formatDiagnosis,
   type NodeCondition,
   type SeenCluster,
   type SeenNode,
 } from '../../../src/cluster/model/diagnosis.ts';
 
-type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead';
+type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' | 'diverged';
 
 /** By default n1 leads n2 to n6 with quorum 3, and all run. */
 interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'store' | 'hasSuccessor'>> {
@@ -21,13 +22,15 @@ interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'sto
 
 function nodeOf(id: `n${number}`, situation: Situation): SeenNode {
   const [condition, data] = situation[id] ?? ['running'];
-  const kind = condition === 'running' ? situation.candidacy : undefined;
+  const kind = condition === 'running' || condition === 'stuck' ? situation.candidacy : undefined;
   const isDamaged = data === 'changed' || data === 'unreadable' || data === 'ahead';
   return {
     id,
     condition,
     candidacy: kind === undefined ? null : { kind, why: '' },
     isBlank: data === 'blank',
+    isEmpty: data === 'empty',
+    hasDiverged: data === 'diverged',
     isOutdated: data === 'outdated',
     ...(isDamaged && { damage: { isAcceptable: data !== 'unreadable', isAhead: data === 'ahead' } }),
   };
@@ -38,7 +41,7 @@ function adviceFor(situation: Situation): string | null {
   const { size = 6, leader = 'n1', quorum = 3, store = 'sqlite', hasSuccessor = false } = situation;
   const nodes = Array.from({ length: size }, (_, index) => nodeOf(`n${index + 1}`, situation));
   const cluster: SeenCluster = { nodes, leader, lastLeader: 'n1', quorum, store, hasSuccessor };
-  const diagnosis = diagnose(cluster);
+  const diagnosis = diagnose(cluster) ?? diagnoseConnecting(cluster);
   if (diagnosis === null) return null;
   const { finding, advice } = formatDiagnosis(cluster, diagnosis, { option: ' -n lab', hasProcesses: true });
   expect(advice, 'every command names the cluster').not.toMatch(/`kvctl \w+(?! -n lab)\b/);
@@ -244,4 +247,30 @@ test('a node that lost the end of its log does not count. If force is needed, it
 test.each(['unreachable', 'paused'] as const)('force is not advised while the last leader is %s', (condition) => {
   expect(adviceFor({ leader: null, candidacy: 'unsafe', n1: ['stopped'] })).toContain('--force');
   expect(adviceFor({ leader: null, candidacy: 'unsafe', n1: [condition] })).toMatch(/\n[^`]*`kvctl (restart|resume) -n lab n1`$/);
+});
+
+const commandsFor = (situation: Situation): string =>
+  `${adviceFor(situation)
+    ?.match(/`[^`]*`|\bor\b/g)
+    ?.join(' ')}`.replace(/kvctl | -n lab/g, '');
+
+test('followers that are connecting need no repair', () => {
+  expect(adviceFor({ n2: ['connecting'] })).toBeNull();
+  expect(adviceFor({ quorum: 5, n2: ['connecting'] })).toBe(
+    'a write needs 5 followers, and only 4 have connected so far\nlook at the nodes with `kvctl status -n lab`',
+  );
+  expect(commandsFor({ quorum: 5, n2: ['connecting'], n3: ['stopped'] })).toBe('`restart n3` or `quorum 4`');
+});
+
+test.each<[string, Situation, string]>([
+  ['a stuck replica comes last', { n2: ['stuck'] }, '`restart n1` or `promote n3 --force`'],
+  ['a diverged replica comes last', { n2: ['running', 'diverged'] }, '`restart n1` or `promote n3 --force`'],
+  ['an empty replica is left out', { n2: ['running', 'empty'], n3: ['stuck'] }, '`restart n1` or `promote n3 --force`'],
+  ['there is none if all are empty', { n2: ['running', 'empty'], n3: ['running', 'empty'] }, '`restart n1`'],
+  ['a restart follows it', { n2: ['stopped'] }, '`restart n1` or `promote n3 --force` `restart n2`'],
+  ['the quorum may need the old leader', { quorum: 2, candidacy: 'safe' }, '`restart n1` or `promote n2` `restart n1`'],
+])('the advice for a promotion: %s', (_, situation, commands) => {
+  expect(commandsFor({ store: 'postgres', size: 3, quorum: 1, leader: null, candidacy: 'unsafe', n1: ['stopped'], ...situation })).toBe(
+    commands,
+  );
 });

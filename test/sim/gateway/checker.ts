@@ -57,6 +57,8 @@ export class Checker {
   readonly #fenced = new Set<number>();
   /** Records whose last copy a fault has removed. */
   readonly #destroyed = new Set<LogRecord>();
+  /** The records with which primaries began a new log. */
+  readonly #resets: LogRecord[] = [];
   #epoch = 1;
   /** For a gateway that writes the term before its last promotion back. */
   #undoPromotion = (): void => undefined;
@@ -139,6 +141,10 @@ export class Checker {
     for (const record of before) if (!server.has(record)) this.#removed[server.node]?.add(record);
   }
 
+  logReset(primary: ModelServer): void {
+    this.#resets.push(primary.log.at(-1) as LogRecord);
+  }
+
   /** Call it after a fault, with the log that the server had. */
   damaged(before: readonly LogRecord[]): void {
     for (const record of before) if (!this.#isOnDisk(record)) this.#destroyed.add(record);
@@ -153,9 +159,12 @@ export class Checker {
     return this.#cluster.servers.some((server) => server.hasOnDisk(record));
   }
 
-  /** A primary with an older copy is compared only with the replicas that respond (docs/leader-change.md). */
+  /** A primary with an older copy is compared only with the replicas that respond, and have not diverged before. */
   opened(server: ModelServer): void {
-    const witnesses = this.#cluster.servers.filter((other) => other.isHealthySince(server.startedAt));
+    const resets = this.#resets.filter(({ epoch }) => epoch === this.#epoch);
+    const witnesses = this.#cluster.servers.filter(
+      (other) => other.isHealthySince(server.startedAt) && resets.every((reset) => other.has(reset)),
+    );
     for (const record of this.#removed[server.node] ?? [])
       if (!server.has(record) && !witnesses.some((other) => other.has(record))) this.#undetectable.add(record);
     if (server === this.#cluster.primary && server.epoch === this.#epoch) this.#checkLog(server);

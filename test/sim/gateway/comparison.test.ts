@@ -63,6 +63,35 @@ describe.each(['postgres', 'mariadb', 'redis'] as const)('%s', (flavor) => {
     expect([gateway().whyClosed, await finding()]).toEqual([null, 'n2 has writes that n1 has lost']);
   });
 
+  test('a divergence outlasts a restart of everything, even if the logs can never be compared again', async () => {
+    const { cluster, replica, settle, finding } = await diverge(flavor);
+    replica.incomparable = 'unknown';
+    cluster.crashGateway();
+    for (const server of cluster.servers) server.kill();
+    cluster.startGateway(1);
+    for (const server of cluster.servers) cluster.start(server);
+    await settle();
+    expect(await finding()).toBe('n2 has writes that n1 has lost');
+  });
+
+  test('the log has each state of the replica once, and the error of a comparison', async () => {
+    const { cluster, primary, replica, settle } = await loseWrite(flavor);
+    cluster.logLines.length = 0;
+    replica.kill();
+    cluster.start(primary);
+    await settle();
+    replica.incomparable = 'rejects';
+    cluster.start(replica);
+    await settle();
+    replica.incomparable = null;
+    await settle();
+    expect(cluster.logLines.filter((line) => line.startsWith('n2'))).toEqual([
+      'n2 is stopped: connect ECONNREFUSED',
+      'n2 is connecting: its log could not be compared with that of n1: the server is shutting down',
+      'n2 is stuck: n2 has writes that n1 has lost',
+    ]);
+  });
+
   test('a new gateway refuses a promotion while the diverged replica is down', async () => {
     const { cluster, replica, settle, gateway } = await diverge(flavor);
     replica.kill();
@@ -84,4 +113,47 @@ test('a diverged replica that was emptied gets the writes of the others in a for
   await settle();
   await cluster.time.run(gateway().promote(1, { force: true }));
   expect(replica.log).toContain(record);
+});
+
+test('a purge ends a divergence, even while the primary is down', async () => {
+  const { cluster, primary, replica, settle, gateway } = await diverge('mariadb');
+  expect(await cluster.time.run(gateway().status(1))).toMatchObject({ has_diverged: true });
+  replica.kill();
+  cluster.start(replica, true);
+  primary.kill();
+  await settle();
+  expect(await cluster.time.run(gateway().status(1))).toMatchObject({ is_empty: true });
+  replica.kill();
+  cluster.start(primary);
+  await settle();
+  expect(await cluster.time.run(gateway().promote(2, {}))).toMatchObject({ forced: false });
+});
+
+describe.each(['postgres', 'mariadb', 'redis'] as const)('the first request after a primary of %s has gone backwards', (flavor) => {
+  async function rewind() {
+    const cluster = new ModelCluster(flavor, 2, new Prng(1));
+    const { time, primary } = cluster;
+    const gateway = cluster.startGateway(0);
+    await time.run(time.delay(60_000));
+    await time.run(gateway.write(0, { key: 'a', value: '1', quorum: null, timeoutMs: null, ifVersion: null }));
+    await time.run(gateway.catchUp(1_000, new AbortController().signal));
+    primary.resetLog();
+    return { gateway, time };
+  }
+
+  test('gets a status with a stuck replica', async () => {
+    const { gateway, time } = await rewind();
+    const stuck = { finding: 'n2 has writes that n1 has lost' };
+    expect(await time.run(gateway.status(0))).toMatchObject({ phase: 'open', replicas: [{ stuck }] });
+  });
+
+  test('fails to catch up', async () => {
+    const { gateway, time } = await rewind();
+    await expect(time.run(gateway.catchUp(1_000, new AbortController().signal))).rejects.toThrow('n2 has writes that n1 has lost');
+  });
+
+  test('promotes no replica', async () => {
+    const { gateway, time } = await rewind();
+    await expect(time.run(gateway.promote(1, {}))).rejects.toThrow('have diverged');
+  });
 });

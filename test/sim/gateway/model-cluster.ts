@@ -35,6 +35,8 @@ export class ModelCluster {
   gateway: Gateway | null = null;
   /** By key: the record of each write that a server has begun. */
   readonly records = new Map<string, LogRecord>();
+  /** What the gateways have logged. */
+  readonly logLines: string[] = [];
   readonly #files = new Map<keyof Records, unknown>([['term', { primary: 0, epoch: 1 }]]);
   #openings = 0;
   #isAdvanceDue = false;
@@ -124,7 +126,9 @@ export class ModelCluster {
       this.observer.halted?.();
       throw error;
     };
-    const gateway = new Gateway(config, { engine, links, time, records, processes, halt });
+    const write = (fields: object, message: string): void => void this.logLines.push(`${message}: ${Object.values(fields)}`);
+    const log = { info: write, warn: write };
+    const gateway = new Gateway(config, { engine, links, time, records, processes, log, halt });
     this.gateway = gateway;
     this.#endProcess = () => {
       isAlive = false;

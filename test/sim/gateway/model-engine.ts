@@ -48,6 +48,8 @@ export class ModelEngine implements Engine {
       pausesReplay: flavor !== 'redis',
       incarnationOf: (node) => this.#incarnationOf(node),
       compareLog: (node, other) => this.#compareLog(node, other),
+      isLogRequest: () => true,
+      ...(flavor === 'mariadb' && { positionOf: async (node) => (await this.status(node)).position }),
       fence: (node) => this.#change('fence', node, (server) => server.fence()),
       maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
       whyReplayIsBlocked: (node) => this.#call(node, ({ isBlocked }) => (isBlocked ? 'a session blocks its replay' : null)),
@@ -68,7 +70,8 @@ export class ModelEngine implements Engine {
       const { flavor } = this.#cluster;
       const last = (server.log.at(-1)?.position ?? 0) % EPOCH_SIZE;
       const offset = flavor === 'postgres' ? last + 1 : GAP * this.#cluster.countOpening();
-      if (!server.isWritable || server.epoch !== epoch) server.append(null, epoch, (epoch - 1) * EPOCH_SIZE + offset);
+      const isReset = flavor === 'mariadb' && last < GAP;
+      if (!server.isWritable || server.epoch !== epoch || isReset) server.append(null, epoch, (epoch - 1) * EPOCH_SIZE + offset);
       Object.assign(server, { role: 'primary', isFenced: false, isHeld: false, isStuck: false, rejectedIn: 0, quorum });
       this.#cluster.observer.opened?.(server);
     });
@@ -93,6 +96,7 @@ export class ModelEngine implements Engine {
       });
     return this.#call(node, ({ log, applied, role, hasConnected, hasReplayFailed }) => ({
       hasReplayFailed,
+      isEmpty: log.length === 0,
       head: seqOf(log[applied - 1]),
       position: log[applied - 1]?.position ?? 0,
       received: log.at(-1)?.position ?? 0,
@@ -157,7 +161,7 @@ export class ModelEngine implements Engine {
     if (incomparable === 'rejects') throw new ModelError('the server is shutting down');
     if (incomparable === 'unknown') return 'unknown';
     return this.#call(other, (server) => {
-      if (last === undefined || server.has(last)) return 'contained';
+      if (last === undefined || (server.has(last) && !server.hasResetAfter(last.index + 1))) return 'contained';
       return last.epoch < server.epoch ? 'replaced' : 'ahead';
     });
   }

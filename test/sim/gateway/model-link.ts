@@ -105,7 +105,7 @@ export class ModelLink implements Link {
     stream.sent ??= this.#ends.replica.log.length;
     // A replica of MariaDB serves only what it has applied.
     const end = this.#flavor === 'mariadb' ? source.applied : source.log.length;
-    if (stream.sent >= end) return;
+    if (stream.sent >= end || source.hasResetAfter(stream.sent)) return;
     const delayMs = this.delayMs + 1;
     for (const record of source.log.slice(stream.sent, end)) stream.queue.push({ record, dueAt: this.#time.now() + delayMs });
     stream.sent = end;
@@ -116,7 +116,9 @@ export class ModelLink implements Link {
   #shakeHands(source: ModelServer): boolean {
     const { replica } = this.#ends;
     replica.hasConnected = true;
-    if (source.has(replica.log.at(-1))) return true;
+    // This stands for the copy of the source's files.
+    if (replica.log.length === 0 && source.hasResetAfter(0)) replica.replaceLog(source.log.slice(0, source.applied));
+    if (source.has(replica.log.at(-1)) && !source.hasResetAfter(replica.log.length)) return true;
     if (this.#overwrites) replica.replaceLog(source.log);
     if (this.#flavor === 'mariadb') replica.rejectedIn = source.epoch;
     return this.#overwrites;

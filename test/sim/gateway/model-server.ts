@@ -147,6 +147,17 @@ export class ModelServer {
     return record;
   }
 
+  /** MariaDB's `RESET MASTER`: the data stay, the positions begin again, and no replica receives anything across that point. */
+  resetLog(): void {
+    this.append(null, this.epoch, 0);
+    this.disturb({});
+  }
+
+  /** Returns true if it has reset its log after this number of records. */
+  hasResetAfter(records: number): boolean {
+    return this.log.some(({ position, index }) => position === 0 && index >= records);
+  }
+
   /** Resolves to null if the session ends before the quorum is met. */
   commit(key: string, quorum: number | null): Promise<LogRecord | null> {
     if (!this.isWritable) throw READ_ONLY;

@@ -4,15 +4,16 @@ import { Leadership } from '../../../src/databases/gateway/leadership.ts';
 import { EarlierQuorums } from '../../../src/databases/gateway/quorum.ts';
 import { RefillWatch } from '../../../src/databases/gateway/refill-watch.ts';
 import { Replicas } from '../../../src/databases/gateway/replicas.ts';
+import { RewindWatch } from '../../../src/databases/gateway/rewind-watch.ts';
 import { Servers } from '../../../src/databases/gateway/servers.ts';
 import { TermStore } from '../../../src/databases/gateway/term-store.ts';
 import { type Mutant, mutant } from '../checks/mutants.ts';
 
 export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
-  { seed: 9, ...mutant('the quorum is not stored', TermStore.prototype, 'save', (right, { quorum, ...term }) => right(term)) },
-  { seed: 2, ...mutant('a failed save is not undone', TermStore.prototype, 'restore', () => undefined) },
+  { seed: 60, ...mutant('the quorum is not stored', TermStore.prototype, 'save', (right, { quorum, ...term }) => right(term)) },
+  { seed: 7, ...mutant('a failed save is not undone', TermStore.prototype, 'restore', () => undefined) },
   {
-    seed: 564,
+    seed: 805,
     ...mutant(
       'only an open primary gives way to an election',
       Leadership.prototype,
@@ -20,9 +21,9 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
       (right, seen, ...others) => seen.name === 'open' && right(seen, ...others),
     ),
   },
-  { seed: 6, ...mutant('a stuck replica seems to catch up', Servers.prototype, 'whyReplicaIsStuck', async () => null) },
+  { seed: 13, ...mutant('a stuck replica seems to catch up', Servers.prototype, 'whyReplicaIsStuck', async () => null) },
   {
-    seed: 207,
+    seed: 281,
     ...mutant(
       'the advice purges an excluded replica',
       Replicas.prototype,
@@ -31,33 +32,28 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
         right(node, ...others) && { finding: '', next: [[{ kind: 'purge', nodes: [`n${node + 1}`], isForced: false }]] },
     ),
   },
-  { seed: 84, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
+  { seed: 80, ...mutant('a primary may go backwards', RewindWatch.prototype, 'sawPrimary', () => undefined) },
+  { seed: 315, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
   {
-    seed: 124,
+    seed: 127,
     ...mutant('a raised quorum protects earlier writes', EarlierQuorums.prototype, 'raisedAt', (right, _, quorum) => right(0, quorum)),
   },
-  { seed: 26, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
+  { seed: 32, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
   {
-    seed: 25,
+    seed: 41,
     ...mutant('a promotion may miss one node more', EarlierQuorums.prototype, 'kMinAfter', (right, position) => right(position) + 1),
   },
   { seed: 14, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
-  { seed: 14, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
-  { seed: 7, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
-  { seed: 4, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
+  { seed: 23, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
+  { seed: 135, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
+  { seed: 6, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
   {
-    seed: 41,
+    seed: 72,
     ...mutant(
       'a change of the quorum that was displaced reports success',
       Leadership.prototype,
       'commitQuorum',
       (right, change) => right(change) || true,
     ),
-  },
-  {
-    seed: 5954,
-    ...mutant('a change releases the claim of another', Leadership.prototype, 'release', function (right) {
-      right(this.change);
-    }),
   },
 ];

@@ -1,5 +1,5 @@
 /** Reads the status of a simulated cluster as the command line does, and takes the next steps that it gets. It reads no sentence. */
-import { type Candidacy, conditionOf, diagnose, type SeenNode } from '../../../src/cluster/model/diagnosis.ts';
+import { type Candidacy, conditionOf, diagnose, diagnoseConnecting, type SeenNode } from '../../../src/cluster/model/diagnosis.ts';
 import { decodePlans, idsOfStep, type NextStep, type Plans } from '../../../src/lib/next-step.ts';
 import type { NodeStatus } from '../../../src/store/api/api.ts';
 import type { Client } from './client.ts';
@@ -23,7 +23,8 @@ export class Operator {
     const nodes: SeenNode[] = [];
     for (const server of servers) nodes.push(await this.#see(server, primary));
     const leader = primary?.phase === 'open' ? primary.node : null;
-    return diagnose({ nodes, leader, lastLeader: this.#cluster.primary.id, quorum: gateway?.quorum ?? 0, store: flavor })?.plans ?? null;
+    const seen = { nodes, leader, lastLeader: this.#cluster.primary.id, quorum: gateway?.quorum ?? 0, store: flavor };
+    return (diagnose(seen) ?? diagnoseConnecting(seen))?.plans ?? null;
   }
 
   /** Follows the first plan. After a refusal, it follows the plans of that error once. */
@@ -56,13 +57,15 @@ export class Operator {
     const link = primary?.replicas.find((replica) => replica.node === id);
     const condition = conditionOf({
       process: state === 'down' ? 'stopped' : state,
-      isCut: status !== null && link?.is_up === false,
+      isCut: false,
+      isConnecting: link?.is_up === false,
       isAnswering: status !== null,
       isStreaming: link?.link !== 'catch-up',
       isStuck: status?.stuck !== undefined,
     });
     const candidacy = status === null || primary?.phase === 'open' ? null : await this.#dryRun(node);
-    return { id, condition, candidacy, isOutdated: status?.is_outdated ?? false, repair: decodePlans(status?.stuck?.next ?? []) };
+    const { is_outdated: isOutdated = false, is_empty: isEmpty = false, has_diverged: hasDiverged = false, stuck } = status ?? {};
+    return { id, condition, candidacy, isOutdated, isEmpty, hasDiverged, ...(stuck && { repair: decodePlans(stuck.next) }) };
   }
 
   async #dryRun(node: number): Promise<Candidacy> {

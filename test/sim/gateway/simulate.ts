@@ -51,7 +51,7 @@ class Simulation {
   #failingSaves: Extract<Action, { do: 'fail saves' }> | null = null;
   /** True once only the operator starts nodes. */
   #isRecovering = false;
-  #hasRestored = false;
+  #hasLostLog = false;
   #isResting = false;
 
   constructor({ flavor, nodes, quorum }: Schedule, random: Prng) {
@@ -132,6 +132,8 @@ class Simulation {
         return this.#repairAfter(step.forMs, () => this.#isRecovering || this.#cluster.start(server));
       case 'get stuck':
         return server.disturb({ isStuck: server.isStuck || this.#mayGetStuck(server) });
+      case 'reset log':
+        return this.#resetLog(this.#cluster.primary);
       case 'fail saves':
         this.#failingSaves = step;
         return undefined;
@@ -165,6 +167,13 @@ class Simulation {
     }
   }
 
+  #resetLog(primary: ModelServer): void {
+    if (primary.state !== 'running' || !primary.isWritable) return;
+    primary.resetLog();
+    this.#checker.logReset(primary);
+    this.#hasLostLog = true;
+  }
+
   #mayGetStuck(server: ModelServer): boolean {
     return server !== this.#cluster.primary && server.role === 'replica';
   }
@@ -190,7 +199,7 @@ class Simulation {
     server.replaceLog(copy.log);
     server.role = copy.role;
     this.#checker.restored(server, before);
-    this.#hasRestored = true;
+    this.#hasLostLog = true;
   }
 
   #repairAfter(ms: Ms, repair: () => void): void {
@@ -265,7 +274,7 @@ class Simulation {
     const [client, checker, operator, { servers, primary, flavor }] = [this.#client, this.#checker, this.#operator, this.#cluster];
     const status = await client.status(primary.node);
     this.#log(`${primary.id}: ${status?.phase} ${status?.waiting_for} ${status?.replicas.map(({ link }) => link)}`);
-    checker.must(!status?.is_outdated || this.#hasRestored, 'recovery', `${primary.id} is outdated, although no data were damaged`);
+    checker.must(!status?.is_outdated || this.#hasLostLog, 'recovery', `${primary.id} is outdated, although no data were damaged`);
     const plans = await operator.diagnose(status);
     if (plans !== null || status === null) return operator.follow(plans ?? []).then(() => false);
     // A held replica of Redis acknowledges nothing.

@@ -5,7 +5,7 @@ import type { NetworkRequest, PromoteRequest } from '../../../src/store/api/api.
 import { FLAVORS, type Flavor } from './model-server.ts';
 
 export type Action =
-  | { readonly do: 'write' | 'application write' | 'status' | 'hold' | 'catch-up' | 'rest' | 'heal' | 'copy' | 'get stuck' }
+  | { readonly do: 'write' | 'application write' | 'status' | 'hold' | 'catch-up' | 'rest' | 'heal' | 'copy' | 'get stuck' | 'reset log' }
   /** The next saves of this file fail, each before or after the file is replaced. */
   | { readonly do: 'fail saves'; readonly file: 'term' | 'any'; readonly moments: readonly ('before' | 'after')[] }
   | { readonly do: 'load' | 'kill' | 'pause' | 'block' | 'restore' | 'crash gateway' | 'crash at next save'; readonly forMs: Ms }
@@ -27,8 +27,9 @@ export const STEPS = 50;
 
 /** Raft assumes that disks keep their data, and applications do not connect to etcd. */
 const IMPOSSIBLE: Partial<Record<Flavor, readonly Action['do'][]>> = {
-  redis: ['get stuck'],
-  etcd: ['get stuck', 'restore', 'block', 'hold', 'application write'],
+  postgres: ['reset log'],
+  redis: ['get stuck', 'reset log'],
+  etcd: ['get stuck', 'reset log', 'restore', 'block', 'hold', 'application write'],
 };
 
 /** Each seed leaves out some kinds of actions and favours others, so that these meet more often. */
@@ -68,6 +69,7 @@ export function drawSchedule(random: Prng): Schedule {
     [2, () => ({ do: 'trouble', slowMs: pick(0, 100, 600, 3_000), failure: pick(0, 0, 0.3), forMs: forMs() })],
     [3, () => pick<Action>({ do: 'copy' }, { do: 'restore', forMs: forMs() })],
     [1, () => ({ do: 'get stuck' })],
+    [1, () => ({ do: 'reset log' })],
     [
       2,
       () => ({

@@ -10,6 +10,7 @@ import { resolveEntry } from '#entry';
 import { DATABASES } from '../../../databases/databases.ts';
 import { EXEC_VARIABLE } from '../../../databases/exec.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
+import { openDiverged } from '../../../databases/gateway/records.ts';
 import { findProgram } from '../../../databases/programs.ts';
 import { moveAside } from '../../../databases/replaced-data.ts';
 import type { Server } from '../../../databases/server.ts';
@@ -111,7 +112,8 @@ async function start(options: StartOptions): Promise<readonly StartedNode[]> {
     const owns = ownersIn(paths.stateFile);
     const index = all.findIndex(({ id }) => id === primary.id);
     const isManagedServer = (): boolean => owns(index, Number(primary.environment['PORT']));
-    await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined }).catch((cause: unknown) => {
+    const diverged = openDiverged(paths.dataRoot).value.flatMap((node) => all[node]?.id ?? []);
+    await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined, diverged }).catch((cause: unknown) => {
       // Ctrl-C also ends programs like initdb.
       throw options.signal?.aborted ? new KvctlError('interrupted', 'interrupted while preparing the data of the nodes', {}, cause) : cause;
     });

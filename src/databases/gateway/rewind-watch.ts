@@ -1,0 +1,82 @@
+/**
+ * Detects that the position of a primary has gone backwards while its server ran, as after MariaDB's `RESET MASTER`. That begins a new
+ * log, so the server gets a new incarnation, and is compared with the replicas as after a start.
+ */
+import { UNKNOWN_POSITION } from '../engine.ts';
+import type { Leadership } from './leadership.ts';
+
+/** A log of the primary, and the highest position that it is known to have reached. */
+export interface WatchedLog {
+  readonly epoch: number;
+  readonly incarnation: string;
+  readonly highest: number;
+}
+
+export class RewindWatch {
+  readonly #leadership: Leadership;
+  #log: WatchedLog | null = null;
+  /** The log that has ended, until the primary opens with the next one. */
+  #ended: WatchedLog | null = null;
+  #isRecorded = false;
+  /** By node. */
+  readonly #counts = new Map<number, number>();
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership;
+  }
+
+  /** Null until the primary opens. */
+  get log(): WatchedLog | null {
+    return this.#ifCurrent(this.#log);
+  }
+
+  /** The highest position before a rewind; undefined once the primary has opened again. */
+  get rewoundFrom(): number | undefined {
+    return this.#ifCurrent(this.#ended)?.highest;
+  }
+
+  /** True from a rewind until the comparisons with the earlier log are withdrawn. */
+  get isUnrecorded(): boolean {
+    return this.rewoundFrom !== undefined && !this.#isRecorded;
+  }
+
+  /** @param start the result of `PrimaryControl.incarnationOf` */
+  incarnationOf(node: number, start: string): string {
+    return this.#counts.has(node) ? `${start}+${this.#counts.get(node)}` : start;
+  }
+
+  primaryOpened(incarnation: string, position: number): void {
+    if (this.isUnrecorded || this.log?.incarnation === incarnation) return;
+    this.#log = { epoch: this.#leadership.roles.epoch, incarnation, highest: position };
+    this.#ended = null;
+  }
+
+  /** @param before the value of `log` before the primary was asked, because a later response may overtake this one */
+  sawPrimary(before: WatchedLog, position: number): void {
+    if (!this.#isWatched(before) || position === UNKNOWN_POSITION) return;
+    this.reached(before, position);
+    if (position >= before.highest) return;
+    const { primary } = this.#leadership.roles;
+    this.#counts.set(primary, (this.#counts.get(primary) ?? 0) + 1);
+    this.#ended = this.#log;
+    this.#log = null;
+    this.#isRecorded = false;
+  }
+
+  /** Records a position in this log, also that of a replica. */
+  reached(log: WatchedLog, position: number): void {
+    if (this.#isWatched(log) && position > (this.#log as WatchedLog).highest) this.#log = { ...log, highest: position };
+  }
+
+  recorded(): void {
+    this.#isRecorded = true;
+  }
+
+  #isWatched({ epoch, incarnation }: WatchedLog): boolean {
+    return this.log?.epoch === epoch && this.log.incarnation === incarnation;
+  }
+
+  #ifCurrent(log: WatchedLog | null): WatchedLog | null {
+    return log?.epoch === this.#leadership.roles.epoch ? log : null;
+  }
+}
