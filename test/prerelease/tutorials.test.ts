@@ -1,0 +1,11 @@
+/** test/e2e/databases/tutorials.test.ts has MariaDB. */
+import { describe, test } from 'vitest';
+import { followTutorial, TUTORIALS } from '../e2e/databases/tutorials.ts';
+import { requireEngine } from '../support/require.ts';
+
+describe.each(['postgres', 'redis', 'etcd'] as const)('%s', (engine) => {
+  test.for(TUTORIALS)('the status and its advice are true after each step of %s', (page, context) => {
+    requireEngine(context, engine);
+    return followTutorial(engine, page);
+  });
+});
