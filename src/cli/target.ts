@@ -90,7 +90,7 @@ export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promi
   return { cluster, node, client: clientOf(cluster, left?.()) };
 }
 
-function neededFor(selector: string): NeededNodes {
+export function neededFor(selector: string): NeededNodes {
   return selector === 'leader' ? 'leader' : { node: selector };
 }
 

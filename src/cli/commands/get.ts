@@ -7,14 +7,16 @@ import { type Command, Option } from 'commander';
 import { accessTo } from '../../cluster/inspect/cluster-ref.ts';
 import { type Copy, readCopies } from '../../cluster/inspect/read-copies.ts';
 import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
+import { namesGroup } from '../../cluster/spec/selector.ts';
 import { host } from '../../io/host/host.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
+import { listItems } from '../../lib/text.ts';
 import type { ReadResponse } from '../../store/api/api.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
 import type { Context } from '../context.ts';
 import { duration, examples, writtenVersion } from '../options/parsers.ts';
-import { clusterOf, countdown, targetNodeOf } from '../target.ts';
+import { clusterOf, countdown, neededFor, targetNodeOf } from '../target.ts';
 import { showCopies } from '../views/copies.ts';
 
 interface GetOptions {
@@ -24,6 +26,9 @@ interface GetOptions {
   /** Longest duration of the call, in ms. */
   readonly timeout?: number;
 }
+
+/** How long one silent node may hold up the rows of the others. */
+const SILENT_NODE_MS = 5_000;
 
 export function describe(command: Command): void {
   const modes = 'what the read guarantees (default: committed on the leader, local on a follower)';
@@ -47,11 +52,14 @@ export async function run(context: Context, options: GetOptions, key: string): P
   const left = countdown(timeout);
   const get = (client: KvClient, url: string): Promise<ReadResponse> =>
     client.get(url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : left() });
-  const cluster = await clusterOf(context, left());
+  const isList = namesGroup(selector) || listItems(selector).length > 1;
+  const cluster = await clusterOf(context, left(), isList ? 'leader' : neededFor(selector));
   const ids = selector === 'leader' ? [] : await resolveWithLastLeader(cluster, selector, { timeoutMs: left() });
   if (ids.length > 1) {
-    const client = new KvClient({ ...accessTo(cluster), timeoutMs: left() ?? DEFAULT_TIMEOUT_MS });
-    const copies = await readCopies(cluster, ids, (url) => get(client, url));
+    const mayWait = minVersion !== undefined || read === 'linearizable';
+    const timeoutMs = left() ?? (mayWait ? DEFAULT_TIMEOUT_MS : SILENT_NODE_MS);
+    const client = new KvClient({ ...accessTo(cluster), timeoutMs });
+    const copies = await readCopies(cluster, ids, timeoutMs, (url) => get(client, url));
     return printCopies(context, key, copies);
   }
   const readFrom = (id: string): string => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`);

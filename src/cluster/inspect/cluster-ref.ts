@@ -123,14 +123,14 @@ async function isAt(url: string, { lineage, node }: NodeStatus): Promise<boolean
 }
 
 /** Returns the status of that node. Throws `unreachable`, and `usage` if another node answers at its address. */
-export async function reach(cluster: RemoteCluster, id: string): Promise<NodeStatus> {
+export async function reach(cluster: RemoteCluster, id: string, timeoutMs = responseTimeoutOf(cluster)): Promise<NodeStatus> {
   const condition = remoteProcessOf(cluster, id);
   if (condition === 'stopped' || condition === 'paused')
     throw new KvctlError('unreachable', `${id} is ${condition}`, { node: id }).shownAt(commandsFor(cluster), [
       [{ kind: condition === 'paused' ? 'resume' : 'restart', nodes: [id] }],
     ]);
   const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;
-  const answer = await ask(url, responseTimeoutOf(cluster)).catch((error: unknown) => {
+  const answer = await ask(url, timeoutMs).catch((error: unknown) => {
     throw unreachable(error, (reason) => `expected to reach ${id} at ${url}, got ${reason}: ${adviceFor([id])}`);
   });
   if (isNodeOf(cluster.lineage, id, answer)) return answer;

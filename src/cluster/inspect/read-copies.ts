@@ -13,18 +13,18 @@ export type Copy = { readonly node: string } & (
 
 type Read = (url: string) => Promise<ReadResponse>;
 
-/** Returns one copy per id, in the order of the cluster. */
-export async function readCopies(cluster: Cluster, ids: readonly string[], read: Read): Promise<Copy[]> {
+/** Returns one copy per id, in the order of the cluster. `timeoutMs` limits the check of a remote node's identity. */
+export async function readCopies(cluster: Cluster, ids: readonly string[], timeoutMs: number, read: Read): Promise<Copy[]> {
   const nodes = await inspectNodes(cluster);
-  return Promise.all(nodes.filter(({ id }) => ids.includes(id)).map((node) => readCopy(cluster, node, read)));
+  return Promise.all(nodes.filter(({ id }) => ids.includes(id)).map((node) => readCopy(cluster, node, timeoutMs, read)));
 }
 
-async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedNode, read: Read): Promise<Copy> {
+async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedNode, timeoutMs: number, read: Read): Promise<Copy> {
   if (process === 'stopped') return { node, status: 'down' };
   if (process === 'paused') return { node, status: 'paused' };
   try {
     // Another node may listen at the address that a remote cluster reports.
-    if (cluster.target === 'remote' && node !== cluster.entry) await reach(cluster, node);
+    if (cluster.target === 'remote' && node !== cluster.entry) await reach(cluster, node, timeoutMs);
     const response = await read(url);
     return { node, status: 'found', response };
   } catch (error) {
