@@ -60,8 +60,7 @@ export function latencyDistribution(facts: Facts, distributions: readonly Latenc
     alt:
       `Histograms of write latency, one per ${PARAMETERS[facts.result.sweep.parameter].noun}. ` +
       `Means: ${rows.map((row) => `${row.name}: ${ms(row.mean)}`).join('; ')}.`,
-    draw: (plotWidth, height) =>
-      draw(rows, [plotWidth, height], `writes per ${Number(width.toPrecision(3))} ms, scaled by row${model}`),
+    draw: (plotWidth, height) => draw(rows, [plotWidth, height], `writes per ${Number(width.toPrecision(3))} ms, scaled by row${model}`),
   };
 }
 

@@ -31,7 +31,9 @@ function legendOf(measured: readonly MeasuredRow[]): string[] {
   return [
     `${has('ci95_ms') ? 'pale bars: 95 % interval of the mean · ' : ''}p95, p99: 95 and 99 % of writes were faster`,
     ...(has('model_ms') ? ['model (dashed): the expected delay of the k-th fastest follower'] : []),
-    ...(measured.some((row) => drawnMs(row) !== null) ? ['drawn (rings): what the random delays of this run cost, without any overhead'] : []),
+    ...(measured.some((row) => drawnMs(row) !== null)
+      ? ['drawn (rings): what the random delays of this run cost, without any overhead']
+      : []),
   ];
 }
 
