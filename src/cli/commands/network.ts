@@ -35,7 +35,9 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: NetworkOptions): Promise<void> {
-  const target = await targetNodeOf(context);
+  // Each node gets a change, because it may lead later.
+  const isChange = (options.delay ?? options.loss ?? options.seed) !== undefined;
+  const target = await targetNodeOf(context, { needs: isChange ? 'all' : 'leader' });
   const { client, node } = target;
   const before = await client.network(node.url);
   if (options.delay?.perNode.has(node.id)) {

@@ -11,6 +11,7 @@ export function describeTemporary(state: ClusterState, condition: 'running' | 's
   const kind = spec.fsync === false ? 'a temporary cluster without fsync' : 'a temporary cluster';
   const fate = isAlive ? `will be deleted when its command (pid ${owner.pid}) ends` : 'may be deleted, because its command was killed';
   const commands = (condition === 'running' ? ['down', 'up'] : ['up']).map((command) => suggest(command, nameOption(name)));
-  const remedy = isAlive && owner.is_exclusive ? 'to keep data, choose another name with -n' : `to keep it, run ${commands.join(' and ')}`;
+  const canBeKept = spec.store !== 'memory' && !(isAlive && owner.is_exclusive);
+  const remedy = canBeKept ? `to keep it, run ${commands.join(' and ')}` : 'to keep data, choose another name with -n';
   return `it is ${kind}, and ${fate}: ${remedy}`;
 }

@@ -20,8 +20,8 @@ import { clusterPaths, requirePrivateHome, stateHome } from '../state/paths.ts';
 import { readableStates, readState, type SettingsBackup, settingsBackup } from '../state/state-file.ts';
 import { changeState } from './change-state.ts';
 
-/** How long to wait for another command that changes the cluster. */
-const LOCK_TIMEOUT_MS: Ms = 15_000;
+/** Longer than `up` or `restart` holds the lock of the state file. A command that holds a lock even longer is taken to be suspended. */
+const LOCK_TIMEOUT_MS: Ms = 120_000;
 
 /** Returns null if there is no backup, or if it cannot be read. */
 export function readBackup(cluster: Cluster): SettingsBackup | null {
@@ -80,7 +80,9 @@ export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<
 function holderOf(cluster: Cluster): Cluster {
   if (cluster.target !== 'remote') return cluster;
   requirePrivateHome(stateHome());
-  return readableStates().find(({ token }) => token === cluster.token) ?? cluster;
+  // The copy of a database has the token of its original, but other ports.
+  const ports = cluster.nodes.map(({ url }) => Number(URL.parse(url)?.port));
+  return readableStates().find(({ token, nodes }) => token === cluster.token && nodes.some(({ port }) => ports.includes(port))) ?? cluster;
 }
 
 /** A lineage comes from the network, so only its hash is safe as the name of a file. */
@@ -96,9 +98,11 @@ function fileOf(cluster: Cluster): string {
   return join(stateHome(), 'backups', `${idOf(cluster)}.json`);
 }
 
+/** The backup of a killed benchmark is ignored, because other administrators may have changed a remote cluster since. */
 function readFile(path: string): SettingsBackup | null {
   const text = attempt(`expected to read ${path}`, () => readFileSync(path, 'utf8'), ANOTHER_HOME);
-  return settingsBackup.safeParse(parseJson(text)).data ?? null;
+  const { data: backup } = settingsBackup.safeParse(parseJson(text));
+  return backup !== undefined && sameProcess(backup) !== null ? backup : null;
 }
 
 function writeFile(path: string, backup: SettingsBackup | null): void {

@@ -35,6 +35,7 @@ export interface KeyDifference extends Finding {
   readonly node: string;
   readonly key: string;
   readonly leaderRow: ComparedRow | undefined;
+  readonly followerRow: ComparedRow | undefined;
 }
 
 /** Returns the final verdict, for a caller that has observed more than the dumps. */
@@ -132,7 +133,7 @@ export class ReplicaComparison {
   #compare(key: string, leaderRow: ComparedRow | undefined, followerRow: ComparedRow | undefined): void {
     const finding = compareKey(leaderRow, followerRow, this.#positions);
     if (finding === null) return;
-    const verdict = this.#judge({ ...finding, node: this.#follower.node, key, leaderRow });
+    const verdict = this.#judge({ ...finding, node: this.#follower.node, key, leaderRow, followerRow });
     if (verdict === 'rewritten') {
       this.#unverified += 1;
       return;

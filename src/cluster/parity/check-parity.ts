@@ -13,7 +13,7 @@ import type { FollowerLog, NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { findLeaderAmong } from '../inspect/leader-rules.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
-import { hasCaughtUp, type Judge, unreadRow } from '../model/replica-diff.ts';
+import { type ComparedRow, hasCaughtUp, isAtMost, type Judge, unreadRow, versionOf } from '../model/replica-diff.ts';
 import { Checkpoint } from './checkpoint.ts';
 import { compareReplicas, type Replicas, rowForReadFailure } from './compare-replicas.ts';
 import { compareAndConfirm } from './confirm-differences.ts';
@@ -124,7 +124,7 @@ class ParityCheck {
       settleMs: rows.every(hasCaughtUp) ? this.#comparedAfterMs : null,
       version: checkpoint.version,
       hasNewerWrites: status.head !== checkpoint.version || rows.some((row) => row.unverified_keys !== undefined),
-hasLogGrown: rows.some((row) => isBehindAgain(row, status)),
+      hasLogGrown: rows.some((row) => isBehindAgain(row, status)),
     };
   }
 
@@ -134,7 +134,8 @@ hasLogGrown: rows.some((row) => isBehindAgain(row, status)),
     const { gone, signal } = this.#query;
     if (gone?.has(last.id) || (this.#cluster.isRemote && this.#lineage === null)) return null;
     const isFinal = (found: NodeStatus | null): boolean => found?.phase === 'open' || signal.aborted;
-    const found = await pollFor(() => this.#findLeader(), isFinal, { withinMs: LEADER_CHANGE_TIMEOUT_MS, everyMs: SLOW_POLL_MS });
+    const withinMs = Math.max(LEADER_CHANGE_TIMEOUT_MS, this.#query.waitsForAll ? this.#leftMs : 0);
+    const found = await pollFor(() => this.#findLeader(), isFinal, { withinMs, everyMs: SLOW_POLL_MS });
     if (found?.phase !== 'open' || found.epoch === this.#initial?.epoch) return null;
     const nodes = [last, ...followers].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
     const leader = nodes.find(({ id }) => id === found.node) ?? last;
@@ -179,11 +180,25 @@ hasLogGrown: rows.some((row) => isBehindAgain(row, status)),
   async #compare(checkpoint: Checkpoint): Promise<ParityRow[]> {
     const { status } = checkpoint;
     const compare = (judge: Judge): Promise<ParityRow[]> => this.#read(checkpoint, judge);
-    if (!traitsOf(status.store).hasGateway) return compare((difference) => checkpoint.judge(difference));
+    if (!traitsOf(status.store).hasGateway) return this.#compareVersions(checkpoint);
     // The gateway would wait the whole time for a follower that is down.
     const leftMs = status.replicas.every((replica) => replica.is_up) ? this.#leftMs : 0;
     const doubtsLag = this.#query.includesLog === true || this.#query.withinMs > 0;
     return compareAndConfirm({ checkpoint, doubtsLag, compare, waitForLog: () => this.#waitForLog(Math.max(leftMs, LOG_GRACE_MS)) });
+  }
+
+  /** A follower's row that is newer than the leader's dump is a fault if the leader has not written that version afterwards either. */
+  async #compareVersions(checkpoint: Checkpoint): Promise<ParityRow[]> {
+    const newer: ComparedRow[] = [];
+    const rows = await this.#read(checkpoint, (difference) => {
+      if (difference.verdict === 'rewritten' && difference.followerRow) newer.push(difference.followerRow);
+      return checkpoint.judge(difference);
+    });
+    if (newer.length === 0) return rows;
+    const { head } = await this.#leaderStatus();
+    const phantoms = new Set(newer.filter(({ version }) => !isAtMost(version, versionOf(head))).map((row) => JSON.stringify(row)));
+    if (phantoms.size === 0) return rows;
+    return this.#read(checkpoint, (each) => (phantoms.has(JSON.stringify(each.followerRow)) ? 'fault' : checkpoint.judge(each)));
   }
 
   /** A follower that only kvctl cannot reach is judged by what it has acknowledged to the leader. */

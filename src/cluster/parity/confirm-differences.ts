@@ -2,9 +2,11 @@
  * Confirms the differences between the replicas of a database. Versions do not decide there: a native client changes a row without
  * a new version, and commits become visible in another order than their versions.
  *
- * A difference is a fault only if the leader's row was the same in three readings, and the follower had applied the log before the
+ * A difference is a fault only if both rows were the same in three readings, and the follower had applied the log before the
  * last one. Limit: a value that a client changes and restores between the readings counts as unchanged.
  */
+
+import { traitsOf } from '../../databases/traits.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import { isAtMost, type Judge, type KeyDifference, type Verdict } from '../model/replica-diff.ts';
@@ -20,7 +22,7 @@ interface Confirmation {
 
 interface Reading {
   readonly rows: ParityRow[];
-  /** The differences that every reading so far has found, each with the same row of the leader. */
+  /** The differences that every reading so far has found, each with the same two rows. */
   readonly suspects: ReadonlySet<string>;
 }
 
@@ -42,16 +44,17 @@ async function read(
 ): Promise<Reading> {
   const suspects = new Set<string>();
   const rows = await compare((difference) => {
-    const { node, key, leaderRow } = difference;
+    const { node, key, leaderRow, followerRow } = difference;
     const verdict = checkpoint.judge(difference);
     const isSuspect = verdict === 'fault' || (verdict === 'lag' && doubtsLag && isOverdue(difference, checkpoint));
     if (!isSuspect) return verdict;
-    const id = JSON.stringify([node, key, leaderRow]);
+    const id = JSON.stringify([node, key, leaderRow, followerRow]);
     if (previous !== null && !previous.suspects.has(id)) return checkpoint.isReachedBy(node) ? 'rewritten' : 'lag';
     suspects.add(id);
     return verdictAfterWait(
       difference,
       logs?.find((log) => log.node === node),
+      checkpoint,
     );
   });
   return { rows, suspects };
@@ -62,9 +65,9 @@ function isOverdue({ node, leaderRow }: KeyDifference, checkpoint: Checkpoint): 
   return checkpoint.isReachedBy(node) || (leaderRow !== undefined && isAtMost(leaderRow.version, checkpoint.watermarkOf(node)));
 }
 
-function verdictAfterWait({ kind, verdict }: KeyDifference, log: FollowerLog | undefined): Verdict {
+function verdictAfterWait({ kind, verdict }: KeyDifference, log: FollowerLog | undefined, { status }: Checkpoint): Verdict {
   if (log === undefined || log.state === 'failed') return verdict;
   if (log.state !== 'applied') return 'lag';
-  // A replica can show a commit that its primary hides until the quorum is met.
-  return kind === 'extra' ? verdict : 'fault';
+  // The replica of an SQL database can show a commit that its primary hides until the quorum is met.
+  return kind === 'extra' && traitsOf(status.store).locksRows ? verdict : 'fault';
 }

@@ -87,6 +87,12 @@ test('rows are read of those only whose digest proves nothing, and each gets its
   });
 });
 
+test('a version that the leader has still not written after the comparison is a phantom, and not a later write', async () => {
+  const cluster = { client: clientWithin(5_000), leader: await node({ id: 'n1' }), followers: [await node({ id: 'n2', version: '1.2' })] };
+  const parity = await checkParity(cluster, { withinMs: 0, signal });
+  expect(parity).toMatchObject({ hasNewerWrites: false, rows: [{ status: 'mismatch', reasons: [{ reason: 'phantom' }] }] });
+});
+
 test('a node that is away, or of another cluster, or another node than was meant, proves nothing by its digest', async () => {
   const leader = await node({ id: 'n1' });
   const gone = await node({ id: 'n3' });
