@@ -2,7 +2,7 @@
  * Finds the header of a CSV file for `put --from`, below a title, comments, Excel's `sep=` or PowerShell's `#TYPE`.
  *
  * Invariant: a row above the header that has a key and as many cells as the header is an error, unless it is marked as a title: it
- * reads like prose, and begins with `# ` or has a blank row below it.
+ * reads like prose, and begins with `# ` or has a blank row below it. A comment may also name the columns.
  */
 import { CsvError, parse } from 'csv-parse/sync';
 import { jsonStart } from '../../lib/text.ts';
@@ -61,7 +61,7 @@ export function refuseEntriesAbove({ text, delimiter, preamble }: CsvHeader, fie
   const rows = rowsOf(`${lines.join('\n')}\n`, { delimiter });
   const lastBlank = rows?.findLastIndex((cells) => cells.join('').trim() === '') ?? -1;
   const entry = rows?.find(
-    (cells, index) => cells.length === columns.length && cells[keyIndex] !== '' && !isTitle(cells, index < lastBlank),
+    (cells, index) => cells.length === columns.length && cells[keyIndex] !== '' && !isTitle(cells, text, index < lastBlank),
   );
   if (rows !== null && entry === undefined) return;
   const subject = entry === undefined ? 'a line with an open quote' : jsonStart(entry.join(delimiter), 60);
@@ -70,10 +70,11 @@ export function refuseEntriesAbove({ text, delimiter, preamble }: CsvHeader, fie
   );
 }
 
-/** Prose has several words, and a space after each comma. A spreadsheet pads it with empty cells. */
-function isTitle([first = '', ...others]: readonly string[], hasBlankRowBelow: boolean): boolean {
-  const isProse = /\S \S/.test(first) && others.every((cell) => cell === '' || cell.startsWith(' '));
-  return first.startsWith('# ') ? isProse || first.includes(': ') : isProse && hasBlankRowBelow;
+/** Prose has several words, and a space after each comma where the header has none. A spreadsheet pads it with empty cells. */
+function isTitle([first = '', ...others]: readonly string[], header: string, hasBlankRowBelow: boolean): boolean {
+  const isProse = /\S \S/.test(first) && others.every((cell) => cell === '' || (cell.startsWith(' ') && !/[,;|] /.test(header)));
+  const namesColumns = others.every((cell) => /\p{L}{2}/u.test(cell) && header.includes(cell.trim()));
+  return first.startsWith('# ') ? isProse || namesColumns : isProse && hasBlankRowBelow;
 }
 
 /** Returns the names of the columns. Those that kvctl reads are spelt as in `fields`, whatever their case is. */

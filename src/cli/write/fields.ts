@@ -33,7 +33,8 @@ export function requiredNames({ key, value }: Fields): string[] {
 
 /** True if an object with these names may be a record, even a misspelt one, and is therefore not read as keys with their values. */
 export function mayBeRecord(names: readonly string[]): boolean {
-  const hasKey = names.some((name) => resembles(name, 'key'));
+  // A record has one key, so `key1` and `key2` are not misspelt.
+  const hasKey = names.includes('key') || names.filter((name) => resembles(name, 'key')).length === 1;
   const hasValue = names.some((name) => resembles(name, 'value'));
   return names.length > MAX_RECORD_FIELDS ? hasKey && hasValue : hasKey || hasValue;
 }

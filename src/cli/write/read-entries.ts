@@ -171,18 +171,18 @@ export class EntryReader {
 
   async *#readJson(lines: AsyncIterable<string>): AsyncGenerator<Entry> {
     if (this.#keepsCellsAsStrings) throw usage('--string is only for CSV, because JSON has its own types');
-    // An object consists of keys and values only if it is the whole file, so it waits for the end.
+    // An object contains the entries only if it is the whole file, so it waits for the end.
     let only: Members | null = null;
     let isFirst = true;
     for await (const { members, isInList } of readObjects(lines)) {
       if (only !== null) throw usage(`entry 1: ${this.#missingFields(Object.keys(only))}`);
-      const entries = this.#fields.areNamed ? this.#parseWrapper(members, isInList) : this.#parseExport(members);
+      const entries = this.#fields.areNamed ? null : this.#parseExport(members);
       if (entries !== null) yield* entries;
-      else if (isFirst && !isInList && !this.#fields.areNamed && !mayBeRecord(Object.keys(members))) only = members;
+      else if (isFirst && !isInList && this.#isContainer(members)) only = members;
       else yield this.#parseEntry(members);
       isFirst = false;
     }
-    if (only !== null) yield* this.#parseMap(only);
+    if (only !== null) yield* this.#fields.areNamed ? this.#parseWrapper(only) : this.#parseMap(only);
     if (this.#expectedEntries !== null && this.#expectedEntries !== this.#entryCount)
       throw usage(`the dump has ${count(this.#entryCount, 'value')}, but its first line announces ${this.#expectedEntries}`);
   }
@@ -206,11 +206,14 @@ export class EntryReader {
     return [];
   }
 
-  /** Handles an object around the records, like `{"data": […]}`. Returns null for any other object. */
-  #parseWrapper(members: Members, isInList: boolean): Iterable<Entry> | null {
-    const name = isInList || Object.hasOwn(members, this.#fields.key) ? null : recordListOf(members);
-    if (name === null) return null;
-    const { [name]: records, ...others } = members;
+  /** True for an object of keys and values or, with named fields, for one around the records, like `{"data": […]}`. */
+  #isContainer(members: Members): boolean {
+    if (!this.#fields.areNamed) return !mayBeRecord(Object.keys(members));
+    return !Object.hasOwn(members, this.#fields.key) && recordListOf(members) !== null;
+  }
+
+  #parseWrapper(members: Members): Iterable<Entry> {
+    const { [recordListOf(members) as string]: records, ...others } = members;
     this.#ignore(others);
     return this.#parseRecords(records as unknown[]);
   }
@@ -220,6 +223,8 @@ export class EntryReader {
   }
 
   *#parseMap(members: Members): Generator<Entry> {
+    if ('error' in members && ('message' in members || 'schema_version' in members))
+      throw usage(`the input is the error of a failed export: ${jsonStart(members, 200)}`);
     const name = recordListOf(members);
     if (name !== null) {
       const [record] = members[name] as [Members];

@@ -66,6 +66,8 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   ['# of items,key,value\r\n3,t,x\r\n4,u,y', ['x', 'y'], ['ignored field: "# of items"']],
   ['#Row No;key;value\r3;t;x', ['x'], ['ignored field: "#Row No"']],
   ['{"data":[{"id":1}]}', [[{ id: 1 }]], [/^the list "data" is stored as one value.*--key-field id$/s]],
+  ['# key,value\nkey,value\nt,x', ['x'], [/^skipped 1 line/]],
+  ['{"key1":"a","key2":"b"}', ['a', 'b'], []],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
@@ -187,9 +189,12 @@ test('an import of shuffled CSV lines yields every entry, or fails', async () =>
   );
 });
 
-test.each(['city,"Paris, France"', 'a,', 'New York,8', '#a,1', 'a,"open'])('%j is not a title, even above a blank line', async (line) => {
-  await expect(read(`${line}\n\nkey,value\nz,1`)).rejects.toThrow('could be an entry');
-});
+test.each(['city,"Paris, France"', 'a,', 'New York,8', '#a,1', '# todo: x,5', 'a,"open'])(
+  '%j is not a title, even above a blank line',
+  async (line) => {
+    await expect(read(`${line}\n\nkey,value\nz,1`)).rejects.toThrow('could be an entry');
+  },
+);
 
 test.each<[string, ReadOptions, Read['entries']]>([
   ['Code,"Name, short"\n007,x', { keyField: 'code', valueField: 'Name, short' }, [['007', 'x']]],
@@ -226,4 +231,13 @@ test.each([
 test('a large object of keys and values may have a key named "key"', async () => {
   const entries = [...'abcdefghij', 'key', '__proto__'].map((key) => [key, 1] as const);
   expect((await read(JSON.stringify(Object.fromEntries(entries)))).entries).toEqual(entries);
+});
+
+test.each<[string, ReadOptions, string]>([
+  ['{"schema_version":1,"error":{"error":"no_cluster"}}', {}, 'the error of a failed export'],
+  ['{"error":"not_leader","message":"x"}', {}, 'the error of a failed export'],
+  ['{"idd":1,"tags":[{"id":7}]}\n{"id":2}', { keyField: 'id' }, 'entry 1: expected the field "id"'],
+  ['New York, 8\n\nkey, value\na, 1', {}, 'could be an entry'],
+])('%j is refused instead of being misread', async (content, options, message) => {
+  await expect(read(content, options)).rejects.toThrow(message);
 });
