@@ -68,10 +68,11 @@ export function explainLag(result: RunResult, sweep: BenchResult): string | null
   });
   const [load] = lagging.toSorted((a, b) => a.row.parity_at_last_ack.match - b.row.parity_at_last_ack.match);
   if (load?.row.parity_method === undefined) return null;
+  const [some, others] = load.row.parity_at_last_ack.match === 0 ? ['no follower', 'all'] : [`only ${inSyncText(load)}`, 'the rest'];
   return (
     'The client waits only for the quorum, and the other followers get the write later. ' +
-    `At quorum ${load.row.quorum}, only ${inSyncText(load)} had caught up ${isExact(load) ? 'at' : 'shortly after'} the last acknowledgement, ` +
-    `and the rest did so in ${inSyncAfterText(load)}.`
+    `At quorum ${load.row.quorum}, ${some} had caught up ${isExact(load) ? 'at' : 'shortly after'} the last acknowledgement, ` +
+    `and ${others} did so in ${inSyncAfterText(load)}.`
   );
 }
 

@@ -140,8 +140,8 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     },
   ],
   restCaughtUp: [
-    String.raw`At quorum (\d+), only (\d+) of (\d+) had caught up (?:at|shortly after) the last acknowledgement, and the rest did so in .*`,
-    ([k, early, all], experiment) => Number(early) < Number(all) && loadAt(experiment, Number(k)).inSync === Number(all),
+    String.raw`At quorum (\d+), (?:only (\d+) of \d+|no follower) had caught up (?:at|shortly after) the last acknowledgement, and (?:the rest|all) did so in .*`,
+    ([k, early], experiment) => Number(early ?? 0) < experiment.followers && loadAt(experiment, Number(k)).inSync === experiment.followers,
   ],
   unreachableFollowers: [
     String.raw`\d+ writes? failed with quorum_not_met: (\d+) of \d+ followers? (?:was|were) unreachable\.`,

@@ -4,8 +4,8 @@ import { lossOf } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 
 /**
- * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the figures of the row whose
- * delays lie furthest from the model. With failed writes the means lack the longest delays, so nothing is said.
+ * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the figures of the row in
+ * which one of the two is largest. With failed writes the means lack the longest delays, so nothing is said.
  */
 export function explainOverhead({ measured, name, result, isQuorumSweep }: Facts): string | null {
   const parts = measured.flatMap((row) => {
@@ -14,14 +14,17 @@ export function explainOverhead({ measured, name, result, isQuorumSweep }: Facts
     return isKnown ? [{ row, overhead: overhead.mean, model, drawn }] : [];
   });
   if (parts.length < measured.length || parts.length === 0) return null;
-  const { row, model, drawn, overhead } = parts.reduce((a, b) => (Math.abs(b.drawn - b.model) > Math.abs(a.drawn - a.model) ? b : a));
+  const distanceOf = (part: (typeof parts)[number]): number => Math.max(Math.abs(part.drawn - part.model), part.overhead);
+  const { row, model, drawn, overhead } = parts.reduce((a, b) => (distanceOf(b) > distanceOf(a) ? b : a));
   if (ms(drawn) === ms(model))
     return `Software and machine add ${msRange(parts.map((part) => part.overhead))} per write to the delays (overhead).`;
   const software = result.cluster.engine === undefined ? 'kvctl' : 'the database';
+  const sharedSeed = isQuorumSweep && measured.length > 1 ? ' The quorums share one --seed, so they tend to deviate alike.' : '';
+  const onChance = Math.abs(drawn - model) > overhead ? `${sharedSeed} More --writes reduce the effect of chance.` : '';
   return (
     `At ${name([row])}, the mean is ${ms(row.avg_latency_ms)}, and the model expects ${ms(model)}. ` +
     `The delays that this run drew cost ${ms(drawn)}: by chance, they were ${ms(Math.abs(drawn - model))} ${drawn > model ? 'longer' : 'shorter'} than expected (sampling). ` +
-    `The remaining ${ms(overhead)} come from ${software} and the machine (overhead). ${isQuorumSweep && measured.length > 1 ? 'The quorums share one --seed, so they tend to deviate alike. ' : ''}More --writes reduce the effect of chance.`
+    `The remaining ${ms(overhead)} come from ${software} and the machine (overhead).${onChance}`
   );
 }
 
