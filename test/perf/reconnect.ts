@@ -3,10 +3,8 @@
  * The two alternate on one cluster, in which n1 leads. Options: --engines mariadb,redis, --followers 5, --rounds 5, and --port.
  */
 
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { execaNode } from 'execa';
-import { packageRoot } from '#entry';
+import { restart } from '../../src/cluster/lifecycle/restart.ts';
 import { retryUntilSuccess } from '../../src/io/wait.ts';
 import { ENGINES, type EngineName } from '../../src/store/api/store.ts';
 import { median, withCluster, withRange } from './cluster.ts';
@@ -23,16 +21,17 @@ const { values: options } = parseArgs({
 for (const store of options.engines.split(',') as EngineName[]) {
   const wish = { store, followers: Number(options.followers), ...(options.port !== undefined && { port: Number(options.port) }) };
   await withCluster(wish, async ({ state, client, leaderUrl }) => {
-    const kvctl = (words: string) => execaNode(join(packageRoot, 'bin/kvctl'), ['-n', state.name, ...words.split(' ')], { ipc: false });
     // The members of etcd may have elected another leader.
     const write = async (): Promise<unknown> => {
       const { leader } = await client.status(leaderUrl);
       return client.put(state.nodes.find(({ id }) => id === leader)?.url ?? leaderUrl, 'key', '1');
     };
     const measureSeconds = async (delay: string): Promise<number> => {
-      for (const words of ['network --delay 0', 'promote n1', `network --delay ${delay}`, 'parity --wait 60s']) await kvctl(words);
+      if ((await client.status(leaderUrl)).role !== 'leader') await client.promote(leaderUrl, { timeout_ms: 30_000 });
+      await client.setNetwork(leaderUrl, { nodes: { '*': { delay } } });
+      await client.catchUp(leaderUrl, 60_000, new AbortController().signal);
       const startedAt = performance.now();
-      await kvctl('restart n1');
+      await restart(state.name, ['n1']);
       await retryUntilSuccess(write, { withinMs: 60_000, everyMs: 20 });
       return (performance.now() - startedAt) / 1000;
     };
