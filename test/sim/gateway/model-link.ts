@@ -118,7 +118,8 @@ export class ModelLink implements Link {
     replica.hasConnected = true;
     // This stands for the copy of the source's files.
     if (replica.log.length === 0 && source.hasResetAfter(0)) replica.replaceLog(source.log.slice(0, source.applied));
-    if (source.has(replica.log.at(-1)) && !source.hasResetAfter(replica.log.length)) return true;
+    replica.refusedBy = source.hasResetAfter(replica.log.length) ? source : null;
+    if (source.has(replica.log.at(-1)) && replica.refusedBy === null) return true;
     if (this.#overwrites) replica.replaceLog(source.log);
     if (this.#flavor === 'mariadb') replica.rejectedIn = source.epoch;
     return this.#overwrites;
