@@ -8,29 +8,33 @@
  *
  * For running servers, only the API is detected, and only phase 3 and the first run of the checks follow.
  */
+
 import { resolve } from 'node:path';
 import { environmentOf } from '../io/installation.ts';
 import type { ProgressOutput, ProgressText } from '../io/progress.ts';
-import { type CallOptions, detectApi, readAs, resolveApi, textsIn } from '../labs/api/resolve-mapping.ts';
-import { followersAmong } from '../labs/api/verify-api.ts';
+import { mappingRemarks, readMapping } from '../labs/api/mapping-file.ts';
+import { describeMapping } from '../labs/api/recognise-api.ts';
+import { type CallOptions, describesFollowers, givenCalls, type KnownCalls, learnCalls, textsIn } from '../labs/api/resolve-mapping.ts';
 import { lackingIn } from '../labs/compose/services.ts';
 import { rewordForAuthor } from '../labs/grading-error.ts';
 import type { RunningServers } from '../labs/servers.ts';
+import { discoverApi } from '../labs/submission/discover-api.ts';
+import { remarksOn } from '../labs/submission/findings.ts';
 import { leaderSettings, type SubmittedSettings } from '../labs/submission/leader-settings.ts';
+import type { SubmissionOptions } from '../labs/submission/plan.ts';
 import type { SourceFile } from '../labs/submission/source-settings.ts';
 import { Submission } from '../labs/submission/submission.ts';
 import { type Distribution, formatDistribution } from '../lib/distribution.ts';
 import { KvctlError } from '../lib/errors.ts';
-import type { Mapping } from '../store/api/labs/dialect.ts';
 import { probeServers } from './harness/calibrate.ts';
 import { type Check, unknown } from './harness/check.ts';
 import type { GradedServers, HandedIn } from './harness/graded-servers.ts';
 import { SystemUnderTest } from './harness/system-under-test.ts';
 import { verifyLocalReads } from './harness/verify-local-reads.ts';
 import { nameOf } from './report/course-pages.ts';
-import { type GradeReport, type RunFacts, reportOf, settingsSentences } from './report/document.ts';
+import { type GradeReport, inSeconds, type RunFacts, reportOf, settingsSentences } from './report/document.ts';
 import { startCommand } from './report/reproduce.ts';
-import { type CheckResult, Grader, lastOutput } from './run-checks.ts';
+import { type CheckResult, Grader } from './run-checks.ts';
 import { handedIn } from './submission/deliverables.ts';
 import { submittedFiles } from './submission/generated-files.ts';
 import { forTeacher } from './submission/manual-review.ts';
@@ -54,9 +58,11 @@ interface GradingRun {
 export type ExaminedServers = Pick<RunFacts, 'name' | 'addresses'> & RunningServers;
 
 /** Grades a submission. Throws the errors of `Submission`, and `usage` if the API of its servers is not recognised. */
-export function gradeSubmission(root: string, options: GradeOptions, run: GradingRun, name = nameOf(root)): Promise<GradeReport> {
+export async function gradeSubmission(root: string, options: GradeOptions, run: GradingRun, name = nameOf(root)): Promise<GradeReport> {
   const { out, signal } = run;
-  return withSubmission(root, options, run, async (submission) => {
+  const startMs = performance.now();
+  const opening = await submissionOptions(options, signal);
+  const report = await withSubmission(root, opening, out, async (submission) => {
     const { addresses, plan } = submission;
     const files = handedIn(resolve(root), submission);
     const { settings, serversWith } = await discoverServers(submission, { root, files }, options, run);
@@ -65,7 +71,7 @@ export function gradeSubmission(root: string, options: GradeOptions, run: Gradin
     const first = await runChecks(subject, options.checks, out);
     const retried = await retryUnclearChecks(first, settings, serversWith, run);
     const limits = (await submission.limitsReached()).map((line) => `${line}.`);
-    const remarks = [...settingsSentences(subject), ...retried.remarks, ...limits];
+    const remarks = [...remarksOn(plan.findings), ...settingsSentences(subject), ...retried.remarks, ...limits];
     const tables = files.tables.map((table) => table.name);
     const notGraded = forTeacher(submittedFiles(root), tables, submission, retried.results);
     const facts = {
@@ -79,6 +85,7 @@ export function gradeSubmission(root: string, options: GradeOptions, run: Gradin
     };
     return reportOf(retried.results, subject, facts);
   });
+  return { ...report, seconds: inSeconds(performance.now() - startMs) };
 }
 
 /** Returns the description of a submission's servers for the given quorum and delay settings of its leader. */
@@ -94,16 +101,8 @@ async function discoverServers(
   const { leader, unlisted, plan } = submission;
   const { out, signal } = run;
   const sourceFiles = textsIn(root);
-  const api = await detectApi(submission, options, sourceFiles, run).catch(async (error: unknown) => {
-    if (!(error instanceof KvctlError)) throw error;
-    if (error.code === 'unreachable') throw await submission.whyUnreachable(error);
-    throw await withLeaderLog(error, submission);
-  });
-  const { mapping } = api;
-  // Services that resemble the followers, but that the leader's variables do not list, count as followers if writes reach them.
-  const candidates = unlisted.map((peer) => readAs(mapping, peer));
-  const confirmedFollowers = await followersAmong({ leader, followers: candidates, mapping, timeoutMs: options.timeout }, signal);
-  const followers = [...api.followers, ...confirmedFollowers];
+  const api = await detectApi(out, () => discoverApi(submission, sourceFiles, options.timeout, signal));
+  const { mapping, followers } = api;
   const settings = await out.step('finding out how quorum and delays are set', () =>
     leaderSettings(submission, followers, mapping, signal),
   );
@@ -116,7 +115,7 @@ async function discoverServers(
     guessed: submission.settings.guessed,
     hasComposeFile: true,
     // A candidate that got no write may be no follower, or a slow one. The number of other followers is then unknown.
-    otherFollowerCount: confirmedFollowers.length < unlisted.length ? null : plan.nodes.otherFollowerCount,
+    otherFollowerCount: followers.length < submission.followers.length + unlisted.length ? null : plan.nodes.otherFollowerCount,
     whyQuorumUnclear: plan.nodes.whyQuorumUnclear,
     isDurable: options.durable ?? plan.keepsData,
     handedIn: files,
@@ -126,18 +125,15 @@ async function discoverServers(
     ...applied,
     delay: delay ?? options.delay ?? null,
   });
-  // With a mapping file, the sources are not searched for other reads.
-  const searchedFiles = options.mapping === undefined ? sourceFiles : null;
+  const searchedFiles = describesFollowers(plan.findings.mapping?.parts ?? {}) ? null : sourceFiles;
   const locallyReadable = await findLocallyReadableFollowers(withSettings(settings), searchedFiles, run);
   return { settings, serversWith: (applied) => ({ ...withSettings(applied), ...locallyReadable }) };
 }
 
-/** Adds the last lines of the leader's log to an error about a 5xx response, because they usually show the exception. */
-async function withLeaderLog(error: KvctlError, { control, leader }: Submission): Promise<KvctlError> {
-  if ((error.detail.status ?? 0) < 500) return error;
-  const log = await lastOutput(control, leader);
-  const message = log === '' ? error.message : `${error.message}\nThe last lines that ${leader.name} printed:\n${log}`;
-  return new KvctlError(error.code, message, error.detail, error);
+async function detectApi(out: ProgressOutput, detect: () => Promise<KnownCalls>): Promise<KnownCalls> {
+  const calls = await out.step('detecting the HTTP API of the servers', detect);
+  out.note(`Detected API: ${describeMapping(calls.mapping)}`);
+  return calls;
 }
 
 /** Returns the followers with reads that show their own data, and the mapping with that read. */
@@ -177,18 +173,17 @@ export async function retryUnclearChecks(
   }
 }
 
-export function submissionMapping(root: string, options: GradeOptions, run: GradingRun): Promise<Mapping> {
-  return withSubmission(root, options, run, async (submission) => {
-    const { mapping } = await resolveApi(submission, options, textsIn(root), run.signal);
-    return mapping;
-  });
+/** Reads the file of --mapping. */
+export async function submissionOptions({ trust = false, mapping: file }: GradeOptions, signal: AbortSignal): Promise<SubmissionOptions> {
+  const mapping = file === undefined ? null : await readMapping(file, signal);
+  return { isTrusted: trust, mapping, signal };
 }
 
 /** Starts the submission for the duration of `work`, and removes it afterwards in any case. */
-async function withSubmission<T>(
+export async function withSubmission<T>(
   root: string,
-  { trust = false }: GradeOptions,
-  { out, signal }: GradingRun,
+  options: SubmissionOptions,
+  out: ProgressOutput,
   work: (submission: Submission) => Promise<T>,
 ): Promise<T> {
   let addresses: ReadonlyMap<string, string> = new Map();
@@ -199,7 +194,7 @@ async function withSubmission<T>(
     const { code, message, detail } = rewordForAuthor(error, addresses);
     throw new KvctlError(code, message, { ...detail, ...(command === undefined ? {} : { command }) }, error);
   };
-  const submission = await Submission.open(root, { isTrusted: trust, signal }).catch(rethrowForAuthor);
+  const submission = await Submission.open(root, options).catch(rethrowForAuthor);
   command = startCommand(submission.plan.start);
   try {
     await out.step('building and starting the submission', (progress) => submission.up(progress.detail));
@@ -218,12 +213,17 @@ async function withSubmission<T>(
 
 export async function gradeServers(servers: ExaminedServers, options: GradeOptions, run: GradingRun): Promise<GradeReport> {
   const { name, addresses, control, ...known } = servers;
-  const api = await detectApi(servers, options, [], run);
+  const startMs = performance.now();
+  const api = await detectApi(run.out, async () => {
+    const given = await givenCalls(options, run.signal);
+    return learnCalls(servers, given, [], run.signal);
+  });
   const withApi = { ...known, ...api, timeoutMs: options.timeout };
   const locallyReadable = await findLocallyReadableFollowers({ ...withApi, control }, null, run);
   const subject = new SystemUnderTest({ ...withApi, ...locallyReadable }, control, run.signal);
   const results = await runChecks(subject, options.checks, run.out);
-  return reportOf(results, subject, { name, addresses, environment: environmentOf() });
+  const report = reportOf(results, subject, { name, addresses, environment: environmentOf(), settings: mappingRemarks(options.mapping) });
+  return { ...report, seconds: inSeconds(performance.now() - startMs) };
 }
 
 /** Returns a result for every check. After an interrupt, those that did not run are `unknown`. */

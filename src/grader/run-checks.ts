@@ -4,7 +4,8 @@
  */
 
 import { isCrash, type LabExchange } from '../labs/api/exchange.ts';
-import type { LabNode, NodeControl } from '../labs/servers.ts';
+import { lastOutput } from '../labs/control.ts';
+import type { LabNode } from '../labs/servers.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
 import { CHECKS } from './checks/all.ts';
@@ -19,8 +20,6 @@ export interface CheckResult extends Check, CheckFinding {
   readonly tookMs: Ms;
 }
 
-/** How much of a server's log is shown with its error. */
-const LOG_LINES = 10;
 /** A node that does not answer for this long, in ms, counts as dead. */
 const ANSWER_MS = 6_000;
 
@@ -63,7 +62,11 @@ export class Grader implements CheckContext {
   async #logOf({ verdict, output, requests }: CheckFinding): Promise<Pick<CheckFinding, 'output' | 'outputOf'>> {
     if (output !== undefined || verdict !== 'fail') return {};
     const isUp = ({ name, container = name }: LabNode, { settings }: LabExchange) => settings?.stopped.includes(container) !== true;
-    const node = this.subject.peers.find((peer) => requests.some((each) => each.node === peer.name && isCrash(each) && isUp(peer, each)));
+    const crashed = this.subject.peers.find((peer) =>
+      requests.some((each) => each.node === peer.name && isCrash(each) && isUp(peer, each)),
+    );
+    const showsRefusal = this.probe.refused?.replies.some((reply) => requests.some(({ sentMs }) => sentMs === reply.sentMs));
+    const node = crashed ?? (showsRefusal ? this.subject.leader : undefined);
     const log = node === undefined ? '' : await lastOutput(this.subject.control, node);
     return log === '' ? {} : { output: log, outputOf: `${node?.name}` };
   }
@@ -99,13 +102,6 @@ export class Grader implements CheckContext {
     const answers = await Promise.all(peers.map((peer) => subject.waitForLiveness(peer, true, ANSWER_MS)));
     return peers.filter((_, index) => answers[index] === false);
   }
-}
-
-/** Returns the last lines that a node has printed; an empty text if they cannot be read. */
-export async function lastOutput(control: NodeControl | null, node: LabNode): Promise<string> {
-  const lines = (await control?.outputOf?.(node, LOG_LINES)) ?? '';
-  // Compose begins each line with the name of the container.
-  return lines.replace(/^[\w.-]+ +\| ?/gm, '').trim();
 }
 
 /** Returns the checks with these ids, in the order in which they run; all of them for null. */

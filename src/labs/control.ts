@@ -53,3 +53,13 @@ export async function runCommand(command: string): Promise<void> {
     rmSync(directory, { recursive: true, force: true });
   }
 }
+
+/** How much of a server's log is shown with its error. */
+const LOG_LINES = 10;
+
+/** Returns the last lines that a node has printed; an empty text if they cannot be read. */
+export async function lastOutput(control: NodeControl | null, node: LabNode): Promise<string> {
+  const lines = (await control?.outputOf?.(node, LOG_LINES)) ?? '';
+  // Compose begins each line with the name of the container.
+  return lines.replace(/^[\w.-]+ +\| ?/gm, '').trim();
+}

@@ -50,10 +50,14 @@ export function advised(code: KvctlError['code'], message: string, advice: strin
   return new KvctlError(code, `${message}${advice}`, { ...detail, advice });
 }
 
+export function withoutAdvice({ message, detail }: KvctlError): string {
+  return message.replace(String(detail['advice'] ?? ''), '');
+}
+
 /** Returns the message for the author of the submission: without that advice, and with paths that begin in the submission's directory. */
-export function forStudent({ message, detail }: KvctlError, root: string): string {
+export function forStudent(error: KvctlError, root: string): string {
   const paths = [resolve(root), existsSync(root) ? realpathSync(root) : ''].filter((path) => path.length > 1);
-  const own = message.replace(String(detail['advice'] ?? ''), '');
+  const own = withoutAdvice(error);
   return paths.reduce((text, path) => text.replaceAll(`${path}/`, '').replaceAll(path, 'the directory'), own);
 }
 

@@ -2,19 +2,22 @@
  * An implementation that is ready to be measured: its servers run, their API is known, and its write quorum and delays are set as its
  * author sets them. Closing it removes what was started for it.
  */
+
 import { pollFor } from '../io/wait.ts';
 import { quantileOf } from '../lib/distribution.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
 import type { Ms } from '../lib/units.ts';
 import { Api, NOT_READY, type Reply } from './api/client.ts';
-import { type CallOptions, type KnownCalls, learnCalls, readAs, textsIn } from './api/resolve-mapping.ts';
-import { followersAmong } from './api/verify-api.ts';
+import { askFor, mappingRemarks } from './api/mapping-file.ts';
+import { type CallOptions, givenCalls, type KnownCalls, learnCalls, textsIn } from './api/resolve-mapping.ts';
 import { type DelaySettings, MS_OF, type Variables } from './compose/settings.ts';
-import { runCommand } from './control.ts';
+import { lastOutput, runCommand } from './control.ts';
 import { rewordForAuthor } from './grading-error.ts';
 import type { LabServers, RunningServers } from './servers.ts';
+import { discoverApi } from './submission/discover-api.ts';
 import type { DelayRange } from './submission/file-settings.ts';
+import { remarksOn } from './submission/findings.ts';
 import { LeaderStarter, START_KEY } from './submission/leader-starter.ts';
 import type { SubmissionOptions } from './submission/plan.ts';
 import { Submission } from './submission/submission.ts';
@@ -27,12 +30,16 @@ export interface Lab {
   readonly longestDelayMs: Ms;
   /** The environment variables, or the option, with which kvctl sets the quorum and the delays; null and none if it does not. */
   readonly setWith: { readonly quorum: string | null; readonly delays: readonly string[] };
+  /** True if the quorum's variable is an assumption, which the measurement has to confirm. */
+  readonly isQuorumAssumed: boolean;
   /** What a reader has to know about the settings, in sentences. */
   readonly remarks: readonly string[];
   /** Sets the write quorum. Fails with the reason if the program does not take it. */
   setQuorum(quorum: number): Promise<Result<null>>;
   /** Returns how many connections the leader has opened to its followers and closed in the last minute; null if that is not visible. */
   closedConnections(): Promise<number | null>;
+  /** Returns the last lines that the leader printed; an empty text if they cannot be read. */
+  leaderLog(): Promise<string>;
   /** Removes what was started. */
   close(): Promise<void>;
 }
@@ -71,12 +78,10 @@ export async function startLab(root: string, submission: Submission, options: La
 
 async function openStarted(root: string, submission: Submission, options: LabOptions): Promise<Lab> {
   const { signal, onStep, timeout: timeoutMs } = options;
-  const { leader, unlisted, settings } = submission;
+  const { leader, plan, settings } = submission;
   onStep('detecting its HTTP API');
-  const calls = await learnCalls(submission, options, textsIn(root), signal);
-  const candidates = unlisted.map((peer) => readAs(calls.mapping, peer));
-  const more = await followersAmong({ leader, followers: candidates, mapping: calls.mapping, timeoutMs }, signal);
-  const servers = { ...calls, leader, followers: [...calls.followers, ...more], timeoutMs };
+  const calls = await discoverApi(submission, textsIn(root), timeoutMs, signal);
+  const servers = { ...calls, leader, timeoutMs };
   const starter = new LeaderStarter(submission, servers, settings.quorum?.name ?? null, signal);
   const file = submission.fileSettings;
   if (!options.keepsSettings) onStep('setting its delays');
@@ -88,7 +93,9 @@ async function openStarted(root: string, submission: Submission, options: LabOpt
     delay,
     longestDelayMs: delay === null ? file.longestDelayMs : quantileOf(delay, 1),
     setWith: { quorum: settings.quorum?.name ?? null, delays: variables },
-    remarks,
+    isQuorumAssumed: settings.isQuorumAssumed === true,
+    remarks: [...remarksOn(plan.findings), ...remarks],
+    leaderLog: () => lastOutput(submission.control, leader),
     // Without a variable, the user has said which quorum is fixed in the source.
     setQuorum: async (quorum) => (settings.quorum === null ? ok(null) : starter.startWith(quorum)),
     closedConnections: () => submission.closedConnections(),
@@ -105,7 +112,8 @@ interface SetDelays {
 
 /** Sets the delays. If the program does not take them, it keeps those of its own file. */
 async function setDelays(starter: LeaderStarter, settings: DelaySettings | null, wanted: DelayRange | null): Promise<SetDelays> {
-  if (settings === null) return { delay: wanted, variables: [], remarks: ['kvctl found no environment variables for the delays.'] };
+  if (settings === null)
+    return { delay: wanted, variables: [], remarks: [`kvctl found no environment variables for the delays. ${askFor('delay')}`] };
   const unit = settings.unit ?? (await starter.measureUnit(settings));
   if (unit === null) {
     // Measuring the unit has left other delays.
@@ -145,14 +153,17 @@ const PAUSE_MS = 200;
 export async function openLab(running: RunningServers, { quorum, command }: QuorumOfRunning, options: LabOptions): Promise<Lab> {
   const { leader, followers } = running;
   options.onStep('detecting their HTTP API');
-  const calls: KnownCalls = await learnCalls({ leader, followers }, options, [], options.signal);
+  const given = await givenCalls(options, options.signal);
+  const calls: KnownCalls = await learnCalls({ leader, followers }, given, [], options.signal);
   const servers = { ...calls, leader, timeoutMs: options.timeout };
   return {
     servers,
     delay: options.delay,
     longestDelayMs: options.delay === null ? 0 : quantileOf(options.delay, 1),
     setWith: { quorum: command === null ? null : '--quorum-cmd', delays: [] },
-    remarks: [],
+    isQuorumAssumed: false,
+    remarks: mappingRemarks(options.mapping),
+    leaderLog: async () => '',
     setQuorum: async (wanted) => {
       if (command !== null) return setByCommand(command.replaceAll('{quorum}', `${wanted}`), servers, options.signal);
       return wanted === quorum ? ok(null) : fail(`the servers were started with quorum ${quorum}; --quorum-cmd sets others`);

@@ -1,7 +1,7 @@
 /** Correct servers whose HTTP API has an oddity get the grades of a correct server. What cannot be observed is not tested. */
 import { expect, test } from 'vitest';
 import { learnCalls } from '../../src/labs/api/resolve-mapping.ts';
-import { type Answer, read, type Store, startStore, stopClock, usual } from '../labs/small-store.ts';
+import { type Answer, member, read, type Store, startStore, stopClock, usual, write } from '../labs/small-store.ts';
 import { grade } from './grade.ts';
 
 /** Followers that refuse writes, and answer everything else in this way. */
@@ -33,4 +33,18 @@ test.for<readonly [what: string, follower: Store, roundTrip: string]>([
   const target = { ...nodes, ...calls, quorum: null, delay: null, isDurable: false, timeoutMs: 20_000 };
   const [leaderOnly, found] = await grade(target, null, ['leader-only', 'round-trip']);
   expect([leaderOnly?.verdict, `${found?.verdict}: ${found?.why}`]).toEqual(['pass', roundTrip]);
+});
+
+test.for<readonly [what: string, verdict: string, stored: (body: unknown) => unknown]>([
+  ['the whole body', 'pass', (body) => body],
+  ['a default for a missing value', 'fail', (body) => ({ value: member(body, 'value') ?? '' })],
+])('a store that keeps %s gets "%s" for odd bodies', async ([, verdict, stored]) => {
+  stopClock();
+  const leader = await startStore(({ call, name, body }, data) => {
+    if (call.startsWith('PUT /kv/')) return typeof body === 'string' ? [400] : write(data, name, stored(body));
+    return call.startsWith('GET /kv/') ? read(data, name, (document) => ({ document })) : [404];
+  });
+  const calls = await learnCalls({ leader, followers: [] }, { timeout: 20_000 }, [], new AbortController().signal);
+  const [found] = await grade({ leader, ...calls, quorum: null, delay: null, isDurable: false, timeoutMs: 20_000 }, null, ['odd-bodies']);
+  expect(found?.verdict).toBe(verdict);
 });

@@ -21,6 +21,7 @@ export const caveatSchema = z.discriminatedUnion('code', [
       'leader_busy',
       'interrupted',
       'above_curve',
+      'quorum_unconfirmed',
       'network_changed',
     ]),
   }),
@@ -95,6 +96,8 @@ function describeCaveat(caveat: Caveat): string {
       return 'the load was interrupted, so its slowest writes may be missing';
     case 'above_curve':
       return 'the mean is far above the curve that fits, and this machine was busy: close other programs and run again';
+    case 'quorum_unconfirmed':
+      return 'this quorum was requested, but the latencies do not show that it was in force';
     case 'network_changed':
       return 'the simulated network was changed meanwhile';
     case 'quorum_changed':

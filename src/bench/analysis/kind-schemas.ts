@@ -186,6 +186,10 @@ export const labSchema = z.object({
   check_args: z.array(z.string()).optional(),
   /** The environment variables, or the option, with which kvctl set the quorum and the delays; null and none if it did not. */
   set_with: z.object({ quorum: z.string().nullable(), delays: z.array(z.string()) }).optional(),
+  /** Present if the quorum's variable was taken only because no other one fits. */
+  is_quorum_assumed: z.literal(true).optional(),
+  /** A response from the first load whose writes all failed, and the last lines that the leader printed, if kvctl started it. */
+  failed_write: z.object({ response: z.string(), log: z.array(z.string()) }).optional(),
   /** Writes before the loads that were not measured. */
   warm_up_writes: count.optional(),
   /** Writes of a single client after the first load; absent if the run has too few quorums for a curve, or unknown delays. */

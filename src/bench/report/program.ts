@@ -2,11 +2,13 @@
  * The parts of a report that only the user's own program has: its headline, its settings and the method. program-latency.ts and
  * program-differences.ts explain what was measured.
  */
+
 import { capitalised, count, list, shellWord, visible } from '../../lib/text.ts';
 import { labCurveOf } from '../analysis/program-curve.ts';
+import { isQuorumRequested, showsNoEffect } from '../analysis/requested-quorum.ts';
 import type { BenchResult, LabResult, RunResult } from '../analysis/result-schema.ts';
 import type { Headline } from './document.ts';
-import { quorums } from './format.ts';
+import { msRange, quorums } from './format.ts';
 import { explainDifferences } from './program-differences.ts';
 import { explainProgramLatency, latencySentence, leaderThatFits } from './program-latency.ts';
 
@@ -21,8 +23,29 @@ export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
     const [text = '', ...others] = sweep.results.some(({ requests }) => requests > 0) ? ['No write succeeded.', ...missing] : missing;
     return { text: text === '' ? 'No write was measured.' : text, reason: [...others, ...differences].join(' ') };
   }
+  if (showsNoEffect(lab, rows)) {
+    const means = rows.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
+    const text = `A write takes ${msRange(means)}, and ${visible(lab.set_with?.quorum ?? '')} shows no effect on that.`;
+    return { text, reason: [...noEffectText(lab), ...differences, ...missing].join(' ') };
+  }
   const curve = labCurveOf(lab, sweep);
   return { text: latencySentence(rows, curve), reason: [...explainProgramLatency(curve), ...differences, ...missing].join(' ') };
+}
+
+function noEffectText({ is_submission: isSubmission }: LabResult): string[] {
+  const cause = `the ${isSubmission ? 'variable' : 'command'} does not set the quorum`;
+  return [
+    'All rows may have the same quorum.',
+    `Possible causes: ${cause}; the leader ignores its quorum; the run has too few writes, or delays that vary too little.`,
+    ...(isSubmission ? ['Set `quorum` in kvctl-mapping.yaml; `kvctl check --print-mapping` prints a draft.'] : []),
+  ];
+}
+
+/** Returns one response of a load whose writes all failed, and the end of the leader's log, line by line. */
+export function failedWriteLines(failed: LabResult['failed_write']): string[] {
+  if (failed === undefined) return [];
+  const log = failed.log.length === 0 ? [] : ['The last lines that the leader printed:', ...failed.log];
+  return [`One of the failed writes got ${failed.response}`, ...log].map(visible);
 }
 
 function differencesText(lab: LabResult, { cluster: { followers }, results: rows }: BenchResult): string[] {
@@ -51,12 +74,15 @@ export function explainLab(lab: LabResult, sweep: BenchResult | undefined): read
   return [...(setup.length === 0 ? [] : [setup.join(' ')]), ...connectionsText(lab, sweep)];
 }
 
-function settingsText({ set_with: setWith, has_known_delays: isKnown }: LabResult, { results, cluster }: BenchResult): string[] {
+function settingsText(lab: LabResult, { results, cluster }: BenchResult): string[] {
+  const { set_with: setWith, has_known_delays: isKnown } = lab;
   const measured = results.filter(({ not_set: why }) => why === undefined).map(({ quorum }) => quorum);
   if (setWith === undefined || measured.length === 0) return [];
   const quorum = setWith.quorum === null ? 'according to --quorums' : `set with ${visible(setWith.quorum)}`;
   const source = setWith.delays.length === 0 ? 'not set by kvctl' : `set with ${list(setWith.delays.map(visible))}`;
   const delays = isKnown ? `delays of ${cluster.delay} ms (${source})` : 'unknown delays';
+  if (isQuorumRequested(lab))
+    return [`kvctl requested ${quorums(measured)} with ${visible(setWith.quorum ?? '')}.`, `The program ran with ${delays}.`];
   return [`The program ran with ${quorums(measured)} (${quorum}) and ${delays}.`];
 }
 
@@ -115,8 +141,9 @@ export function programsText(a: RunResult, b: RunResult): string[] {
     if (lab === undefined || sweep === undefined) return [];
     const curve = labCurveOf(lab, sweep);
     const leader = leaderThatFits(curve);
+    const latencies = leader === null ? explainProgramLatency(curve) : [`The latencies fit ${leader}.`];
     const sentences = [
-      ...(leader === null ? explainProgramLatency(curve) : [`The latencies fit ${leader}.`]),
+      ...(showsNoEffect(lab, sweep.results) ? noEffectText(lab) : latencies),
       ...differencesText(lab, sweep),
       ...connectionsText(lab, sweep),
     ];

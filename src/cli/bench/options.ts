@@ -175,7 +175,7 @@ export function addBenchOptions(command: Command): void {
     .optionsGroup('Your own program, as a directory or with --leader URL:')
     .option('--follower <url>', 'followers of running servers, for example URL,name=URL', collectPeers)
     .option('--quorum-cmd <command>', 'with --follower: a shell command that sets the quorum {quorum}, for example by a restart')
-    .option('--mapping <file>', 'description of an HTTP API that is not detected (docs/check-command.md)', path)
+    .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
     .option('--trust', 'run a Compose file without restrictions');
 }
 

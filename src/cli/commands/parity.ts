@@ -37,7 +37,7 @@ export function describe(command: Command): void {
     )
     .option('--full', 'read every row, also to find changes on disk')
     .option('--follower <url>', 'with --leader URL: followers of your own program, for example URL,name=URL', collectPeers)
-    .option('--mapping <file>', 'description of an HTTP API that is not detected (docs/check-command.md)', path)
+    .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
     .option('--trust', 'run a Compose file without restrictions')
     .addHelpText(
       'after',

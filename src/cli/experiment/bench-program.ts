@@ -1,11 +1,14 @@
 /** Plans the measurement of the user's own program, for `bench`, `parity` and `compare`. */
+
 import { basename, resolve } from 'node:path';
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import type { Experiment } from '../../bench/run-experiment.ts';
 import { type LabPlan, type LabPlanOptions, planLab } from '../../bench/testbeds/program/plan.ts';
 import { LabTestbed } from '../../bench/testbeds/program/testbed.ts';
+import { readMapping } from '../../labs/api/mapping-file.ts';
 import { ASSIGNED_DELAY, type Lab, type LabOptions, openLab, readLab, startLab } from '../../labs/lab.ts';
 import type { DelayRange, FileSettings } from '../../labs/submission/file-settings.ts';
+import { missingParts } from '../../labs/submission/findings.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
@@ -66,15 +69,12 @@ export async function planProgram({ signal }: Context, program: Program, options
     const known = { quorum: options.quorumCmd === undefined ? (quorums[0] ?? null) : null, command: options.quorumCmd ?? null };
     return planned(about, (lab) => openLab(servers, known, lab));
   }
-  const read = (ending: AbortSignal) => readLab(program.root, { isTrusted, signal: ending });
+  const given = mapping === undefined ? null : await readMapping(mapping, signal);
+  const read = (ending: AbortSignal) => readLab(program.root, { isTrusted, mapping: given, signal: ending });
   const { plan: found, fileSettings: file } = await read(signal);
   const { leader, followers, unlisted } = found.nodes;
   const names = (followers.length > 0 ? followers : unlisted).map(({ name }) => name);
-  if (found.settings.quorum === null && options.quorums?.length !== 1)
-    throw usage(
-      'expected an environment variable of the leader for its write quorum, found none in the Compose file and the sources: ' +
-        'if the quorum is fixed, say which one it is, for example --quorums 3',
-    );
+  if (found.settings.quorum === null && options.quorums?.length !== 1) throw missingParts(found.findings);
   const quorums = chosenQuorums(options.quorums, names.length);
   const name = basename(resolve(program.root));
   const expected = delay ?? (found.settings.delay === null ? null : ASSIGNED_DELAY);
@@ -94,12 +94,12 @@ function chosenQuorums(wanted: readonly number[] | null, followers: number): rea
 /** Returns the rows for servers that already run. Without a command that sets the quorum, there is only the one that they have. */
 function quorumsOfRunning({ quorums, quorumCmd }: ProgramOptions, followers: number): readonly number[] {
   if (quorumCmd !== undefined && !quorumCmd.includes('{quorum}'))
-    throw usage(`--quorum-cmd: expected {quorum} in it, like 'WRITE_QUORUM={quorum} docker compose up -d leader', got ${quorumCmd}`);
+    throw usage(`--quorum-cmd: expected {quorum} in it, like 'WRITE_QUORUM={quorum} ./restart-servers.sh', got ${quorumCmd}`);
   if (quorumCmd === undefined && quorums?.length !== 1) {
     const got = quorums === null ? 'none' : count(quorums.length, 'quorum');
     throw usage(
       `--quorums: expected the one write quorum that the servers were started with, got ${got}; for several, add a command that sets it: ` +
-        "--quorum-cmd 'WRITE_QUORUM={quorum} docker compose up -d leader'",
+        "--quorum-cmd 'WRITE_QUORUM={quorum} ./restart-servers.sh'",
     );
   }
   return chosenQuorums(quorums, followers);

@@ -2,8 +2,10 @@
 
 import { LAB_LOAD } from '../../bench/plan/load.ts';
 import { keyOf } from '../../bench/plan/mix.ts';
+import { failedWriteLines } from '../../bench/report/program.ts';
 import { exampleOfDifference, explainDifferences } from '../../bench/report/program-differences.ts';
 import { type CauseExperiment, findCause } from '../../bench/testbeds/program/cause-experiment.ts';
+import { failedWriteOf } from '../../bench/testbeds/program/failed-write.ts';
 import { settle } from '../../bench/testbeds/program/settle.ts';
 import { freshPrefix, Writer } from '../../bench/testbeds/program/writes.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
@@ -58,6 +60,8 @@ export async function compareProgram(
     await out.step(`making ${WRITES} writes`, ({ detail }) =>
       writer.writeAll(planned, LAB_LOAD.concurrency, (done) => detail(count(done, 'write'))),
     );
+    const acknowledged = writer.writes.filter(({ ok }) => ok).length;
+    const failed = acknowledged === 0 && writer.lastFailure !== null ? await failedWriteOf(lab, writer.lastFailure) : undefined;
     const { settled: rows, example } = await out.step('comparing the replicas', () => settle(lab, writer.writes, signal));
     signal.throwIfAborted();
     const quorum = file?.quorum ?? null;
@@ -69,12 +73,11 @@ export async function compareProgram(
     };
     const shown = exampleOfDifference(findings);
     const causes = explainDifferences(findings, { followers: lab.servers.followers.length, rows: [] });
-    const acknowledged = writer.writes.filter(({ ok }) => ok).length;
     const run = { quorum, delay: lab.delay === null ? null : formatDistribution(lab.delay), writes: WRITES, acknowledged, experiment };
     return {
       rows,
       run,
-      settings: [...settingLines(file), ...writeLines(run)].join('\n'),
+      settings: [...settingLines(file), ...writeLines(run), ...lab.remarks, ...failedWriteLines(failed)].join('\n'),
       explanation: shown === null ? [] : [causes.join(' '), shown.sentence, out.reportTable(shown.table)],
     };
   } finally {

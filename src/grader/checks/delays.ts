@@ -1,6 +1,7 @@
 /** The checks of when the followers receive a write: at the same time, after a delay of their own, in the stated range. */
 
 import type { LabExchange } from '../../labs/api/exchange.ts';
+import { askFor } from '../../labs/api/mapping-file.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { type Distribution, formatDistribution, quantileOf } from '../../lib/distribution.ts';
 import { type Check, type CheckContext, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
@@ -43,9 +44,7 @@ export const CONCURRENT_REPLICATION: Check = {
 
 /** How much more the stated delays must vary than those that were seen, for these not to be drawn from them. */
 const MIN_DRAWN = 3;
-const GUESSED =
-  'Not tested: the variables for the delays appear only in the source code. ' +
-  "Add the ones that the program reads to the leader's `environment` in the Compose file.";
+const GUESSED = `Not tested: the variables for the delays appear only in the source code. ${askFor('delay')}`;
 const ACKS_ARE_DELAYED =
   'Not tested: the followers get a write at once, and a delay of their responses cannot be observed from outside (see at-quorum).';
 

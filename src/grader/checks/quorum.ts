@@ -1,6 +1,7 @@
 /** The checks of what the write quorum means: when a write succeeds, and what happens after the answer. */
 
 import type { LabExchange } from '../../labs/api/exchange.ts';
+import { askFor } from '../../labs/api/mapping-file.ts';
 import { list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
 import type { Cause } from '../harness/failure-hints.ts';
@@ -54,17 +55,14 @@ export function whyQuorumUntestable(
   const [variable = ''] = target.variables ?? [];
   const obeysQuorum = diagnosis.rule?.kind === 'quorum' || diagnosis.kind === 'same-followers';
   if (canSetQuorum && target.guessed?.includes(variable) && !obeysQuorum) {
-    return (
-      `Not tested: ${variable} appears only in the source code, and may not set the write quorum. Add the variable that does to the ` +
-      "leader's `environment` in the Compose file."
-    );
+    return `Not tested: the writes do not confirm that ${variable} sets the write quorum. ${askFor('quorum')}`;
   }
   if (isEarly && target.otherFollowerCount === null && diagnosis.countsNoOthers !== true) {
     return (
       'That is a mistake only if the leader has no followers besides ' +
       `${followers.length === 1 ? 'this one' : `these ${followers.length}`}: ` +
       (target.hasComposeFile === true
-        ? 'name all of them in one variable of the leader, like FOLLOWERS.'
+        ? `their number is unknown. ${askFor('followers')}`
         : 'then say --other-followers 0, else name the others with --follower.')
     );
   }

@@ -1,6 +1,7 @@
 /** The checks of unusual input: odd keys and values, and broken requests. */
 
-import { replyOf, shows } from '../../labs/api/client.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { parsedOrText, replyOf, shows } from '../../labs/api/client.ts';
 import { isCrash, type LabExchange } from '../../labs/api/exchange.ts';
 import { renderRequest } from '../../store/api/labs/call.ts';
 import { type Check, failed, pass, unknown } from '../harness/check.ts';
@@ -149,8 +150,10 @@ export const ODD_BODIES_CHECK: Check = {
     const answers: (OddBody & LabExchange)[] = [];
     // The bodies are sent one by one until a server stops answering, so that it is clear which one caused it.
     for (const odd of ODD_BODIES) {
-      const exchange = await sendOdd(subject, odd);
-      answers.push({ ...odd, ...exchange });
+      const key = subject.newKey('body');
+      const exchange = await sendOdd(subject, key, odd);
+      const mustFail = odd.mustFail && !(await isStoredWhole(subject, key, exchange));
+      answers.push({ ...odd, ...exchange, mustFail });
       if (exchange.status === null) break;
     }
     const namesOf = (some: readonly OddBody[]) => some.map(({ name }) => name).join(', ');
@@ -173,7 +176,22 @@ export const ODD_BODIES_CHECK: Check = {
   },
 };
 
-function sendOdd(subject: SystemUnderTest, odd: OddBody): Promise<LabExchange> {
-  const request = renderRequest(subject.api.mapping.write, { key: subject.newKey('body'), value: subject.newValue() });
+function sendOdd(subject: SystemUnderTest, key: string, odd: OddBody): Promise<LabExchange> {
+  const request = renderRequest(subject.api.mapping.write, { key, value: subject.newValue() });
   return subject.api.send(subject.leader, { ...request, body: odd.bodyOf(request.body as string), contentType: odd.type });
+}
+
+/** Returns true if the body of the write reads back unchanged, as in a store whose values are whole documents. */
+async function isStoredWhole({ api, leader }: SystemUnderTest, key: string, write: LabExchange): Promise<boolean> {
+  if (replyOf(write).outcome !== 'success') return false;
+  const { status, answer } = await api.read(leader, key);
+  if (status !== api.mapping.read.ok.status) return false;
+  const sent = parsedOrText(write.body ?? '');
+  // The document stands where the read's template has the whole template of the write.
+  const holdsBody = (template: unknown, part: unknown): boolean => {
+    if (isDeepStrictEqual(template, api.mapping.write.body)) return isDeepStrictEqual(part, sent);
+    if (typeof template !== 'object' || template === null || typeof part !== 'object' || part === null) return false;
+    return Object.entries(template).some(([name, inner]) => holdsBody(inner, Reflect.get(part, name === '{key}' ? key : name)));
+  };
+  return holdsBody(api.mapping.read.ok.body, parsedOrText(answer));
 }

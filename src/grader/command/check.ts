@@ -2,6 +2,7 @@
  * `kvctl check`: grades an implementation of the course's lab from outside. It is given as a directory with a Compose file, or as servers
  * that are already running.
  */
+
 import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { packageRoot } from '#entry';
@@ -9,14 +10,12 @@ import type { Context } from '../../cli/context.ts';
 import { collectPeers, parseNodeName, refuseServerOptions, runningServers, type ServerFlags } from '../../cli/options/external-servers.ts';
 import { durationOption, examples, formerName, integer, parsedBy, path, someOf, usage } from '../../cli/options/parsers.ts';
 import type { ProgressOutput, ProgressText } from '../../io/progress.ts';
-import { mappingText } from '../../labs/api/mapping-file.ts';
-import { resolveApi } from '../../labs/api/resolve-mapping.ts';
 import { blameOf, gradingErrorOf } from '../../labs/grading-error.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { visible } from '../../lib/text.ts';
 import { CHECKS } from '../checks/all.ts';
-import { type GradeOptions, gradeServers, gradeSubmission, submissionMapping } from '../grade-submission.ts';
+import { type GradeOptions, gradeServers, gradeSubmission } from '../grade-submission.ts';
 import { holdsPages, nameOf, namesOf, Pages } from '../report/course-pages.ts';
 import type { GradeReport } from '../report/document.ts';
 import { errorPage, gradePage } from '../report/markdown.ts';
@@ -25,6 +24,7 @@ import { chosenChecks } from '../run-checks.ts';
 import { fingerprintOf, samePrograms } from '../submission/duplicates.ts';
 import { serverSourcesIn } from '../submission/server-sources.ts';
 import { checksHelp, showList } from './list.ts';
+import { printServersMapping, printSubmissionMapping } from './print-mapping.ts';
 import { type Graded, showAll, showReport } from './view.ts';
 
 interface CheckOptions extends Omit<GradeOptions, 'checks'>, ServerFlags {
@@ -51,8 +51,8 @@ export function describe(command: Command): void {
     .option('--list', 'list the checks; with -o md as a page for students')
     .option('--again', 'with several: also grade what has not changed since it was graded')
     .option('--only <ids>', 'run only these checks, a comma list', someOf(CHECKS.map(({ id }) => id)))
-    .option('--mapping <file>', 'file that describes the HTTP API, if it is not detected', path)
-    .option('--print-mapping', 'print the detected HTTP API as a file for --mapping')
+    .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
+    .option('--print-mapping', 'print a draft of the mapping file')
     .option('--delay <delays>', 'the configured delays of the servers in ms, for example 0-100', parsedBy(parseDistribution))
     .option('--strict', 'exit with 5 if a required check could not be decided')
     .option('--durable', 'also check that data survive a restart of all nodes')
@@ -79,7 +79,7 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: CheckOptions, directories: readonly string[] = []): Promise<number> {
-  const { out, signal, remote } = context;
+  const { out, remote } = context;
   if (options.list === true) {
     out.result(showList(out));
     return EXIT.ok;
@@ -96,14 +96,8 @@ export async function run(context: Context, options: CheckOptions, directories: 
   const [root = '.'] = roots;
   rejectIneffectiveOptions(options, roots, remote !== null);
   if (remote === null && resolve(root) === packageRoot) out.note('this directory is kvctl itself, so its own nodes are graded');
-  if (options.printMapping === true) {
-    const mapping = await (servers === null
-      ? submissionMapping(root, grading, context)
-      : resolveApi(servers, options, [], signal).then((calls) => calls.mapping));
-    const text = mappingText(mapping);
-    out.result({ table: () => text, json: { mapping: text }, content: 'data' });
-    return EXIT.ok;
-  }
+  if (options.printMapping === true)
+    return servers === null ? printSubmissionMapping(context, root, grading) : printServersMapping(context, servers, grading);
   if (roots.length > 1) return gradeAll(context, grading, roots);
   const pages = options.pages === undefined ? null : new Pages(options.pages);
   const report = await (servers === null ? gradeOne(root, grading, context, pages) : gradeServers(servers, grading, context));

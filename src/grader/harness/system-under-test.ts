@@ -10,6 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type PollOptions, pollFor, until } from '../../io/wait.ts';
 import { Api, type Reading, type Reply, shows } from '../../labs/api/client.ts';
 import type { ExchangeSettings } from '../../labs/api/exchange.ts';
+import { askFor } from '../../labs/api/mapping-file.ts';
 import { FIRST_PACE, type GradingPace } from '../../labs/polling-intervals.ts';
 import type { LabNode, NodeControl } from '../../labs/servers.ts';
 import { quantileOf } from '../../lib/distribution.ts';
@@ -108,10 +109,7 @@ export class SystemUnderTest {
 
   /** A sentence for the user on how to specify the write quorum. */
   get quorumAdvice(): string {
-    return this.target.hasComposeFile === true
-      ? 'No variable for it was found in the Compose file or the sources: ' +
-          "add the one that the program reads to the leader's `environment`, like WRITE_QUORUM: 3."
-      : 'Say it with --quorum.';
+    return this.target.hasComposeFile === true ? askFor('quorum') : 'Say it with --quorum.';
   }
 
   /** True if the delays that this run asked for may not be in force, because it guessed their variables. */

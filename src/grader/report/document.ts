@@ -214,6 +214,6 @@ export function settingsSentences({ target, quorumsSet }: SystemUnderTest): stri
   return [...(values.length === 0 ? [] : [`For the checks the leader was started with ${values.join(', and with ')}.`]), ...refusals];
 }
 
-function inSeconds(ms: number): number {
+export function inSeconds(ms: number): number {
   return Math.round(ms) / 1000;
 }

@@ -1,19 +1,42 @@
 /**
- * Parses a mapping file: a description of another API, as YAML or JSON.
+ * Parses a mapping file: what kvctl otherwise detects of a user's program, as YAML or JSON. Every part is optional.
+ *
+ * The file may be a student's. It has only names of services and variables, and requests without a host.
  *
  * An unknown field, or a placeholder that is missing or in a wrong place, is an error with its path and line. If a misspelt field were
  * ignored, `kvctl check` would test another API than the user meant.
  */
+import { lstatSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { readFileWithin, textOf } from '../../io/incoming.ts';
 import { expectedBy, formatPath, type Path, readYaml } from '../../io/yaml.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { jsonStart } from '../../lib/text.ts';
+import { jsonStart, visible } from '../../lib/text.ts';
 import type { Mapping } from '../../store/api/labs/dialect.ts';
 
+/** The name of the mapping file in a submission. */
+export const MAPPING_FILE = 'kvctl-mapping.yaml';
 const MAX_BYTES = 2 ** 20;
+
+/** The services of the Compose file, and the environment variables of its leader. */
+export interface ComposeNames {
+  readonly leader?: string;
+  readonly followers?: readonly string[];
+  /** Null if no variable sets the quorum. */
+  readonly quorum?: string | null;
+  readonly delay?: { readonly min: string; readonly max: string; readonly unit?: 'ms' | 's' };
+}
+
+export type MappingParts = ComposeNames & Partial<Mapping>;
+
+export interface MappingFile {
+  /** The argument of --mapping, or the path in the submission. */
+  readonly name: string;
+  readonly parts: MappingParts;
+}
 
 /** YAML takes `page: 1` for a number. Fractions need quotes, because 1.10 would become 1.1. */
 const asText = (value: unknown): unknown => (Number.isInteger(value) || typeof value === 'boolean' ? `${value}` : value);
@@ -31,7 +54,20 @@ const call = z.strictObject({
   body: z.json().optional(),
   ok: z.strictObject({ status: z.int().min(200).max(599), body: z.json() }),
 });
-const mapping = z.strictObject({ write: call, read: call, followerRead: call.optional(), remove: call.optional() });
+const service = z.preprocess(asText, z.string().regex(/^[\w.-]+$/, 'expected the name of a service'));
+const variableName = z.string().regex(/^[A-Za-z_][\w.-]*$/, 'expected the name of an environment variable');
+const mapping = z
+  .strictObject({
+    leader: service,
+    followers: z.array(service).min(1),
+    quorum: variableName.nullable(),
+    delay: z.strictObject({ min: variableName, max: variableName, unit: z.enum(['ms', 's']).optional() }),
+    write: call,
+    read: call,
+    followerRead: call,
+    remove: call,
+  })
+  .partial();
 
 /** The placeholders that each call needs in its request. */
 const NEEDS = { write: ['key', 'value'], read: ['key'], followerRead: ['key'], remove: ['key'] } as const;
@@ -39,23 +75,56 @@ const IN_REQUESTS = ['key', 'value'];
 
 type Mistake = readonly [path: Path, message: string];
 
-/** Returns the API that a mapping file describes. Throws `usage`. */
-export async function readMapping(file: string, signal?: AbortSignal): Promise<Mapping> {
+/** Throws `usage` and `io`. */
+export async function readMapping(file: string, signal?: AbortSignal): Promise<MappingFile> {
   const parsed = parseMapping(textOf(await readFileWithin(file, MAX_BYTES, `to read --mapping ${file}`, { signal }), file));
-  if (parsed.ok) return parsed.value;
+  if (parsed.ok) return { name: file, parts: parsed.value };
   throw new KvctlError('usage', `${file}: ${parsed.message}`);
 }
 
+/** Returns the mapping file in the submission's directory, or else beside its Compose file; null if there is none. Throws like `readMapping`. */
+export async function findMapping(root: string, composeDirectory: string, signal: AbortSignal): Promise<MappingFile | null> {
+  for (const directory of [root, composeDirectory]) {
+    const file = join(directory, MAPPING_FILE);
+    const found = lstatSync(file, { throwIfNoEntry: false });
+    if (found === undefined) continue;
+    // A link could put a file of the teacher into an error on the student's page.
+    if (!found.isFile()) throw new KvctlError('usage', `${file} is not a regular file: replace it with one`);
+    // The shell creates the file before --print-mapping fills it.
+    if (found.size === 0) continue;
+    const { parts } = await readMapping(file, signal);
+    return { name: relative(root, file), parts };
+  }
+  return null;
+}
+
+/** Returns the parts that describe the HTTP API. */
+export function callsIn(parts: MappingParts): Partial<Mapping> {
+  return Object.fromEntries(Object.entries(parts).filter(([name]) => name in NEEDS));
+}
+
+/** Returns the sentence that asks the author of a submission for a part. */
+export function askFor(part: keyof ComposeNames): string {
+  return `Set \`${part}\` in ${MAPPING_FILE}; \`kvctl check --print-mapping\` prints a draft.`;
+}
+
+/** Returns the sentence for a report that names the mapping file; none without a file. */
+export function mappingRemarks(name: string | undefined): string[] {
+  return name === undefined ? [] : [`kvctl used the mapping file ${visible(name)}.`];
+}
+
 /** Returns the mapping, or all mistakes in the text, one per line, with their places. */
-export function parseMapping(text: string): Result<Mapping> {
+export function parseMapping(text: string): Result<MappingParts> {
   const source = readYaml(text);
   if (!source.ok) return source;
   const { data, placeOf } = source.value;
+  // A draft may have only comments.
+  if (data === null && text.includes('#')) return ok({});
   const parsed = mapping.safeParse(data, { reportInput: true });
   const mistakes = parsed.success
-    ? [...droppedFields(data, []), ...misplaced(parsed.data as Mapping)]
+    ? [...droppedFields(data, []), ...misplaced(parsed.data as MappingParts), ...repeatedNames(parsed.data as MappingParts)]
     : parsed.error.issues.flatMap(explain);
-  if (mistakes.length === 0) return ok(parsed.data as Mapping);
+  if (mistakes.length === 0) return ok(parsed.data as MappingParts);
   return fail(mistakes.map(([path, message]) => `${placeOf(path)}: ${formatPath(path)}: ${message}`).join('\n'));
 }
 
@@ -85,8 +154,14 @@ function* droppedFields(data: unknown, path: Path): Iterable<Mistake> {
   }
 }
 
+function* repeatedNames({ leader, followers = [], quorum, delay }: ComposeNames): Iterable<Mistake> {
+  if (leader !== undefined && followers.includes(leader)) yield [['followers'], `${leader} is the leader`];
+  if (delay !== undefined && new Set([quorum, delay.min, delay.max]).size < 3)
+    yield [['delay'], 'the quorum and the two bounds need a variable each'];
+}
+
 /** Finds placeholders that are missing or in a wrong place, which the schema cannot express. */
-function* misplaced(parsed: Mapping): Iterable<Mistake> {
+function* misplaced(parsed: MappingParts): Iterable<Mistake> {
   for (const name of Object.keys(NEEDS) as (keyof typeof NEEDS)[]) {
     const each = parsed[name];
     if (each === undefined) continue;
@@ -116,6 +191,6 @@ function placeholdersIn(part: unknown): string[] {
 }
 
 /** Returns the mapping as the text of a mapping file, which people can correct. */
-export function mappingText(mapping: Mapping): string {
+export function mappingText(mapping: MappingParts): string {
   return stringify(mapping, { aliasDuplicateObjects: false, lineWidth: 0 });
 }

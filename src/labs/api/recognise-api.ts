@@ -7,6 +7,7 @@
  * Invariant: every call in the result has been seen to work at the leader. If the value reached a
  * follower, the read has been seen to work there, too.
  */
+
 import { randomBytes } from 'node:crypto';
 import { pollFor, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -17,6 +18,7 @@ import type { LabNode } from '../servers.ts';
 import { NO_ROUTE, NOT_READY, parsedOrText } from './client.ts';
 import { send } from './connection.ts';
 import type { LabExchange } from './exchange.ts';
+import { withKey } from './source-paths.ts';
 
 /** Paths for writing, the most usual first. */
 const WRITE_PATHS = '/write /kv /set /put /store /data /keys /key /values /value /save /update /insert'.split(' ');
@@ -24,6 +26,7 @@ const READ_PATHS = ['/read', '/get', '/kv', '/store', '/data', '/keys', '/key', 
 /** Paths that return all keys at once, for stores that cannot read a single key. */
 const DUMP_PATHS = ['/dump', '/get_all', '/all', '/data', '/store', '/kv', '/keys', '/status', '/state'];
 const PREFIXES = ['', '/api', '/api/v1', '/leader', '/client'];
+const USUAL_PATHS = [...PREFIXES.flatMap((prefix) => WRITE_PATHS.map((each) => prefix + each)), ''];
 const BODIES: readonly Template[] = [
   { key: '{key}', value: '{value}' },
   { k: '{key}', v: '{value}' },
@@ -42,12 +45,22 @@ const SEARCH_MS = 2 * 60_000;
 /** How long a leader may say that it is not ready, in ms. */
 const READY_MS = 20_000;
 
+/** Follows an error about the API of servers that already run. */
+export const DESCRIBE_API = '. Describe the API in a file for --mapping: `kvctl check --leader URL --print-mapping` prints a draft';
+
+/** What is known before the search. A call of the mapping file is the only one of its kind that is tried. */
+export interface ApiHints extends Partial<Pick<Mapping, 'write' | 'read'>> {
+  /** Paths from the sources. Any of them may change data, so they are only for containers that kvctl started. */
+  readonly paths?: readonly string[];
+  readonly searchMs?: number;
+}
+
 /**
  * Returns the mapping. Throws `usage`, with what was tried and answered, if nothing fits,
  * and `unreachable` if the leader does not answer.
  */
-export function recogniseApi(leader: LabNode, followers: readonly LabNode[], signal: AbortSignal, searchMs = SEARCH_MS): Promise<Mapping> {
-  return new Search(leader, followers, signal, searchMs).run();
+export function recogniseApi(leader: LabNode, followers: readonly LabNode[], signal: AbortSignal, hints: ApiHints = {}): Promise<Mapping> {
+  return new Search(leader, followers, signal, hints).run();
 }
 
 /** Returns for example `POST /write and GET /read?key={key}`. */
@@ -70,17 +83,34 @@ class Search {
   #hasLeaderResponded = false;
   readonly #readyByMs = performance.now() + READY_MS;
   readonly #deadlineMs: number;
+  readonly #hints: ApiHints;
 
-  constructor(leader: LabNode, followers: readonly LabNode[], signal: AbortSignal, searchMs: number) {
-    this.#deadlineMs = performance.now() + searchMs;
+  constructor(leader: LabNode, followers: readonly LabNode[], signal: AbortSignal, hints: ApiHints) {
+    this.#hints = hints;
+    this.#deadlineMs = performance.now() + (hints.searchMs ?? SEARCH_MS);
     this.#leader = leader;
     this.#followers = followers;
     this.#signal = signal;
   }
 
   async run(): Promise<Mapping> {
+    const { write, paths = [] } = this.#hints;
+    const usualWrites = write === undefined ? writeCalls(USUAL_PATHS) : [[write]];
+    const usual = await this.#findCalls(usualWrites, (written) => this.#findAnyRead(written));
+    if (usual !== null) return usual;
+    const otherPaths = write === undefined ? paths.filter((path) => !USUAL_PATHS.includes(path)) : [];
+    const fromSources = await this.#findCalls(writeCalls(otherPaths), (written) => this.#findReplicatedRead(written));
+    if (fromSources !== null) return fromSources;
+    throw notRecognised(this.#leader, this.#attempts, write);
+  }
+
+  /** Returns the first write for which `findRead` has a read, with the other calls; null if there is none. */
+  async #findCalls(
+    writes: Iterable<readonly DialectCall[]>,
+    findRead: (written: Written) => Promise<DialectCall | null>,
+  ): Promise<Mapping | null> {
     const missingRoutes = new Set<string>();
-    for (const calls of writeCalls()) {
+    for (const calls of writes) {
       for (const call of calls) {
         const place = `${call.method} ${call.path}`;
         if (missingRoutes.has(place)) break;
@@ -97,23 +127,41 @@ class Search {
         // Recorded before the reads, because the search may time out during them.
         this.#attempts.push(exchange);
         const isRefused = exchange.status === null ? wasClosedByServer(exchange) : exchange.status >= 400 && exchange.status < 500;
-        const read = isRefused ? null : await this.#findRead({ call, key, value });
+        const read = isRefused ? null : await findRead({ call, key, value });
         if (read === null || !(await this.#keepsKeysApart(read, { call, key, value }))) continue;
         const write = { ...redirected(call, exchange), ok: { status: okStatusOf(exchange), body: null } };
         const remove = await this.#findRemove(write, read);
         return { write, read, ...(remove === null ? {} : { remove }) };
       }
     }
-    throw notRecognised(this.#leader, this.#attempts);
+    return null;
+  }
+
+  async #findAnyRead(written: Written): Promise<DialectCall | null> {
+    const { read, paths = [] } = this.#hints;
+    if (read !== undefined) return this.#findRead(written, [read]);
+    const usual = await this.#findRead(written, readCalls(written.call));
+    return usual ?? this.#findRead(written, keyedFirst(readsAt(paths)));
+  }
+
+  /** The value has to reach a follower, because the path on which followers receive their copies may store it at the leader, too. */
+  async #findReplicatedRead(written: Written): Promise<DialectCall | null> {
+    const { read: given, paths = [] } = this.#hints;
+    const reads = keyedFirst([...readCalls(written.call), ...readsAt(paths)]);
+    const read = await this.#findRead(written, given === undefined ? reads : [given]);
+    const [follower] = this.#followers;
+    if (read === null || follower === undefined) return null;
+    for (const call of [read, ...reads]) if ((await this.#tryRead(follower, call, written)) !== null) return read;
+    return null;
   }
 
   /**
    * Returns the first read that shows the value at the leader and at a follower, or one that
    * shows it only at the leader; null if there is none.
    */
-  async #findRead(written: Written): Promise<DialectCall | null> {
+  async #findRead(written: Written, calls: Iterable<DialectCall>): Promise<DialectCall | null> {
     let found: DialectCall | null = null;
-    for (const call of readCalls(written.call)) {
+    for (const call of calls) {
       const read = await this.#tryRead(this.#leader, call, written);
       if (read === null) continue;
       const [follower] = this.#followers;
@@ -156,6 +204,7 @@ class Search {
     const exchange = await this.#send(peer, call, { key }, READ_TIMEOUT_MS);
     const { status, answer: responseBody } = exchange;
     if (status === null || status >= 400) return null;
+    if (call === this.#hints.read) return responseBody.includes(value) ? call : null;
     const body = templateAround(value, key, parsedOrText(responseBody));
     return body === null ? null : { ...redirected(call, exchange), ok: { status, body } };
   }
@@ -186,7 +235,7 @@ class Search {
   async #isGone(read: DialectCall, { key, value }: Written): Promise<boolean> {
     const { status, answer: responseBody } = await this.#send(this.#leader, read, { key }, READ_TIMEOUT_MS);
     if (status === null) return false;
-    if (status < 400) return templateAround(value, key, parsedOrText(responseBody)) === null;
+    if (status < 400) return !responseBody.includes(value);
     if (status < 500) return true;
     const ofMissingKey = await this.#send(this.#leader, read, { key: freshText('key') }, READ_TIMEOUT_MS);
     return ofMissingKey.status === status;
@@ -211,12 +260,9 @@ function wasClosedByServer({ sentMs, endMs }: LabExchange): boolean {
  * Yields the candidate write calls, grouped by path and method. If a path does not exist, the rest of its group is skipped. Those without a
  * body come last, because they can crash servers that expect one.
  */
-function* writeCalls(): Iterable<readonly DialectCall[]> {
+function* writeCalls(paths: readonly string[]): Iterable<readonly DialectCall[]> {
   const ok = { status: 200, body: null };
-  const paths = [...PREFIXES.flatMap((prefix) => WRITE_PATHS.map((each) => prefix + each)), ''];
-  const places = paths.flatMap((path) =>
-    (['POST', 'PUT'] as const).map((method) => ({ method, path: path || '/', keyed: `${path}/{key}` })),
-  );
+  const places = paths.flatMap((path) => (['POST', 'PUT'] as const).map((method) => ({ method, path: path || '/', keyed: withKey(path) })));
   for (const { method, path, keyed } of places) {
     yield BODIES.map((body) => ({ method, path, body, ok }));
     yield [
@@ -242,6 +288,20 @@ export function* readCalls(write: DialectCall): Iterable<DialectCall> {
   yield* write.path.includes('{key}') ? [...byPath, ...byQuery] : [...byQuery, ...byPath];
   yield { method: 'GET', path: '/{key}', ok };
   for (const path of new Set([...DUMP_PATHS.map((each) => prefix + each), ...DUMP_PATHS])) yield { method: 'GET', path, ok };
+}
+
+function readsAt(paths: readonly string[]): DialectCall[] {
+  const get = { method: 'GET', ok: { status: 200, body: null } } as const;
+  return paths.flatMap((path) => [
+    { ...get, path: withKey(path) },
+    { ...get, path, query: { key: '{key}' } },
+  ]);
+}
+
+/** Puts reads with the key in their path first, and those without a key last, because a read of all keys ignores its query. */
+function keyedFirst(calls: readonly DialectCall[]): DialectCall[] {
+  const rank = ({ path, query }: DialectCall) => (path.includes('{key}') ? 2 : Number(query !== undefined));
+  return calls.toSorted((a, b) => rank(b) - rank(a));
 }
 
 /**
@@ -301,19 +361,19 @@ function unreachable({ url, answer: responseBody }: LabExchange): KvctlError {
   return new KvctlError('unreachable', message, { url: origin });
 }
 
-function notRecognised({ url }: LabNode, attempts: readonly LabExchange[]): KvctlError {
+function notRecognised({ url }: LabNode, attempts: readonly LabExchange[], given?: DialectCall): KvctlError {
+  const lacked =
+    given === undefined ? 'none of the usual paths for writing (/write, /set, /put, /kv, /store, ...)' : `no ${callText(given)}`;
   const [first] = attempts;
   const closest =
     first === undefined
-      ? 'it has none of the usual paths for writing (/write, /set, /put, /kv, /store, ...)'
+      ? `it has ${lacked}`
       : `the closest was ${first.method} ${new URL(first.url).pathname}, ` +
         `which answered ${first.status ?? 'nothing'}: ${first.answer.slice(0, 200)}`;
   return advised(
     'usage',
     `expected a key-value store at ${url} that shows a value after it was written, found no such calls: ${closest}`,
-    first?.status === 403
-      ? '. It refuses writes, as a follower does: check that this is the address of the leader'
-      : '. Describe its API in a file and give that with --mapping (docs/check-command.md has an example)',
+    first?.status === 403 ? '. It refuses writes, as a follower does: check that this is the address of the leader' : DESCRIBE_API,
     { is_unrecognised: first?.status !== 403, ...(first?.status && { status: first.status }) },
   );
 }

@@ -1,16 +1,17 @@
 /** Finds out how the HTTP API of running servers is called: from a mapping file, or by trying. */
-import type { ProgressOutput } from '../../io/progress.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import type { Mapping } from '../../store/api/labs/dialect.ts';
 import type { LabNode, LabServers } from '../servers.ts';
 import { filesIn, sourcesIn, textsOf } from '../source-files.ts';
 import type { SourceFile } from '../submission/source-settings.ts';
 import { withFollowerReads } from './follower-reads.ts';
-import { readMapping } from './mapping-file.ts';
-import { describeMapping, recogniseApi } from './recognise-api.ts';
+import { callsIn, readMapping } from './mapping-file.ts';
+import { recogniseApi } from './recognise-api.ts';
+import { pathsIn } from './source-paths.ts';
 import { verifyMapping } from './verify-api.ts';
 
 export interface CallOptions {
-  /** The mapping file with the HTTP API of the servers; by default the API is detected. */
+  /** The argument of --mapping. */
   readonly mapping?: string;
   /** Longest duration of a request, in ms. */
   readonly timeout: number;
@@ -22,48 +23,54 @@ const DOCUMENTS = /\.(md|markdown|txt|rst)$/i;
 
 export type KnownCalls = Required<Pick<LabServers, 'mapping' | 'absent' | 'followers'>>;
 
-/** The same as `resolveApi`, and what the servers answer for keys without a value. */
-export async function learnCalls(
-  nodes: Nodes,
-  options: CallOptions,
-  texts: readonly SourceFile[],
-  signal: AbortSignal,
-): Promise<KnownCalls> {
-  const { mapping, followers } = await resolveApi(nodes, options, texts, signal);
-  const servers = { leader: nodes.leader, followers, mapping, timeoutMs: options.timeout };
-  return { mapping, followers, absent: await verifyMapping(servers, options.mapping === undefined, signal) };
+interface GivenCalls {
+  /** The calls of the mapping file. */
+  readonly calls?: Partial<Mapping>;
+  readonly timeout: number;
 }
 
-/** Does that as a step whose progress is shown. */
-export async function detectApi(
-  nodes: Nodes,
-  options: CallOptions,
-  texts: readonly SourceFile[],
-  { out, signal }: { readonly out: ProgressOutput; readonly signal: AbortSignal },
-): Promise<KnownCalls> {
-  const calls = await out.step('detecting the HTTP API of the servers', () => learnCalls(nodes, options, texts, signal));
-  out.note(`Detected API: ${describeMapping(calls.mapping)}`);
-  return calls;
+/** Reads the mapping file of servers that already run. Throws `usage` if it has parts that need a Compose file. */
+export async function givenCalls({ mapping: file, timeout }: CallOptions, signal: AbortSignal): Promise<GivenCalls> {
+  if (file === undefined) return { timeout };
+  const { parts } = await readMapping(file, signal);
+  const calls = callsIn(parts);
+  const unused = Object.keys(parts).filter((name) => !(name in calls));
+  if (unused.length === 0) return { calls, timeout };
+  throw new KvctlError('usage', `${file}: ${unused.join(', ')} cannot be used with --leader URL, where no Compose file is run`);
+}
+
+/** The same as `resolveApi`, and what the servers answer for keys without a value. */
+export async function learnCalls(nodes: Nodes, given: GivenCalls, texts: readonly SourceFile[], signal: AbortSignal): Promise<KnownCalls> {
+  const { mapping, followers } = await resolveApi(nodes, given, texts, signal);
+  const servers = { leader: nodes.leader, followers, mapping, timeoutMs: given.timeout };
+  return { mapping, followers, absent: await verifyMapping(servers, given.calls?.read === undefined, signal) };
 }
 
 /**
- * Returns the HTTP API of the servers, from the mapping file or by trying, and the followers with the read that they have. `texts` are the
- * documentation and the sources, which may name it.
+ * Returns the HTTP API of the servers, and the followers with the read that they have. Nothing is tried if the write and the read are
+ * given. `texts` are the documentation and the sources of a submission that kvctl started.
  */
 export async function resolveApi(
   { leader, followers }: Nodes,
-  { mapping: file, timeout: timeoutMs }: CallOptions,
+  { calls = {}, timeout: timeoutMs }: GivenCalls,
   texts: readonly SourceFile[],
   signal: AbortSignal,
 ): Promise<Pick<LabServers, 'mapping' | 'followers'>> {
-  if (file !== undefined) {
-    const mapping = await readMapping(file, signal);
-    return { mapping, followers: followers.map((peer) => readAs(mapping, peer)) };
-  }
-  const mapping = await recogniseApi(leader, followers, signal);
+  const found = isWholeApi(calls) ? calls : await recogniseApi(leader, followers, signal, { ...calls, paths: pathsIn(texts) });
+  const mapping = { ...found, ...calls };
+  if (describesFollowers(calls)) return { mapping, followers: followers.map((peer) => readAs(mapping, peer)) };
   const own = await withFollowerReads({ leader, followers, mapping, timeoutMs }, texts, signal);
   const followerRead = own[0]?.read;
   return { mapping: followerRead === undefined ? mapping : { ...mapping, followerRead }, followers: own };
+}
+
+function isWholeApi(calls: Partial<Mapping>): calls is Mapping {
+  return calls.write !== undefined && calls.read !== undefined;
+}
+
+/** Returns true if these calls of a mapping file say how followers are read, so that no other read is searched. */
+export function describesFollowers(calls: Partial<Mapping>): boolean {
+  return calls.followerRead !== undefined || isWholeApi(calls);
 }
 
 /** Returns the follower with the read that the mapping has for followers. */

@@ -10,7 +10,7 @@ import { advised } from '../grading-error.ts';
 import type { LabNode, LabServers } from '../servers.ts';
 import { Api, type Reading, type Reply, shows, withoutKey } from './client.ts';
 import { wordsOf } from './exchange.ts';
-import { freshText } from './recognise-api.ts';
+import { DESCRIBE_API, freshText } from './recognise-api.ts';
 
 export type Servers = Pick<LabServers, 'leader' | 'followers' | 'mapping' | 'timeoutMs'>;
 
@@ -74,7 +74,7 @@ export async function verifyMapping(
       'usage',
       `expected ${expected} from ${node} for ${method} ${pathname}${search}, got ${got}. ` +
         `kvctl used the call ${callText(mapping[call])}, and checked nothing`,
-      ': describe the calls, and the place of {value} in a response, with --mapping',
+      DESCRIBE_API,
       { is_unrecognised: true, ...(status !== null && { status }) },
     );
   }

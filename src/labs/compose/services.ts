@@ -2,7 +2,9 @@
  * Derives from a submission's Compose file which services are the leader and the followers, on which ports they may listen, and
  * what the file lacks for the course's task. Pure.
  */
+
 import { fail, ok, type Result } from '../../lib/result.ts';
+import type { ComposeNames } from '../api/mapping-file.ts';
 import { copiesOf } from './limits.ts';
 import { asMapping, type YamlMapping } from './sandbox.ts';
 import { type ComposeSettings, variablesOf } from './settings.ts';
@@ -17,6 +19,8 @@ export interface ComposeNodes {
   readonly otherFollowerCount: number | null;
   /** The reason why it is unknown from outside which followers count for the quorum; null if all do. */
   readonly whyQuorumUnclear: string | null;
+  /** The variable that names the leader, if only that singles it out. A write has to confirm this assumption. */
+  readonly leaderAssumedFrom?: string | undefined;
 }
 
 export interface ComposeNode {
@@ -70,8 +74,8 @@ const MAX_PORTS = 4;
 const TASK_FOLLOWERS = 5;
 
 /** `services` are those of a resolved Compose file, by name. */
-export function findComposeNodes(services: YamlMapping): Result<ComposeNodes> {
-  const assignment = assignRoles(Object.entries(services).map(([name, each]) => parseService(name, asMapping(each))));
+export function findComposeNodes(services: YamlMapping, names: ComposeNames = {}): Result<ComposeNodes> {
+  const assignment = assignRoles(parseServices(services), names);
   if (!assignment.ok) return assignment;
   const { leader, followers, unlisted, addresses, otherFollowerCount, whyQuorumUnclear } = assignment.value;
   const replicated = [leader, ...followers, ...unlisted].find(({ copies }) => copies > 1);
@@ -94,6 +98,7 @@ export function findComposeNodes(services: YamlMapping): Result<ComposeNodes> {
     unlisted: unlisted.map((service) => nodeOf(service, [], fallbackPorts)),
     otherFollowerCount,
     whyQuorumUnclear,
+    leaderAssumedFrom: assignment.value.leaderAssumedFrom,
   };
   const withoutPorts = [nodes.leader, ...nodes.followers, ...nodes.unlisted]
     .filter(({ ports }) => ports.length === 0)
@@ -103,8 +108,13 @@ export function findComposeNodes(services: YamlMapping): Result<ComposeNodes> {
     : fail(`expected \`ports\` or \`expose\` to say where ${withoutPorts.join(', ')} can be reached, got neither`);
 }
 
+/** Returns false if a mapping file has to name the leader or the followers. */
+export function hasClearRoles(services: YamlMapping, names: ComposeNames): boolean {
+  return assignRoles(parseServices(services), names).ok;
+}
+
 /** Which services are the nodes. */
-interface RoleAssignment extends Pick<ComposeNodes, 'otherFollowerCount' | 'whyQuorumUnclear'> {
+interface RoleAssignment extends Pick<ComposeNodes, 'otherFollowerCount' | 'whyQuorumUnclear' | 'leaderAssumedFrom'> {
   readonly leader: Service;
   readonly followers: readonly Service[];
   readonly unlisted: readonly Service[];
@@ -112,31 +122,84 @@ interface RoleAssignment extends Pick<ComposeNodes, 'otherFollowerCount' | 'whyQ
   readonly addresses: readonly ServiceAddress[];
 }
 
-function assignRoles(all: readonly Service[]): Result<RoleAssignment> {
-  const { roles, namedLeaders } = inferRoles(all);
-  const declared = all.filter((service) => roles.get(service) === 'leader');
-  const leaders = declared.length > 0 ? declared : leadersByList(all, roles, namedLeaders);
-  const [leader] = leaders;
-  const { addresses, whyQuorumUnclear } = leader === undefined ? { addresses: [], whyQuorumUnclear: null } : followersListed(leader, all);
-  const listed = all.filter((service) => service !== leader && addresses.some((address) => address.service === service));
-  const others = all.filter((service) => service !== leader && roles.get(service) === 'follower' && !listed.includes(service));
-  const followers = listed.length > 0 ? listed : others;
-  if (leader === undefined || leaders.length > 1 || followers.length === 0) return fail(unclearRolesMessage(all, leaders, followers));
-  if (listed.length === 0) return ok({ leader, followers, unlisted: [], addresses, otherFollowerCount: 0, whyQuorumUnclear });
+function assignRoles(all: readonly Service[], names: ComposeNames): Result<RoleAssignment> {
+  const unknown = [names.leader ?? [], names.followers ?? []].flat().filter((name) => !all.some((service) => service.name === name));
+  if (unknown.length > 0) return fail(`the mapping names ${unknown.join(', ')}, but the services are ${namesOf(all)}`);
+  const inferred = inferRoles(all);
+  const chosen = chooseLeader(all, inferred, names);
+  if (!chosen.ok) return chosen;
+  const { leader, leaderAssumedFrom } = chosen.value;
+  const { addresses, whyQuorumUnclear } = followersListed(leader, all);
+  const known = { leader, leaderAssumedFrom, addresses, whyQuorumUnclear, unlisted: [] };
+  const rest = all.filter((service) => service !== leader);
+  const listed = rest.filter((service) => addresses.some((address) => address.service === service));
+  const externalCount = addresses.filter(({ service }) => service === null).length;
+  if (names.followers !== undefined) {
+    const followers = rest.filter(({ name }) => names.followers?.includes(name));
+    const omitted = listed.filter((service) => !followers.includes(service));
+    return ok({ ...known, followers, otherFollowerCount: externalCount + omitted.length });
+  }
+  const others = rest.filter((service) => inferred.roles.get(service) === 'follower' && !listed.includes(service));
+  if (listed.length === 0) {
+    const followers = others.length > 0 ? others : rest.filter((service) => isLinkedCopy(service, leader, all));
+    if (followers.length === 0) return fail(`${leader.name} has no followers among the services (${namesOf(all)})`);
+    return ok({ ...known, followers, otherFollowerCount: 0 });
+  }
   // A list is a lower bound: the program may know more followers from elsewhere.
   const unlisted = others.filter((service) => resembles(service, listed));
-  const externalCount = addresses.filter(({ service }) => service === null).length;
   const otherFollowerCount = externalCount > 0 || others.length === unlisted.length ? externalCount : null;
-  return ok({ leader, followers, unlisted, addresses, otherFollowerCount, whyQuorumUnclear });
+  return ok({ ...known, followers: listed, unlisted, otherFollowerCount });
 }
 
-function unclearRolesMessage(all: readonly Service[], leaders: readonly Service[], followers: readonly Service[]): string {
-  const namesOf = (some: readonly Service[]) => some.map(({ name }) => name).join(', ') || 'none';
-  const got = `${leaders.length} and ${followers.length} (${namesOf(leaders)}; ${namesOf(followers)})`;
-  return (
-    `expected one leader and its followers among the services (${namesOf(all)}), told by a role in their variables, ` +
-    `by the leader's list of followers or by their names, got ${got}`
+type ChosenLeader = Pick<RoleAssignment, 'leader' | 'leaderAssumedFrom'>;
+
+function chooseLeader(all: readonly Service[], { roles, namedLeaders }: Roles, names: ComposeNames): Result<ChosenLeader> {
+  const given = all.find(({ name }) => name === names.leader);
+  if (given !== undefined) return ok({ leader: given });
+  const mayLead = ({ name }: Service) => names.followers?.includes(name) !== true;
+  const declared = all.filter((service) => roles.get(service) === 'leader');
+  const leaders = (declared.length > 0 ? declared : leadersByList(all, roles, namedLeaders)).filter(mayLead);
+  const [leader] = leaders;
+  if (leader !== undefined && leaders.length === 1) return ok({ leader });
+  const assumed = leaderByVariable(all);
+  if (assumed !== null && mayLead(assumed.leader) && roles.get(assumed.leader) !== 'follower') return ok(assumed);
+  return fail(
+    leader === undefined ? `no service is marked as the leader (${namesOf(all)})` : `each of ${namesOf(leaders)} may be the leader`,
   );
+}
+
+/** Returns the service that a variable of other nodes names, like `LEADER_ID: node1`; null unless there is exactly one. */
+function leaderByVariable(all: readonly Service[]): ChosenLeader | null {
+  const nodes = all.filter(({ name }) => !CLIENT_SERVICE.test(name));
+  const variables = new Set(nodes.flatMap(({ environment }) => [...environment.keys()]));
+  const candidates = [...variables].flatMap((variable): ChosenLeader[] => {
+    // `ROLE: leader` is about its own service, even if another one has that name.
+    if (ROLE_VARIABLES.some((pattern) => pattern.test(variable))) return [];
+    const holders = nodes.filter(({ environment }) => environment.has(variable));
+    const values = holders.map(({ environment }) => environment.get(variable));
+    const [leader, ...more] = servicesIn(values.join(' '), all);
+    if (leader === undefined || more.length > 0) return [];
+    const others = holders.filter((holder) => holder !== leader);
+    // The nodes may also name a database, which runs another program.
+    return LEADER.test(variable) || resembles(leader, others) ? [{ leader, leaderAssumedFrom: variable }] : [];
+  });
+  const [first = null] = candidates;
+  return candidates.every(({ leader }) => leader === first?.leader) ? first : null;
+}
+
+/** Returns true if the service resembles the leader, and a variable of one of the two names the other. */
+function isLinkedCopy(service: Service, leader: Service, all: readonly Service[]): boolean {
+  if (CLIENT_SERVICE.test(service.name) || !resembles(service, [leader])) return false;
+  const namedBy = ({ environment }: Service) => servicesIn([...environment.values()].join(' '), all);
+  return namedBy(leader).has(service) || namedBy(service).has(leader);
+}
+
+function servicesIn(text: string, all: readonly Service[]): ReadonlySet<Service> {
+  return new Set(addressesIn(text, all).flatMap(({ service }) => service ?? []));
+}
+
+function namesOf(services: readonly Service[]): string {
+  return services.map(({ name }) => name).join(', ') || 'none';
 }
 
 /** Returns the only node of a service. Its candidate ports are those that the leader lists, then those that it declares, if any. */
@@ -310,6 +373,10 @@ function resembles({ name, image }: Service, others: readonly Service[]): boolea
 /** `FOLLOWER_1_URL` and `FOLLOWER_B_URL` become the same, and so do the services `follower1` and `follower2`. */
 function withoutNumbers(name: string): string {
   return name.replace(/\d+|(?<![a-z])[a-z](?![a-z])/gi, '');
+}
+
+function parseServices(services: YamlMapping): Service[] {
+  return Object.entries(services).map(([name, service]) => parseService(name, asMapping(service)));
 }
 
 function parseService(name: string, service: YamlMapping): Service {

@@ -1,6 +1,7 @@
 /** Finds out which environment variables of a submission's leader set the write quorum and the delays. Pure. */
 
-import type { SourceVariable } from '../submission/source-settings.ts';
+import type { ComposeNames } from '../api/mapping-file.ts';
+import type { SourceFile, SourceVariable } from '../submission/source-settings.ts';
 import { asMapping, type YamlMapping } from './sandbox.ts';
 
 export type Variables = Readonly<Record<string, string>>;
@@ -14,8 +15,10 @@ export interface ComposeSettings {
   readonly quorum: { readonly name: string; readonly value: number | null } | null;
   /** null if the program has no such variables, or they have unusual names. */
   readonly delay: DelaySettings | null;
-  /** Those of these variables that the sources only seem to read (submission/source-settings.ts). */
+  /** Those of these variables that the sources only seem to read (submission/source-settings.ts), or that are assumed. */
   readonly guessed: readonly string[];
+  /** True if the quorum's variable was taken only because no other one can be a quorum. */
+  readonly isQuorumAssumed?: boolean;
 }
 
 export interface DelaySettings {
@@ -40,19 +43,21 @@ const MAX_SECONDS = 20;
  * Returns the leader's settings. `service` is the leader's, and `sources` are the variables that the submission's sources
  * read, for those that the file leaves at their defaults.
  */
-export function settingsOf(service: unknown, sources: readonly SourceVariable[]): ComposeSettings {
+export function settingsOf(service: unknown, sources: readonly SourceVariable[], named: ComposeNames = {}): ComposeSettings {
   const own = variablesOf(asMapping(service));
   const given = new Map(sources.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])));
   const environment = new Map([...given, ...own]);
-  const certain = [...own.keys(), ...sources.filter(({ isCertain }) => isCertain).map(({ name }) => name)];
+  const mapped = [named.quorum ?? [], named.delay?.min ?? [], named.delay?.max ?? []].flat();
+  const certain = [...mapped, ...own.keys(), ...sources.filter(({ isCertain }) => isCertain).map(({ name }) => name)];
   const all = [...new Set([...certain, ...sources.map(({ name }) => name)])];
   const isQuorum = (name: string) => /QUORUM/i.test(name) && !OTHER_QUORUM.test(name);
   // What is certain comes before what only may be read, however well its name fits.
-  const quorum = [certain, all]
+  const detected = [certain, all]
     .map((names) => names.filter(isQuorum))
     .flatMap((names) => names.find((name) => WRITES.test(name)) ?? names)[0];
+  const quorum = named.quorum === null ? undefined : (named.quorum ?? detected);
   const value = Number(environment.get(quorum ?? '') || Number.NaN);
-  const [pair] = [certain, all].flatMap(delayPairs);
+  const pair = named.delay ?? [certain, all].flatMap(delayPairs)[0];
   return {
     quorum: quorum === undefined ? null : { name: quorum, value: Number.isInteger(value) ? value : null },
     delay:
@@ -60,11 +65,38 @@ export function settingsOf(service: unknown, sources: readonly SourceVariable[])
         ? null
         : {
             ...pair,
-            unit: unitOf(pair.max, environment.get(pair.max)),
+            unit: named.delay?.unit ?? unitOf(pair.max, environment.get(pair.max)),
             range: rangeOf(environment.get(pair.min), environment.get(pair.max)),
           },
     guessed: [quorum, pair?.min, pair?.max].filter((name) => name !== undefined).filter((name) => !certain.includes(name)),
   };
+}
+
+/** Returns the leader's variables with a whole number from 1 to the number of followers, except those that tell the nodes apart. */
+export function quorumCandidates(leader: unknown, followers: readonly unknown[]): [name: string, value: string][] {
+  const ofFollowers = followers.map((service) => variablesOf(asMapping(service)));
+  return [...variablesOf(asMapping(leader))].filter(([name, value]) => {
+    const differs = ofFollowers.some((variables) => (variables.get(name) ?? value) !== value);
+    return /^[1-9]\d*$/.test(value) && Number(value) <= followers.length && !differs;
+  });
+}
+
+/** Returns the settings with a quorum if exactly one of the candidates is in the program, and is not named like a time. */
+export function withAssumedQuorum(
+  settings: ComposeSettings,
+  candidates: readonly (readonly [name: string, value: string])[],
+  sources: readonly SourceFile[],
+): ComposeSettings {
+  const { quorum, delay, guessed } = settings;
+  const programs = sources.filter(({ name }) => !/dockerfile|\.env$/i.test(name));
+  const isRead = (name: string) => programs.some(({ text }) => text.toUpperCase().includes(name.toUpperCase()));
+  const isDelay = (name: string) => DELAY.test(name) || name === delay?.min || name === delay?.max;
+  // WAIT_FOR may count followers, unlike QUORUM_WAIT.
+  const isOther = (name: string) => OTHER_QUORUM.test(name.replace(/WAIT(?=_)/i, '')) || unitOf(name, undefined) !== null;
+  const [only, ...more] = candidates.filter(([name]) => isRead(name) && !isDelay(name) && !isOther(name));
+  if (quorum !== null || only === undefined || more.length > 0) return settings;
+  const [name, value] = only;
+  return { delay, quorum: { name, value: Number(value) }, guessed: [...guessed, name], isQuorumAssumed: true };
 }
 
 function delayPairs(names: readonly string[]): { readonly min: string; readonly max: string }[] {

@@ -8,24 +8,29 @@
  * 3. Unless the author is trusted, IP ranges and fixed addresses are removed (compose/addresses.ts).
  * 4. Settings that give access to this machine are listed as refused, and writable mounts get copies (compose/sandbox.ts).
  */
-import { basename, dirname, relative } from 'node:path';
+
+import { basename, dirname, relative, resolve } from 'node:path';
 import { compose, findCompose } from '../../cluster/drivers/compose/docker.ts';
 import { imageNameOf } from '../../cluster/drivers/compose/submission-projects.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Result } from '../../lib/result.ts';
+import { findMapping, type MappingFile } from '../api/mapping-file.ts';
 import { withoutAddresses } from '../compose/addresses.ts';
 import { tooManyContainers } from '../compose/limits.ts';
 import { asMapping, type Copy, mountOf, refusedReads, type SandboxedFile, sandboxedFile, type YamlMapping } from '../compose/sandbox.ts';
-import { type ComposeNodes, findComposeNodes, type PublishedPort, publishedPorts } from '../compose/services.ts';
-import { type ComposeSettings, settingsOf } from '../compose/settings.ts';
+import { type ComposeNodes, findComposeNodes, hasClearRoles, type PublishedPort, publishedPorts } from '../compose/services.ts';
+import type { ComposeSettings } from '../compose/settings.ts';
 import { parseResolved, profilesIn, readComposeFile } from '../compose/text.ts';
 import { advised } from '../grading-error.ts';
 import { findComposeFile, overrideOf, sourcesIn } from '../source-files.ts';
-import { variablesNamed } from './source-settings.ts';
+import { type Findings, findingsOf, missingParts } from './findings.ts';
+import type { SourceFile } from './source-settings.ts';
 
 export interface SubmissionOptions {
   /** Also run files that ask for access to this machine. */
   readonly isTrusted: boolean;
+  /** The file of --mapping, which replaces that of the submission. */
+  readonly mapping?: MappingFile | null;
   readonly signal: AbortSignal;
 }
 
@@ -45,6 +50,7 @@ export interface ComposeStart {
 }
 
 export interface SubmissionPlan {
+  readonly findings: Findings;
   readonly nodes: ComposeNodes;
   readonly settings: ComposeSettings;
   readonly sandboxed: SandboxedFile;
@@ -81,21 +87,18 @@ const ORCHESTRATION_SETTINGS = new Set(['depends_on', 'deploy', 'restart', 'scal
  * Throws `usage` if there is no such file, if it does not tell leader and followers apart, or if it asks for access to this machine;
  * `no_engine`; and Compose's own message if it rejects the file.
  */
-export async function planSubmission(root: string, { isTrusted, signal }: SubmissionOptions): Promise<SubmissionPlan> {
-  const file = findComposeFile(root);
-  const files = [file, ...overrideOf(file)];
-  if (!isTrusted) requireNoOutsideReads(files, root);
-  const withoutProfiles = await resolveCompose([], files, { isTrusted, signal });
-  const withProfiles = await resolveWithAllProfiles(withoutProfiles, files, { isTrusted, signal });
-  const { resolved, nodes, profiles } =
-    withProfiles !== null && needsProfiles(withoutProfiles, withProfiles) ? withProfiles : withoutProfiles;
-  if (!nodes.ok)
-    throw advised('usage', `${file}: ${nodes.message}`, '. Start the servers yourself, and name them with --leader URL --follower URL');
+export async function planSubmission(directory: string, options: SubmissionOptions): Promise<SubmissionPlan> {
+  const { isTrusted } = options;
+  const root = resolve(directory);
+  const { files, resolved, wholeFile, profiles, sources, findings } = await readSubmission(directory, options);
+  const [file] = files;
+  const { nodes, mapping, settings } = findings;
+  if (!hasClearRoles(asMapping(resolved['services']), mapping?.parts ?? {})) throw missingParts(findings);
+  if (!nodes.ok) throw new KvctlError('usage', `${file}: ${nodes.message}`);
   // Services that look like followers are started, too, even if the leader's variables do not name them.
   const { leader, followers, unlisted: possibleFollowers } = nodes.value;
   const names = [leader, ...followers, ...possibleFollowers].map(({ service }) => service);
   const services = withDependencies(asMapping(resolved['services']), names);
-  const sources = sourcesIn(root);
   const imageName = imageNameOf(root);
   /** Stages 3 and 4. */
   const restrict = (given: YamlMapping): SandboxedFile => {
@@ -108,10 +111,11 @@ export async function planSubmission(root: string, { isTrusted, signal }: Submis
   if (refused.length > 0 && !isTrusted) throw refusalError(file, refused);
   return {
     nodes: nodes.value,
-    settings: settingsOf(services[leader.service], variablesNamed(sources)),
+    settings,
+    findings,
     sandboxed,
     keepsData: hasDataVolume(asMapping(services[leader.service])),
-    tester: findTester((withProfiles ?? withoutProfiles).resolved, services, sandboxed, restrict),
+    tester: findTester(wholeFile, services, sandboxed, restrict),
     published: publishedPorts(services),
     start: {
       command: (await findCompose()).command.join(' '),
@@ -124,6 +128,32 @@ export async function planSubmission(root: string, { isTrusted, signal }: Submis
     },
     imageName,
   };
+}
+
+interface ReadSubmission extends Omit<ResolvedCompose, 'nodes'> {
+  /** The Compose file and its override. */
+  readonly files: readonly [string, ...string[]];
+  /** The file with the services of all profiles. */
+  readonly wholeFile: YamlMapping;
+  readonly sources: readonly SourceFile[];
+  readonly findings: Findings;
+}
+
+/** Stage 1. Unlike `planSubmission`, it also returns if the nodes are not found. */
+export async function readSubmission(directory: string, given: SubmissionOptions): Promise<ReadSubmission> {
+  const root = resolve(directory);
+  const file = findComposeFile(root);
+  const files = [file, ...overrideOf(file)] as const;
+  if (!given.isTrusted) requireNoOutsideReads(files, root);
+  const mapping = given.mapping ?? (await findMapping(root, dirname(file), given.signal));
+  const options = { ...given, mapping };
+  const withoutProfiles = await resolveCompose([], files, options);
+  const withProfiles = await resolveWithAllProfiles(withoutProfiles, files, options);
+  const { resolved, nodes, profiles } =
+    withProfiles !== null && needsProfiles(withoutProfiles, withProfiles) ? withProfiles : withoutProfiles;
+  const sources = sourcesIn(root);
+  const findings = findingsOf({ directory, mapping, nodes }, asMapping(resolved['services']), sources);
+  return { files, resolved, wholeFile: (withProfiles ?? withoutProfiles).resolved, profiles, sources, findings };
 }
 
 /** Throws `usage` if one of the files reads what is outside of the submission. */
@@ -150,7 +180,7 @@ async function resolveCompose(profiles: readonly string[], files: readonly strin
   const limits = { timeoutMs: CONFIG_TIMEOUT_MS, signal, environment, inherits: isTrusted ? 'all' : 'none' } as const;
   const text = await compose({ project: 'kvctl-check', file }, [...more, 'config'], limits).catch(rethrowWithCause);
   const resolved = parseResolved(text);
-  return { resolved, profiles, nodes: findComposeNodes(asMapping(resolved['services'])) };
+  return { resolved, profiles, nodes: findComposeNodes(asMapping(resolved['services']), options.mapping?.parts) };
 }
 
 /**

@@ -4,7 +4,6 @@
  * machine. Its files are not changed.
  */
 import { randomInt } from 'node:crypto';
-import { resolve } from 'node:path';
 import { abandonedProjects, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
 import { isPortFree } from '../../cluster/drivers/ports.ts';
 import { sleep, until } from '../../io/wait.ts';
@@ -75,7 +74,7 @@ export class Submission {
 
   /** Reads the submission without running anything of it. Throws the errors of `planSubmission`. */
   static async open(root: string, options: SubmissionOptions): Promise<Submission> {
-    return new Submission(await planSubmission(resolve(root), options), options);
+    return new Submission(await planSubmission(root, options), options);
   }
 
   get leader(): LabNode {

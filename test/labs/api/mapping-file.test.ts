@@ -26,7 +26,7 @@ test('a mapping file says how a store is called, and what --print-mapping prints
 
 function resultOf(file: string): string {
   const parsed = parseMapping(file);
-  return parsed.ok ? parsed.value.read.path : parsed.message;
+  return parsed.ok ? (parsed.value.read?.path ?? JSON.stringify(parsed.value)) : parsed.message;
 }
 
 goldenTests(import.meta, () => ({

@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { Api } from '../../../src/labs/api/client.ts';
 import { documentedReads, readsToTry } from '../../../src/labs/api/follower-reads.ts';
 import { describeMapping, recogniseApi } from '../../../src/labs/api/recognise-api.ts';
-import { learnCalls } from '../../../src/labs/api/resolve-mapping.ts';
+import { givenCalls, learnCalls } from '../../../src/labs/api/resolve-mapping.ts';
 import { callText } from '../../../src/store/api/labs/call.ts';
 import { command, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -120,7 +120,8 @@ async function callsOf(store: Store, { follower = store, second = () => [404], r
   const [leader, first, other] = await Promise.all([start(store, 'leader'), start(follower, 'f1'), start(second, 'f1')]);
   const file = mapping && { mapping: join(directoryWith({ 'api.json': JSON.stringify(mapping) }), 'api.json') };
   const nodes = { leader, followers: [{ ...first, otherUrls: [other.url] }] };
-  const found = await learnCalls(nodes, { timeout: 20_000, ...file }, [{ name: 'README.md', text: readme }], SIGNAL);
+  const given = await givenCalls({ timeout: 20_000, ...file }, SIGNAL);
+  const found = await learnCalls(nodes, given, [{ name: 'README.md', text: readme }], SIGNAL);
   const { write, read, remove } = found.mapping;
   const [{ url, read: own } = { url: '' }] = found.followers;
   const parts = [
@@ -220,4 +221,20 @@ test('a DELETE is not recognised by a key that was never stored', async () => {
     return isFull || request.call.startsWith('DELETE ') ? [200] : usual(request, data);
   });
   expect((await recogniseApi(leader, [], SIGNAL)).remove).toBeUndefined();
+});
+
+test('a write is found at a path of the sources, unless it stays on the leader, and a mapping may give the write alone', async () => {
+  stopClock();
+  const copies = new Map<string, unknown>();
+  const store: Store = ({ call, name, body }, data) => {
+    if (call === 'POST /entries') write(copies, member(body, 'key'), member(body, 'value'));
+    if (call === 'POST /entries' || call === 'POST /apply') return write(data, member(body, 'key'), member(body, 'value'));
+    return call.startsWith('GET /entries/') ? read(data, name, String) : [404];
+  };
+  const nodes = { leader: await startStore(store, { againMs: 0 }), followers: [await startStore(store, { data: copies })] };
+  const source = { name: 'app.js', text: "app.post('/apply'); app.post('/entries')" };
+  const { mapping } = await learnCalls(nodes, { timeout: 20_000 }, [source], SIGNAL);
+  expect(describeMapping(mapping)).toBe('POST /entries and GET /entries/{key}');
+  const completed = await learnCalls(nodes, { timeout: 20_000, calls: { write: mapping.write } }, [], SIGNAL);
+  expect(completed.mapping).toEqual(mapping);
 });

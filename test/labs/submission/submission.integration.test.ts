@@ -52,7 +52,7 @@ goldenTests(import.meta, async () => {
         return planText((await open(`${nodesWith('', members)}, ${body}`, trusted)).submission.plan);
       } catch (error) {
         if (!(error instanceof KvctlError)) throw error;
-        return { status: `fault of ${blameOf(error)}`, text: error.message.replace(/^\S+(?=\/docker-compose)/, 'ROOT') };
+        return { status: `fault of ${blameOf(error)}`, text: error.message.replace(/\S+kvctl-handed-in-\w+/g, 'ROOT') };
       }
     },
   });

@@ -1,9 +1,9 @@
 /** The report of `bench` on a user's own program. */
 import type { LabResult, RunResult } from '../../analysis/result-schema.ts';
-import { type Block, chartBlocks, headlineFrom, tableBlock, textBlocks, titledBlocks } from '../document.ts';
+import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { ReportInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
-import { checkCommand, explainLab, labHeadline, labMethod, labTitle } from '../program.ts';
+import { checkCommand, explainLab, failedWriteLines, labHeadline, labMethod, labTitle } from '../program.ts';
 import { exampleOfDifference } from '../program-differences.ts';
 import { workloadParts } from '../sweep.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
@@ -25,6 +25,7 @@ function bodyOf(input: ReportInput, lab: LabResult): ReportBody {
     summary: [
       ...chartBlocks([shown]),
       ...(sweep === undefined ? [] : titledBlocks(latencyTable(sweep))),
+      ...listBlocks(failedWriteLines(lab.failed_write)),
       ...readsBlocks(result),
       ...parityBlocks(result),
       ...expectationBlocks(result),

@@ -7,6 +7,8 @@ import type { Lab } from '../../../labs/lab.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 
 export class LabConnection implements LoadClient {
+  /** The response to the last write; null before the first. */
+  lastReply: Reply | null = null;
   readonly #api: Api;
   readonly #leader: Lab['servers']['leader'];
   readonly #nameOf: (key: string) => string;
@@ -23,7 +25,11 @@ export class LabConnection implements LoadClient {
 
   async put(key: string, valueText: string): Promise<LoadResponse> {
     const value: unknown = JSON.parse(valueText);
-    return this.#answer(this.#api.write(this.#leader, this.#nameOf(key), value), ({ outcome }) => outcome === 'success');
+    const write = async (): Promise<Reply> => {
+      this.lastReply = await this.#api.write(this.#leader, this.#nameOf(key), value);
+      return this.lastReply;
+    };
+    return this.#answer(write(), ({ outcome }) => outcome === 'success');
   }
 
   async get(key: string): Promise<LoadResponse> {

@@ -1,4 +1,5 @@
 /** Sends a measured load to the user's own program. */
+import type { Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { StepProgress } from '../../execute/execute-plan.ts';
@@ -23,6 +24,8 @@ interface LabLoadOptions {
 export interface SentLoad extends LoadOutcome {
   /** All writes, including those of the warm-up, in the order of their responses. */
   readonly writes: readonly LabWrite[];
+  /** Null if no write failed. */
+  readonly lastFailure: Reply | null;
 }
 
 /** Warms the program up, and sends the load. Its keys have names that no other load uses. */
@@ -31,11 +34,13 @@ export async function sendLoad(lab: Lab, { quorum, load, seed, signal, progress 
   const nameOf = (key: string) => `${prefix}${key}`;
   const writes: LabWrite[] = [];
   let stored = 0;
+  let lastFailure: Reply | null = null;
   const connect = () => {
     const connection = new LabConnection(lab.servers, nameOf);
     const put = async (key: string, valueText: string) => {
       const answer = await connection.put(key, valueText);
       if (answer.ok) stored += 1;
+      else lastFailure = connection.lastReply;
       // These servers have no versions that a client sees.
       const version = answer.ok ? `1.${stored}` : null;
       const { startMs: sentMs, endMs: answeredMs, ok } = answer;
@@ -58,7 +63,7 @@ export async function sendLoad(lab: Lab, { quorum, load, seed, signal, progress 
   } as const;
   const onSample = (done: number, dropped: number) => progress({ phase: 'load', done, dropped });
   const outcome = await runLoad(spec, connect, { signal, onSample });
-  return { ...outcome, samples: [...early.samples, ...outcome.samples], writes };
+  return { ...outcome, samples: [...early.samples, ...outcome.samples], writes, lastFailure };
 }
 
 export function delaysOf({ delay, servers }: Pick<Lab, 'delay' | 'servers'>): readonly Distribution[] {

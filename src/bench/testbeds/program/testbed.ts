@@ -1,4 +1,5 @@
 /** Carries out the steps of a plan on the user's own program: sets each quorum, sends the load, and compares the replicas. */
+
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { sleep } from '../../../io/wait.ts';
 import { describeMapping } from '../../../labs/api/recognise-api.ts';
@@ -9,6 +10,7 @@ import { latencyOf, measured } from '../../../store/client/sample.ts';
 import { reliabilityOf } from '../../analysis/caveats.ts';
 import { MIN_ROWS, type SingleWrites } from '../../analysis/infer-fan-out.ts';
 import { judgedByCurve } from '../../analysis/program-curve.ts';
+import { judgedByEffect } from '../../analysis/requested-quorum.ts';
 import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../analysis/result-schema.ts';
 import { summarizeRow } from '../../analysis/summarize-row.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
@@ -17,6 +19,7 @@ import type { MeasureStep, Step } from '../../plan/plan.ts';
 import { foundMissing } from '../../report/program-differences.ts';
 import { othersBetween, readMachineTimes } from '../cluster/machine-load.ts';
 import { type CauseExperiment, findCause } from './cause-experiment.ts';
+import { failedWriteOf } from './failed-write.ts';
 import { delaysOf, sendLoad } from './load.ts';
 import { settle } from './settle.ts';
 import { writeSingly } from './single-writes.ts';
@@ -41,6 +44,7 @@ export class LabTestbed implements Testbed {
   #singleWrites: SingleWrites | undefined;
   #warmUpWrites = 0;
   #connections: LabResult['connections'];
+  #failedWrite: LabResult['failed_write'];
   #isOpen = true;
 
   constructor(options: LabTestbedOptions, lab: Lab) {
@@ -61,6 +65,7 @@ export class LabTestbed implements Testbed {
     const row = set.ok ? await this.#measure(step, run) : this.#recordQuorumRejected(step, run, set.message);
     if (row === null) return null;
     if (row.successes > 0) await this.#investigate(step, run);
+    run.recorder.reviseRows(step, ({ results }) => judgedByEffect(this.#labResult(), results));
     run.recorder.reviseRows(step, (sweep: BenchResult) => judgedByCurve(this.#labResult(), sweep));
     return { isMet: true, detail: row.not_set ?? `${row.successes} of ${row.requests} writes acknowledged` };
   }
@@ -91,6 +96,8 @@ export class LabTestbed implements Testbed {
       has_known_delays: delay !== null,
       ...(checkArgs === null ? {} : { check_args: checkArgs }),
       set_with: setWith,
+      ...(this.#lab.isQuorumAssumed ? { is_quorum_assumed: true } : {}),
+      ...(this.#failedWrite === undefined ? {} : { failed_write: this.#failedWrite }),
       warm_up_writes: this.#warmUpWrites,
       ...(this.#singleWrites === undefined ? {} : { single_writes: this.#singleWrites }),
       ...(this.#experiments.length === 0 ? {} : { experiments: [...this.#experiments] }),
@@ -130,10 +137,11 @@ export class LabTestbed implements Testbed {
     const others = await measureBackgroundLoad(run.signal);
     const beganMs = run.nowMs();
     const options = { quorum, load: step.load, seed: this.#options.seed, signal: run.signal, progress: run.progress };
-    const { writes, ...outcome } = await sendLoad(this.#lab, options);
+    const { writes, lastFailure, ...outcome } = await sendLoad(this.#lab, options);
     this.#warmUpWrites += outcome.samples.filter(({ phase }) => phase === 'warmup').length;
     const acknowledged = measured(outcome.samples, 'put').filter(({ ok }) => ok);
     if (run.signal.aborted && acknowledged.length === 0) return null;
+    if (acknowledged.length === 0 && lastFailure !== null) this.#failedWrite ??= await failedWriteOf(this.#lab, lastFailure);
     const atLastAck = run.nowMs();
     run.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
     const { example, method, differences: _, ...replicas } = await settle(this.#lab, writes, run.signal);

@@ -1,6 +1,6 @@
 /** Sends writes that are not part of a measured load to the user's own program. */
 import { randomBytes } from 'node:crypto';
-import { Api } from '../../../labs/api/client.ts';
+import { Api, type Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 
 /** A write, with its times by performance.now(). */
@@ -25,6 +25,8 @@ export function freshPrefix(): string {
 export class Writer {
   /** In the order of their responses. */
   readonly writes: LabWrite[] = [];
+  /** Null if no write failed. */
+  lastFailure: Reply | null = null;
   readonly #api: Api;
   readonly #leader: Lab['servers']['leader'];
   #acknowledged = 0;
@@ -35,9 +37,11 @@ export class Writer {
   }
 
   async write({ key, value }: PlannedWrite): Promise<LabWrite> {
-    const { outcome, sentMs, endMs: answeredMs } = await this.#api.write(this.#leader, key, value);
+    const reply = await this.#api.write(this.#leader, key, value);
+    const { outcome, sentMs, endMs: answeredMs } = reply;
     const ok = outcome === 'success';
     if (ok) this.#acknowledged += 1;
+    else this.lastFailure = reply;
     const write = { key, value, version: ok ? `1.${this.#acknowledged}` : null, sentMs, answeredMs, ok };
     this.writes.push(write);
     return write;

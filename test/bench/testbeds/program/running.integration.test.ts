@@ -1,14 +1,15 @@
 /** `bench` on a user's program that is already running, and its options. programs.slow.test.ts has programs that kvctl starts. */
 
-import { cpSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { QuorumResult } from '../../../../src/bench/analysis/result-schema.ts';
 import { cliFixture } from '../../../cli/fixture.ts';
 import { runHere } from '../../../cli/here.ts';
 import { Home } from '../../../cli/kvctl.ts';
 import { directoryWith } from '../../../labs/directory.ts';
 import { service, startDocker } from '../../../labs/small-programs.ts';
-import { placesOfStores, startStore, usual } from '../../../labs/small-store.ts';
+import { pass, placesOfStores, startStore, stopClock, usual } from '../../../labs/small-store.ts';
 import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 
 test('servers that run are measured at each quorum that a command sets', { timeout: 60_000 }, async () => {
@@ -36,6 +37,30 @@ test('servers that run are measured at each quorum that a command sets', { timeo
   });
   expect(cluster).toMatchObject({ name: leader.url, followers: 1, store: 'lab', delay: '0', loss: 0 });
   expect(parity).toMatchObject([{ node: 'f', url: follower.url, status: 'match', compared_by: 'rows', altered: [] }]);
+});
+
+test.for([
+  { effect: 'no effect', stepMs: 0, marked: 2 },
+  { effect: 'an effect', stepMs: 100, marked: 0 },
+])('a command with $effect on the latency leaves $marked rows marked', { timeout: 60_000 }, async ({ stepMs, marked }) => {
+  using home = new Home();
+  stopClock();
+  const file = join(directoryWith({ quorum: '0' }), 'quorum');
+  const shared = { data: new Map<string, unknown>(), againMs: 0 };
+  const leader = await startStore((request, data) => {
+    pass(10 + stepMs * Number(readFileSync(file, 'utf8')));
+    return usual(request, data);
+  }, shared);
+  const follower = await startStore(usual, shared);
+  const servers = ['--leader', leader.url, '--follower', follower.url, '--quorum-cmd', `echo {quorum} > '${file}'`];
+  const options = [...'--quorums 0,1 --writes 20 --concurrency 1 -o json --out'.split(' '), join(home.path, 'run')];
+  const { stdout, exitCode } = await runHere(home, ['bench', ...servers, ...options]);
+  const isMarked = ({ caveats }: QuorumResult) => caveats.some(({ code }) => code === 'quorum_unconfirmed');
+  expect(JSON.parse(stdout).results.filter(isMarked)).toHaveLength(marked);
+  const summary = readFileSync(join(home.path, 'run', 'summary.md'), 'utf8');
+  expect(summary).toContain('kvctl requested quorums 0 and 1');
+  expect(summary.includes('shows no effect')).toBe(marked > 0);
+  if (marked > 0) expect(exitCode).toBe(5);
 });
 
 function filesOfLabs(): string {
