@@ -34,6 +34,8 @@ const BODIES: readonly Template[] = [
   { key: '{key}', data: '{value}' },
   { key: '{key}', val: '{value}' },
 ];
+/** The same members, and the value alone, for a key in the path. */
+const KEYED_BODIES: readonly Template[] = [{ value: '{value}' }, '{value}', { v: '{value}' }, { data: '{value}' }, { val: '{value}' }];
 /** Time limit of a write, in ms. It may wait for the delays of all followers. */
 const WRITE_TIMEOUT_MS = 15_000;
 const READ_TIMEOUT_MS = 5_000;
@@ -141,13 +143,13 @@ class Search {
     const { read, paths = [] } = this.#hints;
     if (read !== undefined) return this.#findRead(written, [read]);
     const usual = await this.#findRead(written, readCalls(written.call));
-    return usual ?? this.#findRead(written, keyedFirst(readsAt(paths)));
+    return usual ?? this.#findRead(written, keyedFirst(readsAt(paths, written.call)));
   }
 
   /** The value has to reach a follower, because the path on which followers receive their copies may store it at the leader, too. */
   async #findReplicatedRead(written: Written): Promise<DialectCall | null> {
     const { read: given, paths = [] } = this.#hints;
-    const reads = keyedFirst([...readCalls(written.call), ...readsAt(paths)]);
+    const reads = keyedFirst([...readCalls(written.call), ...readsAt(paths, written.call)]);
     const read = await this.#findRead(written, given === undefined ? reads : [given]);
     const [follower] = this.#followers;
     if (read === null || follower === undefined) return null;
@@ -265,10 +267,7 @@ function* writeCalls(paths: readonly string[]): Iterable<readonly DialectCall[]>
   const places = paths.flatMap((path) => (['POST', 'PUT'] as const).map((method) => ({ method, path: path || '/', keyed: withKey(path) })));
   for (const { method, path, keyed } of places) {
     yield BODIES.map((body) => ({ method, path, body, ok }));
-    yield [
-      { method, path: keyed, body: { value: '{value}' }, ok },
-      { method, path: keyed, body: '{value}', ok },
-    ];
+    yield KEYED_BODIES.map((body) => ({ method, path: keyed, body, ok }));
   }
   for (const { method, path, keyed } of places) {
     yield [{ method, path, query: { key: '{key}', value: '{value}' }, ok }];
@@ -290,17 +289,23 @@ export function* readCalls(write: DialectCall): Iterable<DialectCall> {
   for (const path of new Set([...DUMP_PATHS.map((each) => prefix + each), ...DUMP_PATHS])) yield { method: 'GET', path, ok };
 }
 
-function readsAt(paths: readonly string[]): DialectCall[] {
-  const get = { method: 'GET', ok: { status: 200, body: null } } as const;
-  return paths.flatMap((path) => [
-    { ...get, path: withKey(path) },
-    { ...get, path, query: { key: '{key}' } },
+/** Returns the candidate reads at these paths. A store that takes the key of a write in the body may do so for a read, too. */
+function readsAt(paths: readonly string[], write: DialectCall): DialectCall[] {
+  const ok = { status: 200, body: null };
+  const [keyMember] = Object.entries(write.body ?? {}).find(([, template]) => template === '{key}') ?? [];
+  const gets = paths.flatMap((path): DialectCall[] => [
+    { method: 'GET', path: withKey(path), ok },
+    { method: 'GET', path, query: { key: '{key}' }, ok },
+    { method: 'GET', path, ok },
   ]);
+  if (keyMember === undefined) return gets;
+  const others = paths.filter((path) => path !== write.path);
+  return [...gets, ...others.map((path): DialectCall => ({ method: 'POST', path, body: { [keyMember]: '{key}' }, ok }))];
 }
 
 /** Puts reads with the key in their path first, and those without a key last, because a read of all keys ignores its query. */
 function keyedFirst(calls: readonly DialectCall[]): DialectCall[] {
-  const rank = ({ path, query }: DialectCall) => (path.includes('{key}') ? 2 : Number(query !== undefined));
+  const rank = ({ path, query, body }: DialectCall) => (path.includes('{key}') ? 2 : Number((query ?? body) !== undefined));
   return calls.toSorted((a, b) => rank(b) - rank(a));
 }
 

@@ -64,7 +64,7 @@ type Role = 'leader' | 'follower';
 /** Names of variables that may tell a role, the most certain first. */
 const ROLE_VARIABLES = [/^ROLE$/i, /_ROLE$/i, /(^|_)TYPE$/i, /(^|_)MODE$/i];
 const IS_LEADER_VARIABLE = /^(IS_)?(LEADER|MASTER|PRIMARY)$/i;
-const FOLLOWERS_VARIABLE = /FOLLOWER|REPLICA|SLAVE|SECONDAR|BACKUP|PEER|NODES|SERVERS/i;
+export const FOLLOWERS_VARIABLE = /FOLLOWER|REPLICA|SLAVE|SECONDAR|BACKUP|PEER|NODES|SERVERS/i;
 const LEADER = /leader|master|primary/i;
 const FOLLOWER = /follower|replica|slave|secondary|backup|^f-?\d+$/i;
 /** Clients such as `leader-test`, whose names may contain a role although they are not nodes. */

@@ -89,18 +89,30 @@ export function withAssumedQuorum(
 ): ComposeSettings {
   const { quorum, delay, guessed } = settings;
   const programs = sources.filter(({ name }) => !/dockerfile|\.env$/i.test(name));
-  const isRead = (name: string) => programs.some(({ text }) => text.toUpperCase().includes(name.toUpperCase()));
-  const isDelay = (name: string) => DELAY.test(name) || name === delay?.min || name === delay?.max;
+  const isRead = (name: string) => programs.some(({ text }) => mentions(text, name));
+  const isDelay = (name: string) => DELAY.test(inWords(name)) || name === delay?.min || name === delay?.max;
   // WAIT_FOR may count followers, unlike QUORUM_WAIT.
-  const isOther = (name: string) => OTHER_QUORUM.test(name.replace(/WAIT(?=_)/i, '')) || unitOf(name, undefined) !== null;
+  const isOther = (name: string) => OTHER_QUORUM.test(inWords(name).replace(/WAIT(?=_)/i, '')) || unitOf(name, undefined) !== null;
   const [only, ...more] = candidates.filter(([name]) => isRead(name) && !isDelay(name) && !isOther(name));
   if (quorum !== null || only === undefined || more.length > 0) return settings;
   const [name, value] = only;
   return { delay, quorum: { name, value: Number(value) }, guessed: [...guessed, name], isQuorumAssumed: true };
 }
 
+/** Returns true if the text has the name, or both its prefix and the rest, as in `env['KV_' + name]`. */
+function mentions(text: string, name: string): boolean {
+  const has = (word: string) => new RegExp(`\\b${RegExp.escape(word)}\\b`, 'i').test(text);
+  const end = name.indexOf('_') + 1;
+  return has(name) || (end > 0 && has(name.slice(0, end)) && has(name.slice(end)));
+}
+
+/** Returns `Min_Delay_Ms` for `MinDelayMs`. */
+function inWords(name: string): string {
+  return name.replace(/(?<=[a-z])(?=[A-Z])/g, '_');
+}
+
 function delayPairs(names: readonly string[]): { readonly min: string; readonly max: string }[] {
-  const delays = names.filter((name) => DELAY.test(name) && !OTHER_DELAY.test(name));
+  const delays = names.filter((name) => DELAY.test(inWords(name)) && !OTHER_DELAY.test(name));
   return delays.flatMap((min) => {
     const max = delays.find((name) => name !== min && withoutBound(name) === withoutBound(min) && /MAX/i.test(name));
     return /MIN/i.test(min) && max !== undefined ? [{ min, max }] : [];
@@ -118,8 +130,8 @@ function rangeOf(min: string | undefined, max: string | undefined): DelaySetting
 }
 
 function unitOf(name: string, value: string | undefined): DelaySettings['unit'] {
-  if (/_(MS|MILLIS\w*)$/i.test(name)) return 'ms';
-  if (/_(S|SECS?|SECONDS)$/i.test(name)) return 's';
+  if (/_(MS|MILLIS\w*)$/i.test(inWords(name))) return 'ms';
+  if (/_(S|SECS?|SECONDS)$/i.test(inWords(name))) return 's';
   return Number(value) > MAX_SECONDS ? 'ms' : null;
 }
 

@@ -5,7 +5,7 @@ import type { Result } from '../../lib/result.ts';
 import { list, shellWord, visible } from '../../lib/text.ts';
 import { MAPPING_FILE, type MappingFile, mappingRemarks } from '../api/mapping-file.ts';
 import { asMapping, type YamlMapping } from '../compose/sandbox.ts';
-import type { ComposeNodes } from '../compose/services.ts';
+import { type ComposeNodes, FOLLOWERS_VARIABLE } from '../compose/services.ts';
 import { type ComposeSettings, quorumCandidates, settingsOf, variablesOf, withAssumedQuorum } from '../compose/settings.ts';
 import { advised } from '../grading-error.ts';
 import { type SourceFile, variablesNamed } from './source-settings.ts';
@@ -32,8 +32,10 @@ export function findingsOf(
   const leader = nodes.ok ? services[nodes.value.leader.service] : merged;
   const followers = nodes.ok ? nodes.value.followers.map(({ service }) => services[service]) : all;
   const quorums = quorumCandidates(leader, followers);
+  // FOLLOWER_COUNT=5 beside five followers is their number.
+  const likely = quorums.filter(([name, value]) => !FOLLOWERS_VARIABLE.test(name) || Number(value) < followers.length);
   const named = settingsOf(leader, variablesNamed(sources), mapping?.parts);
-  const settings = mapping?.parts.quorum === null ? named : withAssumedQuorum(named, quorums, sources);
+  const settings = mapping?.parts.quorum === null ? named : withAssumedQuorum(named, likely, sources);
   const numbers = [...variablesOf(asMapping(leader))].filter(
     ([name, value]) => /^\d+(\.\d+)?(m?s)?$/.test(value) && name !== settings.quorum?.name,
   );

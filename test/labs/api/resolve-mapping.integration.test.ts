@@ -238,3 +238,19 @@ test('a write is found at a path of the sources, unless it stays on the leader, 
   const completed = await learnCalls(nodes, { timeout: 20_000, calls: { write: mapping.write } }, [], SIGNAL);
   expect(completed.mapping).toEqual(mapping);
 });
+
+test('a write with the key in its path may have another member for the value', async () => {
+  const leader = await startStore(({ call, name, body }, data) =>
+    call.startsWith('POST /kv/') ? write(data, name, member(body, 'data')) : read(data, name, String),
+  );
+  expect((await recogniseApi(leader, [], SIGNAL)).write).toMatchObject({ path: '/kv/{key}', body: { data: '{value}' } });
+});
+
+test('a read at a path of the sources may have the key in its body', async () => {
+  const leader = await startStore((request, data) => {
+    if (request.call === 'POST /lookup') return read(data, String(member(request.body, 'key')), String);
+    return request.call === 'POST /write' ? usual(request, data) : [404];
+  });
+  const found = await recogniseApi(leader, [], SIGNAL, { paths: ['/write', '/lookup'] });
+  expect(found.read).toMatchObject({ method: 'POST', path: '/lookup', body: { key: '{key}' } });
+});
