@@ -69,7 +69,14 @@ async function useRunning(context: Context, cluster: Cluster, options: ClusterCh
     cluster: { kind: 'running', view },
     seed: options.seed ?? view.seed,
     delay: options.delay === undefined ? null : parseDelayOption(options.delay),
-    openTestbed: (plan) => ClusterTestbed.open(plan, () => openRunningCluster(cluster, context.signal, (text) => context.out.note(text))),
+    openTestbed: (plan, { signal, onStep }) => {
+      // A terminal shows only the step while it runs, and a log only the note.
+      const onWait = (text: string): void => {
+        onStep?.(text);
+        context.out.note(text);
+      };
+      return ClusterTestbed.open(plan, () => openRunningCluster(cluster, signal, onWait));
+    },
   };
 }
 

@@ -64,6 +64,8 @@ export class RunProgress implements RunObserver {
   readonly #finished = new Map<Phase, PromiseWithResolvers<Ending | null>>();
   #current: { name: Phase; progress: ProgressText } | null = null;
   #drawnMs = 0;
+  /** The last warning, as a further line below the running step. */
+  #warningLine = '';
   readonly #out: Output;
 
   constructor(out: Output) {
@@ -107,7 +109,7 @@ export class RunProgress implements RunObserver {
       return this.#ended(WARM_UP).resolve(null);
     }
     if (event.kind === 'finished') return this.#ended(event.step.step).resolve(endingOf(event.step, event.text, event.result));
-    if (event.kind === 'warning') return this.#out.warn(event.text);
+    if (event.kind === 'warning') return this.#warn(event.text);
     const isWarmUp = event.step === null && event.doing.phase === 'warmup';
     if (isWarmUp) this.#ended(OPENING).resolve(null);
     const nowMs = performance.now();
@@ -117,8 +119,15 @@ export class RunProgress implements RunObserver {
     this.#detail(event.step ?? (isWarmUp ? WARM_UP : OPENING), describeDoing(event.doing));
   }
 
+  /** A terminal holds back other output until the list ends, so the running step shows the warning meanwhile. */
+  #warn(text: string): void {
+    this.#out.warn(text);
+    this.#warningLine = `\nwarning: ${text}`;
+    this.#current?.progress.detail(this.#warningLine.trimStart());
+  }
+
   #detail(name: Phase, text: string): void {
-    if (this.#current?.name === name) this.#current.progress.detail(text);
+    if (this.#current?.name === name) this.#current.progress.detail(text + this.#warningLine);
   }
 
   #ended(name: Phase): PromiseWithResolvers<Ending | null> {
