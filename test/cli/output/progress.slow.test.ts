@@ -56,6 +56,27 @@ describe('steps', () => {
     expect(text.lastIndexOf('\u001b[?25h')).toBeGreaterThan(text.lastIndexOf('\u001b[?25l'));
   });
 
+  test('show the warning of a run before the list ends', (ctx) => {
+    needs(ctx, 'a terminal of `script -c`');
+    const moduleOf = (path: string): string => JSON.stringify(join(packageRoot, 'src', path));
+    const file = join(home.path, 'warning.mjs');
+    writeFileSync(
+      file,
+      `import { Output } from ${outputModule};
+      import { RunProgress } from ${moduleOf('cli/views/run-progress.ts')};
+      const progress = new RunProgress(new Output({ format: 'table', color: 'never', isQuiet: false }, process));
+      const write = process.stderr.write.bind(process.stderr);
+      process.stderr.write = (text, ...rest) => {
+        if (text.includes('others write')) void progress.onEnd('done').then(() => process.exit());
+        return write(text, ...rest);
+      };
+      progress.onStart({ kind: 'bench', testbed: { kind: 'running', view: { store: 'sqlite' } }, steps: [] });
+      setInterval(() => progress.onEvent({ kind: 'warning', text: 'others write' }), 50);
+      setTimeout(() => process.exit(1), 60_000);`,
+    );
+    expect(onTerminal(`"${NODE}" "${file}"`)).toMatch(/› warning: others write/);
+  });
+
   test('do not hold back a message or the cursor if the command exits during one', (ctx) => {
     needs(ctx, 'a terminal of `script -c`');
     const exiting = join(home.path, 'exiting.mjs');
