@@ -76,6 +76,12 @@ export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<
   }
 }
 
+/** The same for a change by the user. Without a benchmark, a command for a remote cluster creates no file. */
+export function withLockForChange<T>(cluster: Cluster, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  if (cluster.target === 'remote' && readBackup(cluster) === null) return work();
+  return withSettingsLock(cluster, work, signal);
+}
+
 /** `--leader` may name a cluster that has a state file here. */
 function holderOf(cluster: Cluster): Cluster {
   if (cluster.target !== 'remote') return cluster;

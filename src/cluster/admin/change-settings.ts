@@ -20,7 +20,7 @@ import { rethrowWithHint } from '../inspect/liveness.ts';
 import { decodeLinks, encodeLinks, type Settings, settingsWith, withLinks } from '../spec/runtime-settings.ts';
 import { specDelays } from '../spec/spec.ts';
 import { type ClusterState, idsIn, loadState, type NodeAddress, type SettingsBackup, withLeader } from '../state/state-file.ts';
-import { benchmarkPid, updateBackup, withSettingsLock } from './backup-store.ts';
+import { benchmarkPid, updateBackup, withLockForChange } from './backup-store.ts';
 import { changeState } from './change-state.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
@@ -62,7 +62,7 @@ export async function changeQuorum(
     await changeState(cluster, { signal }, (state) => ({ ...state, spec: { ...state.spec, quorum } }));
     return answer;
   };
-  return withSettingsLock(cluster, change, signal).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
+  return withLockForChange(cluster, change, signal).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
 }
 
 /**
@@ -86,14 +86,14 @@ export async function promote(
   });
   if (request.dry_run) return { response, warning: null };
   const { quorum } = request;
-  if (quorum !== undefined) await withSettingsLock(cluster, () => updateBackup(cluster, () => ({ quorum })));
+  if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, () => ({ quorum })));
   if (cluster.target === 'remote') return { response, warning: null };
   const failure = await changeState(cluster, { signal }, (state) =>
     withLeader({ ...state, spec: { ...state.spec, quorum: quorum ?? state.spec.quorum } }, response.node),
   );
   // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
   if (!isDatabase(cluster.spec.store)) {
-    await withSettingsLock(cluster, async () => {
+    await withLockForChange(cluster, async () => {
       if (benchmarkPid(cluster) === null) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
     });
   }
@@ -109,7 +109,7 @@ export function changeNetwork({ cluster, client, node: leader, signal }: ChangeT
     await sendToFollowers(cluster, leader, (id) => requestForFollower(id, request, answer));
     return { answer, warning: warningOf('nodes that are started again will have the old network', failure) };
   };
-  return withSettingsLock(cluster, change, signal);
+  return withLockForChange(cluster, change, signal);
 }
 
 /** Changes the network at each follower that responds, because one of them may lead next. */
