@@ -30,7 +30,6 @@ import { createRequire } from 'node:module';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import bootstrap from '../bin/bootstrap/system.cjs';
 import { PROGRAMS } from '../bin/programs.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -68,6 +67,8 @@ async function build() {
   // An installed package has a build, and no sources.
   if (!existsSync(join(root, 'src', 'cli'))) return;
   if (!existsSync(join(root, 'node_modules', 'rolldown'))) {
+    // The context of the image lacks this file.
+    const { default: bootstrap } = await import('../bin/bootstrap/system.cjs');
     process.stderr.write(
       `kvctl cannot be built, because the packages for development are missing: run \`${bootstrap.system.typedNpm} ci --include=dev\`\n`,
     );
