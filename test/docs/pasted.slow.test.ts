@@ -17,7 +17,9 @@ import { requireOrSkip } from '../support/require.ts';
 import { SHELL_GUARDS } from './guarded-shell.ts';
 
 /** Note how they were called instead of doing anything, each at one stroke, because some run at the same time. */
-const PROGRAMS = ['kvctl', 'npm', 'npx', 'kubectl', 'docker', 'curl', 'jq', 'sudo', 'zcat'];
+const PROGRAMS = ['kvctl', 'npm', 'npx', 'kubectl', 'docker', 'curl', 'jq', 'sudo', 'zcat', 'psql'];
+/** The variables of `kvctl env` that the manual uses. */
+const URLS = { DATABASE_URL: 'url', N1_DATABASE_URL: 'url', N2_DATABASE_URL: 'url' };
 const NOTE = `#!/bin/sh
 printf '%s\\0' "\${0##*/}" "$@" '
 ' >>"$CALLS"
@@ -38,7 +40,16 @@ afterAll(() => rmSync(home, { recursive: true, force: true }));
 async function paste(shell: readonly string[], text: string, timeoutMs = 30_000): Promise<{ wrong: string[]; called: string[][] }> {
   writeFileSync(calls, '');
   const [file = '', ...args] = shell;
-  const env = { HOME: home, TMPDIR: home, PATH: `${join(home, 'bin')}:/usr/bin:/bin`, CALLS: calls, TOKEN: 'token', PS1: '', PS2: '' };
+  const env = {
+    ...URLS,
+    HOME: home,
+    TMPDIR: home,
+    PATH: `${join(home, 'bin')}:/usr/bin:/bin`,
+    CALLS: calls,
+    TOKEN: 'token',
+    PS1: '',
+    PS2: '',
+  };
   // Some commands are left in the background, and their calls are noted before the shell ends.
   // Without job control they stay in the shell's process group, so the timeout ends them, too.
   const input = `set +m; ${SHELL_GUARDS}\n${text}\nwait\n`;
