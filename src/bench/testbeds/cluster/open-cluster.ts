@@ -137,11 +137,17 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
   return [...failures, ...cleanupErrors];
 }
 
+/** If no node leads any more, the request goes to the last leader, whose error says what has happened to it. */
 function atLeaderOf(opened: Cluster, query?: LeaderQuery): AtLeader {
+  let lastLeader: NodeAddress | null = null;
   return (work) =>
     retryUntilLeading(async () => {
       const cluster = reload(opened);
-      const leader = await requireOpenLeader(cluster, query);
+      const leader = await requireOpenLeader(cluster, query).catch((error: unknown) => {
+        if (lastLeader === null || !(error instanceof KvctlError)) throw error;
+        return lastLeader;
+      });
+      lastLeader = leader;
       const client = new KvClient(accessTo(cluster));
       return work({ cluster, client, leader }).finally(() => client.close());
     });
