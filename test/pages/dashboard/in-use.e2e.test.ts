@@ -20,8 +20,8 @@ import type { NetworkResponse } from '../../../src/store/api/api.ts';
 import { succeed } from '../../cli/here.ts';
 import { MEASURED, type Ran } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
-import { homeOfTest } from '../home-per-test.ts';
-import { Writer } from './writer.ts';
+import { homeOfTest } from '../../e2e/home-per-test.ts';
+import { Writer } from '../../e2e/in-use/writer.ts';
 
 const FIRST_SEED = Number(process.env['KVCTL_SEED'] ?? 1);
 const SEEDS = Array.from({ length: Number(process.env['KVCTL_ROUNDS'] ?? 4) }, (_, index) => FIRST_SEED + index);
