@@ -12,7 +12,7 @@
 import { resolve } from 'node:path';
 import { environmentOf } from '../io/installation.ts';
 import type { ProgressOutput, ProgressText } from '../io/progress.ts';
-import { mappingRemarks, readMapping } from '../labs/api/mapping-file.ts';
+import { readMapping } from '../labs/api/mapping-file.ts';
 import { describeMapping } from '../labs/api/recognise-api.ts';
 import { type CallOptions, describesFollowers, givenCalls, type KnownCalls, learnCalls, textsIn } from '../labs/api/resolve-mapping.ts';
 import { lackingIn } from '../labs/compose/services.ts';
@@ -214,15 +214,13 @@ export async function withSubmission<T>(
 export async function gradeServers(servers: ExaminedServers, options: GradeOptions, run: GradingRun): Promise<GradeReport> {
   const { name, addresses, control, ...known } = servers;
   const startMs = performance.now();
-  const api = await detectApi(run.out, async () => {
-    const given = await givenCalls(options, run.signal);
-    return learnCalls(servers, given, [], run.signal);
-  });
+  const given = await givenCalls(options, run.signal);
+  const api = await detectApi(run.out, () => learnCalls(servers, given, [], run.signal));
   const withApi = { ...known, ...api, timeoutMs: options.timeout };
   const locallyReadable = await findLocallyReadableFollowers({ ...withApi, control }, null, run);
   const subject = new SystemUnderTest({ ...withApi, ...locallyReadable }, control, run.signal);
   const results = await runChecks(subject, options.checks, run.out);
-  const report = reportOf(results, subject, { name, addresses, environment: environmentOf(), settings: mappingRemarks(options.mapping) });
+  const report = reportOf(results, subject, { name, addresses, environment: environmentOf(), settings: given.remarks });
   return { ...report, seconds: inSeconds(performance.now() - startMs) };
 }
 

@@ -9,9 +9,9 @@ import { KvctlError } from '../lib/errors.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
 import type { Ms } from '../lib/units.ts';
 import { Api, NOT_READY, type Reply } from './api/client.ts';
-import { askFor, mappingRemarks } from './api/mapping-file.ts';
+import { askFor } from './api/mapping-file.ts';
 import { type CallOptions, givenCalls, type KnownCalls, learnCalls, textsIn } from './api/resolve-mapping.ts';
-import { type DelaySettings, MS_OF, type Variables } from './compose/settings.ts';
+import { type DelaySettings, MS_OF, type Variables, withBounds } from './compose/settings.ts';
 import { lastOutput, runCommand } from './control.ts';
 import { rewordForAuthor } from './grading-error.ts';
 import type { LabServers, RunningServers } from './servers.ts';
@@ -123,8 +123,9 @@ async function setDelays(starter: LeaderStarter, settings: DelaySettings | null,
   const [min, max] = settings.range ?? [];
   const own = min === undefined || max === undefined ? null : uniform(MS_OF[unit] * min, MS_OF[unit] * max);
   const delay = wanted ?? ASSIGNED_DELAY;
-  const accepted = await starter.firstAccepted([variablesFor(settings, delay, MS_OF[unit]), {}]);
-  if (accepted === 0) return { delay, variables: [settings.min, settings.max], remarks: [] };
+  const variables = variablesFor(settings, delay, MS_OF[unit]);
+  const accepted = await starter.firstAccepted([variables, {}]);
+  if (accepted === 0) return { delay, variables: Object.keys(variables), remarks: [] };
   return { delay: own, variables: [], remarks: [...starter.refusals] };
 }
 
@@ -132,9 +133,9 @@ function uniform(min: Ms, max: Ms): DelayRange {
   return { kind: 'uniform', min, max };
 }
 
-function variablesFor({ min, max }: DelaySettings, delay: DelayRange, unitMs: number): Variables {
+function variablesFor(settings: DelaySettings, delay: DelayRange, unitMs: number): Variables {
   const [least, most] = delay.kind === 'uniform' ? [delay.min, delay.max] : [delay.value, delay.value];
-  return { [min]: `${least / unitMs}`, [max]: `${most / unitMs}` };
+  return withBounds(settings, least / unitMs, most / unitMs);
 }
 
 /** How the quorum of servers that already run is known or set. */
@@ -162,7 +163,7 @@ export async function openLab(running: RunningServers, { quorum, command }: Quor
     longestDelayMs: options.delay === null ? 0 : quantileOf(options.delay, 1),
     setWith: { quorum: command === null ? null : '--quorum-cmd', delays: [] },
     isQuorumAssumed: false,
-    remarks: mappingRemarks(options.mapping),
+    remarks: given.remarks,
     leaderLog: async () => '',
     setQuorum: async (wanted) => {
       if (command !== null) return setByCommand(command.replaceAll('{quorum}', `${wanted}`), servers, options.signal);

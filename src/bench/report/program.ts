@@ -25,7 +25,7 @@ export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
   }
   if (showsNoEffect(lab, rows)) {
     const means = rows.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
-    const text = `A write takes ${msRange(means)}, and ${visible(lab.set_with?.quorum ?? '')} shows no effect on that.`;
+    const text = `A write takes ${msRange(means)}, and ${visible(lab.set_with?.quorum ?? '')} shows no clear effect on that.`;
     return { text, reason: [...noEffectText(lab), ...differences, ...missing].join(' ') };
   }
   const curve = labCurveOf(lab, sweep);

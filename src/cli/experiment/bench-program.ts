@@ -74,7 +74,12 @@ export async function planProgram({ signal }: Context, program: Program, options
   const { plan: found, fileSettings: file } = await read(signal);
   const { leader, followers, unlisted } = found.nodes;
   const names = (followers.length > 0 ? followers : unlisted).map(({ name }) => name);
-  if (found.settings.quorum === null && options.quorums?.length !== 1) throw missingParts(found.findings);
+  if (found.settings.quorum === null && options.quorums?.length !== 1) {
+    const isFixed = found.findings.mapping?.parts.quorum === null;
+    throw isFixed
+      ? usage('the mapping says that the quorum is fixed: give its value, for example --quorums 3')
+      : missingParts(found.findings);
+  }
   const quorums = chosenQuorums(options.quorums, names.length);
   const name = basename(resolve(program.root));
   const expected = delay ?? (found.settings.delay === null ? null : ASSIGNED_DELAY);

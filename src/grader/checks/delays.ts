@@ -118,12 +118,8 @@ export const DELAY_RANGE: Check = {
     if (delay === null) {
       if (subject.target.hasComposeFile === true && subject.target.variables?.length === 0)
         return unknown('Not tested: kvctl sets the delays together with the write quorum, which it could not set.');
-      const advice =
-        subject.target.hasComposeFile === true
-          ? "add the variables that set the least and the greatest delay to the leader's `environment` in the Compose file, " +
-            'like MIN_DELAY and MAX_DELAY'
-          : 'name the delays that your servers simulate, for example --delay 0-100';
-      return unknown(`Not tested: ${advice}.`);
+      if (subject.target.hasComposeFile === true) return unknown(`Not tested: kvctl could not set the delays. ${askFor('delay')}`);
+      return unknown('Not tested: name the delays that your servers simulate, for example --delay 0-100.');
     }
     const { diagnosis } = await context.timing();
     const writes = await writesForRange(context, delay);
@@ -143,7 +139,7 @@ export const DELAY_RANGE: Check = {
     if (range.kind === 'other' && delayInOtherUnit !== null && mayBeRange(writes, delayInOtherUnit, subject.pace.overheadMs)) {
       return unknown(
         `Not tested: whether ${variables.slice(1).join(' and ')} are seconds or milliseconds is not specified, ` +
-          'and the measured times fit the unit that this run did not take them for. Say it in their names, like MAX_DELAY_MS.',
+          `and the measured times fit the unit that this run did not take them for. ${askFor('delay.unit')}`,
         figures,
       );
     }

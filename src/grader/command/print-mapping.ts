@@ -28,7 +28,7 @@ export async function printServersMapping(context: Context, servers: RunningServ
   return printDraft(context, detection, (detected) => callsDraft(detected ?? given.calls ?? {}, []));
 }
 
-/** Prints the draft even if the detection fails. An error that no mapping solves, such as a failed build, keeps its exit code. */
+/** Prints the draft even if the detection fails. The exit code is then that of the error, so that a script does not use the draft. */
 async function printDraft(
   { out, signal }: Context,
   detection: Promise<{ readonly mapping: Mapping }>,
@@ -44,6 +44,6 @@ async function printDraft(
     const isForMapping = error.detail.is_unrecognised === true;
     print(draftOf(null));
     out.warn(`the draft is incomplete: ${isForMapping ? withoutAdvice(error) : error.message}`);
-    return isForMapping ? EXIT.ok : error.exitCode;
+    return error.exitCode;
   }
 }

@@ -126,7 +126,10 @@ export function preparationOf(row: RequestRow, before: RequestRow | undefined): 
 export function curlOf(row: Pick<RequestRow, 'method' | 'url' | 'body' | 'content_type' | 'headers'>): string {
   const { method, url, body, content_type: contentType, headers = {} } = row;
   const [, characters] = CUT.exec(body ?? '') ?? [];
-  if (characters !== undefined) return `echo 'a ${method} to ${visible(new URL(url).pathname)} with a body of ${characters} characters'`;
+  if (characters !== undefined) {
+    const text = `a ${method} to ${new URL(url).pathname} with a body of ${characters} characters`;
+    return `echo ${shellWord(visible(text))}`;
+  }
   const words = ['curl', ...(method === 'GET' ? [] : ['-X', method]), url];
   for (const [name, value] of Object.entries(headers)) words.push('-H', `${name}: ${value}`);
   if (body !== null) words.push('-H', `content-type: ${contentType}`, '-d', body);

@@ -27,6 +27,7 @@ export interface ComposeNames {
   readonly followers?: readonly string[];
   /** Null if no variable sets the quorum. */
   readonly quorum?: string | null;
+  /** `min` and `max` are the same variable if it holds a range, like `0-1000`. */
   readonly delay?: { readonly min: string; readonly max: string; readonly unit?: 'ms' | 's' };
 }
 
@@ -104,7 +105,7 @@ export function callsIn(parts: MappingParts): Partial<Mapping> {
 }
 
 /** Returns the sentence that asks the author of a submission for a part. */
-export function askFor(part: keyof ComposeNames): string {
+export function askFor(part: keyof ComposeNames | 'delay.unit'): string {
   return `Set \`${part}\` in ${MAPPING_FILE}; \`kvctl check --print-mapping\` prints a draft.`;
 }
 
@@ -156,8 +157,7 @@ function* droppedFields(data: unknown, path: Path): Iterable<Mistake> {
 
 function* repeatedNames({ leader, followers = [], quorum, delay }: ComposeNames): Iterable<Mistake> {
   if (leader !== undefined && followers.includes(leader)) yield [['followers'], `${leader} is the leader`];
-  if (delay !== undefined && new Set([quorum, delay.min, delay.max]).size < 3)
-    yield [['delay'], 'the quorum and the two bounds need a variable each'];
+  if (quorum && [delay?.min, delay?.max].includes(quorum)) yield [['delay'], `${quorum} is the variable of the quorum`];
 }
 
 /** Finds placeholders that are missing or in a wrong place, which the schema cannot express. */
@@ -168,6 +168,7 @@ function* misplaced(parsed: MappingParts): Iterable<Mistake> {
     const given = (['path', 'query', 'body'] as const).flatMap((part) => placeholdersIn(each[part]).map((found) => ({ part, found })));
     for (const { part, found } of given)
       if (!IN_REQUESTS.includes(found)) yield [[name, part], `expected {key} or {value}, got {${found}}`];
+    for (const { part, found } of given) if (found === 'value' && name !== 'write') yield [[name, part], 'only a write can send {value}'];
     for (const found of placeholdersIn(each.headers).filter((found) => IN_REQUESTS.includes(found)))
       yield [[name, 'headers'], `{${found}} is not replaced in a header: use it in the path, the query or the body`];
     // A read that returns all keys at once does not need a key in its request.

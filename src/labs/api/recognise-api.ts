@@ -27,15 +27,18 @@ const READ_PATHS = ['/read', '/get', '/kv', '/store', '/data', '/keys', '/key', 
 const DUMP_PATHS = ['/dump', '/get_all', '/all', '/data', '/store', '/kv', '/keys', '/status', '/state'];
 const PREFIXES = ['', '/api', '/api/v1', '/leader', '/client'];
 const USUAL_PATHS = [...PREFIXES.flatMap((prefix) => WRITE_PATHS.map((each) => prefix + each)), ''];
-const BODIES: readonly Template[] = [
-  { key: '{key}', value: '{value}' },
-  { k: '{key}', v: '{value}' },
-  { id: '{key}', value: '{value}' },
-  { key: '{key}', data: '{value}' },
-  { key: '{key}', val: '{value}' },
-];
-/** The same members, and the value alone, for a key in the path. */
-const KEYED_BODIES: readonly Template[] = [{ value: '{value}' }, '{value}', { v: '{value}' }, { data: '{value}' }, { val: '{value}' }];
+/** The members of a body for the key and the value. */
+const MEMBERS = [
+  ['key', 'value'],
+  ['k', 'v'],
+  ['id', 'value'],
+  ['key', 'data'],
+  ['key', 'val'],
+] as const;
+const BODIES: readonly Template[] = MEMBERS.map(([key, value]) => ({ [key]: '{key}', [value]: '{value}' }));
+const VALUE_BODIES: readonly Template[] = [...new Set(MEMBERS.map(([, value]) => value))].map((value) => ({ [value]: '{value}' }));
+/** For a key in the path. The value alone is the second most usual body. */
+const KEYED_BODIES = VALUE_BODIES.toSpliced(1, 0, '{value}');
 /** Time limit of a write, in ms. It may wait for the delays of all followers. */
 const WRITE_TIMEOUT_MS = 15_000;
 const READ_TIMEOUT_MS = 5_000;

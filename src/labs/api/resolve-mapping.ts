@@ -1,11 +1,11 @@
 /** Finds out how the HTTP API of running servers is called: from a mapping file, or by trying. */
-import { KvctlError } from '../../lib/errors.ts';
+import { list } from '../../lib/text.ts';
 import type { Mapping } from '../../store/api/labs/dialect.ts';
 import type { LabNode, LabServers } from '../servers.ts';
 import { filesIn, sourcesIn, textsOf } from '../source-files.ts';
 import type { SourceFile } from '../submission/source-settings.ts';
 import { withFollowerReads } from './follower-reads.ts';
-import { callsIn, readMapping } from './mapping-file.ts';
+import { callsIn, mappingRemarks, readMapping } from './mapping-file.ts';
 import { recogniseApi } from './recognise-api.ts';
 import { pathsIn } from './source-paths.ts';
 import { verifyMapping } from './verify-api.ts';
@@ -29,14 +29,17 @@ interface GivenCalls {
   readonly timeout: number;
 }
 
-/** Reads the mapping file of servers that already run. Throws `usage` if it has parts that need a Compose file. */
-export async function givenCalls({ mapping: file, timeout }: CallOptions, signal: AbortSignal): Promise<GivenCalls> {
-  if (file === undefined) return { timeout };
+/** Reads the mapping file of servers that already run. The remarks are for the report. */
+export async function givenCalls(
+  { mapping: file, timeout }: CallOptions,
+  signal: AbortSignal,
+): Promise<GivenCalls & { readonly remarks: readonly string[] }> {
+  if (file === undefined) return { timeout, remarks: [] };
   const { parts } = await readMapping(file, signal);
   const calls = callsIn(parts);
   const unused = Object.keys(parts).filter((name) => !(name in calls));
-  if (unused.length === 0) return { calls, timeout };
-  throw new KvctlError('usage', `${file}: ${unused.join(', ')} cannot be used with --leader URL, where no Compose file is run`);
+  const notes = unused.length === 0 ? [] : [`Without a Compose file, kvctl did not use its ${list(unused)}.`];
+  return { calls, timeout, remarks: [...mappingRemarks(file), ...notes] };
 }
 
 /** The same as `resolveApi`, and what the servers answer for keys without a value. */

@@ -23,7 +23,10 @@ export interface ComposeSettings {
 
 export interface DelaySettings {
   readonly min: string;
+  /** The same as `min` if one variable holds a range. */
   readonly max: string;
+  /** The text between the bounds of such a range in the file. */
+  readonly separator?: string;
   /** The unit, if the names or values tell it; null if it has to be measured. */
   readonly unit: Unit | null;
   /** The file sets them to these values, in that unit; null if it does not set both. */
@@ -38,6 +41,8 @@ const DELAY = /(DELAY|LATENCY|(^|_)LAG)(_|$)/i;
 const OTHER_DELAY = /BACKOFF|RETRY|RETRIES|TIMEOUT|CONNECT|ELECTION|HEARTBEAT|START|SHUTDOWN|READ|POLL/i;
 /** A greater number must be milliseconds, because replicas are not delayed by that many seconds. */
 const MAX_SECONDS = 20;
+/** Two bounds in one variable, like `0-1000` or `0.1,0.5`. */
+export const RANGE = /^(\d+(?:\.\d+)?)( ?(?:[-,: ]|\.\.) ?)(\d+(?:\.\d+)?)$/;
 
 /**
  * Returns the leader's settings. `service` is the leader's, and `sources` are the variables that the submission's sources
@@ -47,8 +52,7 @@ export function settingsOf(service: unknown, sources: readonly SourceVariable[],
   const own = variablesOf(asMapping(service));
   const given = new Map(sources.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])));
   const environment = new Map([...given, ...own]);
-  const mapped = [named.quorum ?? [], named.delay?.min ?? [], named.delay?.max ?? []].flat();
-  const certain = [...mapped, ...own.keys(), ...sources.filter(({ isCertain }) => isCertain).map(({ name }) => name)];
+  const certain = [...variablesIn(named), ...own.keys(), ...sources.filter(({ isCertain }) => isCertain).map(({ name }) => name)];
   const all = [...new Set([...certain, ...sources.map(({ name }) => name)])];
   const isQuorum = (name: string) => /QUORUM/i.test(name) && !OTHER_QUORUM.test(name);
   // What is certain comes before what only may be read, however well its name fits.
@@ -60,16 +64,36 @@ export function settingsOf(service: unknown, sources: readonly SourceVariable[],
   const pair = named.delay ?? [certain, all].flatMap(delayPairs)[0];
   return {
     quorum: quorum === undefined ? null : { name: quorum, value: Number.isInteger(value) ? value : null },
-    delay:
-      pair === undefined
-        ? null
-        : {
-            ...pair,
-            unit: named.delay?.unit ?? unitOf(pair.max, environment.get(pair.max)),
-            range: rangeOf(environment.get(pair.min), environment.get(pair.max)),
-          },
+    delay: pair === undefined ? null : delaySettingsOf(pair, environment),
     guessed: [quorum, pair?.min, pair?.max].filter((name) => name !== undefined).filter((name) => !certain.includes(name)),
   };
+}
+
+/** Returns the variables that a mapping file names. */
+export function variablesIn({ quorum, delay }: ComposeNames): string[] {
+  return [...new Set([quorum ?? [], delay?.min ?? [], delay?.max ?? []].flat())];
+}
+
+function delaySettingsOf(names: NonNullable<ComposeNames['delay']>, environment: ReadonlyMap<string, string>): DelaySettings {
+  const { min, max, unit } = names;
+  const [least, most] = boundsIn(environment, names);
+  const separator = RANGE.exec(environment.get(min) ?? '')?.[2];
+  return { min, max, ...(separator && { separator }), unit: unit ?? unitOf(max, most), range: rangeOf(least, most) };
+}
+
+/** Returns the least and the greatest delay as these variables have them. */
+export function boundsIn(
+  environment: ReadonlyMap<string, string>,
+  { min, max }: Pick<DelaySettings, 'min' | 'max'>,
+): (string | undefined)[] {
+  if (min !== max) return [environment.get(min), environment.get(max)];
+  const [, least, , most] = RANGE.exec(environment.get(min) ?? '') ?? [];
+  return [least, most];
+}
+
+/** Returns the variables that set these bounds, which are in the program's unit. */
+export function withBounds({ min, max, separator = '-' }: DelaySettings, least: number, most: number): Variables {
+  return min === max ? { [min]: `${least}${separator}${most}` } : { [min]: `${least}`, [max]: `${most}` };
 }
 
 /** Returns the leader's variables with a whole number from 1 to the number of followers, except those that tell the nodes apart. */
@@ -89,7 +113,7 @@ export function withAssumedQuorum(
 ): ComposeSettings {
   const { quorum, delay, guessed } = settings;
   const programs = sources.filter(({ name }) => !/dockerfile|\.env$/i.test(name));
-  const isRead = (name: string) => programs.some(({ text }) => mentions(text, name));
+  const isRead = (name: string) => programs.some(({ text }) => mentions(text.toUpperCase(), name.toUpperCase()));
   const isDelay = (name: string) => DELAY.test(inWords(name)) || name === delay?.min || name === delay?.max;
   // WAIT_FOR may count followers, unlike QUORUM_WAIT.
   const isOther = (name: string) => OTHER_QUORUM.test(inWords(name).replace(/WAIT(?=_)/i, '')) || unitOf(name, undefined) !== null;
@@ -100,8 +124,8 @@ export function withAssumedQuorum(
 }
 
 /** Returns true if the text has the name, or both its prefix and the rest, as in `env['KV_' + name]`. */
-function mentions(text: string, name: string): boolean {
-  const has = (word: string) => new RegExp(`\\b${RegExp.escape(word)}\\b`, 'i').test(text);
+export function mentions(text: string, name: string): boolean {
+  const has = (word: string) => new RegExp(`\\b${RegExp.escape(word)}\\b`).test(text);
   const end = name.indexOf('_') + 1;
   return has(name) || (end > 0 && has(name.slice(0, end)) && has(name.slice(end)));
 }

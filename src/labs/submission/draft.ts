@@ -1,5 +1,8 @@
-/** Writes the draft of a mapping file. What was not found is commented out, so every draft is a valid file. Pure. */
-import { visible } from '../../lib/text.ts';
+/**
+ * Writes the draft of a mapping file. Pure.
+ *
+ * What was not found or only assumed is commented out, so every draft is a valid file, and saving it does not turn a guess into a fact.
+ */
 import type { Mapping } from '../../store/api/labs/dialect.ts';
 import { type MappingParts, mappingText } from '../api/mapping-file.ts';
 import { candidatesText, type Findings } from './findings.ts';
@@ -26,26 +29,34 @@ function rolesDraft({ nodes, mapping, candidates }: Findings): string {
   if (!nodes.ok) return toComplete({ leader: 'SERVICE', followers: candidates.services.slice(1) }, candidates.services);
   const { leader, leaderAssumedFrom } = nodes.value;
   const followers = mapping?.parts.followers;
-  const note =
-    leaderAssumedFrom === undefined ? '' : `# Assumed from ${visible(leaderAssumedFrom)}; ${candidatesText(candidates.services)}\n`;
-  return note + mappingText({ leader: leader.service, ...(followers && { followers }) });
+  const named = { leader: leader.service };
+  const leaderText = leaderAssumedFrom === undefined ? mappingText(named) : toConfirm(named, candidates.services);
+  return leaderText + (followers === undefined ? '' : mappingText({ followers }));
 }
 
 function quorumDraft({ settings: { quorum, guessed }, mapping, candidates }: Findings): string {
   if (mapping?.parts.quorum === null) return mappingText({ quorum: null });
-  if (quorum === null) return toComplete({ quorum: 'VARIABLE' }, candidates.quorum);
-  const note = guessed.includes(quorum.name) ? `# Assumed; ${candidatesText(candidates.quorum)}\n` : '';
-  return note + mappingText({ quorum: quorum.name });
+  if (quorum === null) return toComplete({ quorum: 'VARIABLE' }, candidates.quorum, 'Write null if the quorum is fixed in the program.');
+  const named = { quorum: quorum.name };
+  return guessed.includes(quorum.name) ? toConfirm(named, candidates.quorum) : mappingText(named);
 }
 
 function delayDraft({ settings: { delay, guessed }, candidates }: Findings): string {
-  if (delay === null) return toComplete({ delay: { min: 'VARIABLE', max: 'VARIABLE', unit: 'ms' } }, candidates.delay);
+  const hint = 'A variable with a range, like 0-1000, is both min and max.';
+  if (delay === null) return toComplete({ delay: { min: 'VARIABLE', max: 'VARIABLE', unit: 'ms' } }, candidates.delay, hint);
   const { min, max, unit } = delay;
-  const note = guessed.includes(max) ? `# Assumed; ${candidatesText(candidates.delay)}\n` : '';
-  return note + mappingText({ delay: { min, max, ...(unit && { unit }) } });
+  const named = { delay: { min, max, ...(unit && { unit }) } };
+  return guessed.includes(max) ? toConfirm(named, candidates.delay) : mappingText(named);
 }
 
-function toComplete(example: MappingParts, candidates: readonly string[]): string {
-  const lines = mappingText(example).replace(/^(?=.)/gm, '# ');
-  return `## Not detected: uncomment and correct the next lines.\n## ${candidatesText(candidates)}\n${lines}`;
+function toComplete(example: MappingParts, candidates: readonly string[], ...hints: readonly string[]): string {
+  return commentedOut(['Not detected: uncomment and correct the next lines.', ...hints, candidatesText(candidates)], example);
+}
+
+function toConfirm(assumed: MappingParts, candidates: readonly string[]): string {
+  return commentedOut(['Assumed: uncomment to confirm or correct it.', candidatesText(candidates)], assumed);
+}
+
+function commentedOut(notes: readonly string[], parts: MappingParts): string {
+  return notes.map((note) => `## ${note}\n`).join('') + mappingText(parts).replace(/^(?=.)/gm, '# ');
 }

@@ -1,7 +1,7 @@
 /** The write quorum and the delays with which a submission runs if kvctl changes nothing. Pure. */
 import type { Distribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type ComposeSettings, type DelaySettings, MS_OF, type Variables } from '../compose/settings.ts';
+import { boundsIn, type ComposeSettings, type DelaySettings, MS_OF, type Variables } from '../compose/settings.ts';
 
 /** The delays of a lab's program: each is between two bounds. */
 export type DelayRange = Extract<Distribution, { kind: 'uniform' | 'constant' }>;
@@ -23,18 +23,18 @@ export function fileSettingsOf({ quorum, delay }: ComposeSettings, environment: 
   const given = (...names: readonly (string | undefined)[]): Variables =>
     Object.fromEntries(names.flatMap((name) => [...environment].filter(([each, value]) => each === name && value !== '')));
   const [quorumVariables, delayVariables] = [given(quorum?.name), given(delay?.min, delay?.max)];
-  const longest = Number(delayVariables[delay?.max ?? ''] ?? delay?.range?.[1]);
+  const [least, most] = delay === null ? [] : boundsIn(new Map(Object.entries(delayVariables)), delay);
+  const longest = Number(most ?? delay?.range?.[1]);
   return {
     quorum: quorum !== null && quorum.name in quorumVariables ? quorum.value : null,
-    delay: delay === null ? null : rangeOf(delay, delayVariables),
+    delay: delay === null ? null : rangeOf(delay, Number(least), Number(most)),
     longestDelayMs: Number.isFinite(longest) && longest > 0 ? longest * MS_OF[delay?.unit ?? 's'] : 0,
     quorumVariables,
     delayVariables,
   };
 }
 
-function rangeOf({ min, max, unit }: DelaySettings, variables: Variables): DelayRange | null {
-  const [least, most] = [Number(variables[min]), Number(variables[max])];
+function rangeOf({ unit }: DelaySettings, least: number, most: number): DelayRange | null {
   if (unit === null || !(least >= 0 && most >= least && Number.isFinite(most))) return null;
   const unitMs = MS_OF[unit];
   return least === most ? { kind: 'constant', value: least * unitMs } : { kind: 'uniform', min: least * unitMs, max: most * unitMs };

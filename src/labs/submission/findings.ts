@@ -6,7 +6,16 @@ import { list, shellWord, visible } from '../../lib/text.ts';
 import { MAPPING_FILE, type MappingFile, mappingRemarks } from '../api/mapping-file.ts';
 import { asMapping, type YamlMapping } from '../compose/sandbox.ts';
 import { type ComposeNodes, FOLLOWERS_VARIABLE } from '../compose/services.ts';
-import { type ComposeSettings, quorumCandidates, settingsOf, variablesOf, withAssumedQuorum } from '../compose/settings.ts';
+import {
+  type ComposeSettings,
+  mentions,
+  quorumCandidates,
+  RANGE,
+  settingsOf,
+  variablesIn,
+  variablesOf,
+  withAssumedQuorum,
+} from '../compose/settings.ts';
 import { advised } from '../grading-error.ts';
 import { type SourceFile, variablesNamed } from './source-settings.ts';
 
@@ -16,6 +25,8 @@ export interface Findings {
   readonly mapping: MappingFile | null;
   readonly nodes: Result<ComposeNodes>;
   readonly settings: ComposeSettings;
+  /** Variables of the mapping file that are neither in the Compose file nor in the sources. */
+  readonly unknownVariables: readonly string[];
   /** Names of services, and variables as `NAME=value`. */
   readonly candidates: Readonly<Record<'services' | 'quorum' | 'delay', readonly string[]>>;
 }
@@ -34,13 +45,17 @@ export function findingsOf(
   const quorums = quorumCandidates(leader, followers);
   // FOLLOWER_COUNT=5 beside five followers is their number.
   const likely = quorums.filter(([name, value]) => !FOLLOWERS_VARIABLE.test(name) || Number(value) < followers.length);
-  const named = settingsOf(leader, variablesNamed(sources), mapping?.parts);
+  const ofSources = variablesNamed(sources);
+  const named = settingsOf(leader, ofSources, mapping?.parts);
   const settings = mapping?.parts.quorum === null ? named : withAssumedQuorum(named, likely, sources);
   const numbers = [...variablesOf(asMapping(leader))].filter(
-    ([name, value]) => /^\d+(\.\d+)?(m?s)?$/.test(value) && name !== settings.quorum?.name,
+    ([name, value]) => (/^\d+(\.\d+)?(m?s)?$/.test(value) || RANGE.test(value)) && name !== settings.quorum?.name,
   );
   const shown = (pair: readonly string[]) => pair.join('=');
-  return { ...known, settings, candidates: { services: Object.keys(services), quorum: quorums.map(shown), delay: numbers.map(shown) } };
+  const candidates = { services: Object.keys(services), quorum: quorums.map(shown), delay: numbers.map(shown) };
+  const declared = new Set([...Object.keys(merged.environment), ...ofSources.map(({ name }) => name)]);
+  const isUnknown = (name: string) => !declared.has(name) && !sources.some(({ text }) => mentions(text, name));
+  return { ...known, settings, candidates, unknownVariables: variablesIn(mapping?.parts ?? {}).filter(isUnknown) };
 }
 
 /** Returns the sentences for a report that name the mapping file and the assumptions. */
@@ -66,13 +81,22 @@ interface Observed {
 /** Returns the error that names every part that is known to be missing. */
 export function missingParts(findings: Findings, observed: Observed = {}, detail: ErrorDetail = {}): KvctlError {
   const { directory, mapping, nodes, settings, candidates } = findings;
-  const noQuorum =
-    mapping?.parts.quorum === null ? 'fixed, so --quorums has to give it' : `unknown variable (${candidatesText(candidates.quorum)})`;
+  const lacksQuorum = settings.quorum === null && mapping?.parts.quorum !== null;
+  const whyUnknown = (names: readonly (string | undefined)[], others: readonly string[]) => {
+    const unknown = findings.unknownVariables.filter((name) => names.includes(name));
+    if (unknown.length === 0) return undefined;
+    return `the mapping names ${list(unknown)}, which the submission does not have (${candidatesText(others)})`;
+  };
   const reasons = {
     roles: nodes.ok ? observed.roles : nodes.message,
     API: observed.api,
-    quorum: settings.quorum === null ? noQuorum : undefined,
-    delays: settings.delay === null ? `unknown variables (${candidatesText(candidates.delay)})` : undefined,
+    quorum: lacksQuorum
+      ? `unknown variable (${candidatesText(candidates.quorum)})`
+      : whyUnknown([settings.quorum?.name], candidates.quorum),
+    delays:
+      settings.delay === null
+        ? `unknown variables (${candidatesText(candidates.delay)})`
+        : whyUnknown([settings.delay.min, settings.delay.max], candidates.delay),
   };
   const missing = Object.entries(reasons).filter(([, reason]) => reason !== undefined);
   const lines = [

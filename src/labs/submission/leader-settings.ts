@@ -11,7 +11,7 @@ import { percentile } from '../../lib/quantile.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Mapping } from '../../store/api/labs/dialect.ts';
 import { Api } from '../api/client.ts';
-import { MS_OF, type Unit, type Variables } from '../compose/settings.ts';
+import { type DelaySettings, MS_OF, type Unit, type Variables, withBounds } from '../compose/settings.ts';
 import { visibleDelay } from '../polling-intervals.ts';
 import type { LabNode, LabServers, NodeControl } from '../servers.ts';
 import { LeaderStarter, type Restartable, START_KEY, WRITE_MS } from './leader-starter.ts';
@@ -59,13 +59,14 @@ export async function leaderSettings(
     const settable = { ...known, control: ownControl, ownDelay, delay: ownDelay, variables: [quorum.name] };
     const choice = choices[set];
     if (choice === undefined) return settable;
-    const { min, max, maxMs } = choice;
+    const { maxMs } = choice;
+    const delayValues = variablesFor(choice);
     return {
       ...settable,
       delay: uniform(0, maxMs),
       delayInOtherUnit: delay?.unit === null ? uniform(0, choice.unit === 's' ? maxMs / 1000 : 1000 * maxMs) : null,
-      variables: [quorum.name, min, max],
-      delayValues: variablesFor(choice),
+      variables: [quorum.name, ...Object.keys(delayValues)],
+      delayValues,
       withLongerDelays: maxMs < MAX_DELAY_MS ? () => settingsWith(Math.min(MAX_DELAY_MS, LONGER * maxMs)) : null,
     };
   };
@@ -81,8 +82,8 @@ function delaysToTry(maxMs: Ms, unit: Unit): Ms[] {
   return unit === 's' && maxMs % 1000 !== 0 ? [maxMs, 1000 * Math.ceil(maxMs / 1000)] : [maxMs];
 }
 
-function variablesFor({ min, max, maxMs, unit }: { min: string; max: string; maxMs: Ms; unit: Unit }): Variables {
-  return { [min]: '0', [max]: `${maxMs / MS_OF[unit]}` };
+function variablesFor(choice: DelaySettings & { maxMs: Ms; unit: Unit }): Variables {
+  return withBounds(choice, 0, choice.maxMs / MS_OF[choice.unit]);
 }
 
 /** Returns a delay that is long enough to tell the followers apart, which takes longer ones if the servers or this machine are slow. */

@@ -4,7 +4,7 @@ import { ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
 import { Api, type Reply, shows } from '../api/client.ts';
 import { assignments } from '../api/exchange.ts';
-import type { DelaySettings, Unit, Variables } from '../compose/settings.ts';
+import { type DelaySettings, type Unit, type Variables, withBounds } from '../compose/settings.ts';
 import { failedStart } from '../grading-error.ts';
 import type { LabNode, LabServers } from '../servers.ts';
 import type { Submission } from './submission.ts';
@@ -57,8 +57,8 @@ export class LeaderStarter {
   }
 
   /** Returns the unit of the delays, which writes with a delay of 1 tell; null if they do not. */
-  async measureUnit({ min, max }: DelaySettings): Promise<Unit | null> {
-    if ((await this.firstAccepted([{ [min]: '1', [max]: '1' }])) === null) return null;
+  async measureUnit(settings: DelaySettings): Promise<Unit | null> {
+    if ((await this.firstAccepted([withBounds(settings, 1, 1)])) === null) return null;
     for (const [round, count] of UNIT_WRITES.entries()) {
       const took = await Promise.all(Array.from({ length: count }, (_, index) => this.#writeMs(`checkunit${round}n${index}`)));
       const successful = took.filter((ms) => ms !== null);

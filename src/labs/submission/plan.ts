@@ -94,6 +94,8 @@ export async function planSubmission(directory: string, options: SubmissionOptio
   const [file] = files;
   const { nodes, mapping, settings } = findings;
   if (!hasClearRoles(asMapping(resolved['services']), mapping?.parts ?? {})) throw missingParts(findings);
+  // A misspelt variable would set nothing, and the program would be blamed for it.
+  if (findings.unknownVariables.length > 0) throw missingParts(findings);
   if (!nodes.ok) throw new KvctlError('usage', `${file}: ${nodes.message}`);
   // Services that look like followers are started, too, even if the leader's variables do not name them.
   const { leader, followers, unlisted: possibleFollowers } = nodes.value;

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
+import { parseMapping } from '../../../src/labs/api/mapping-file.ts';
 import { findComposeNodes } from '../../../src/labs/compose/services.ts';
+import { settingsOf, variablesOf, withBounds } from '../../../src/labs/compose/settings.ts';
+import { composeDraft } from '../../../src/labs/submission/draft.ts';
+import { fileSettingsOf } from '../../../src/labs/submission/file-settings.ts';
 import { findingsOf } from '../../../src/labs/submission/findings.ts';
 
 test.for<readonly [environment: object, program: string, quorum: string | undefined]>([
@@ -14,4 +18,20 @@ test.for<readonly [environment: object, program: string, quorum: string | undefi
   ]);
   expect(settings.quorum?.name).toBe(quorum);
   expect(settings.guessed).toEqual(quorum === undefined ? [] : [quorum]);
+});
+
+test('a saved draft does not turn assumptions into facts', () => {
+  const node = { image: 'store', expose: [80], environment: { HEAD: 'n1', ACKS: 1 } };
+  const services = { n1: node, n2: node };
+  const known = { directory: '.', mapping: null, nodes: findComposeNodes(services) };
+  const draft = composeDraft(findingsOf(known, services, [{ name: 'app.js', text: 'env.ACKS' }]));
+  expect(draft).toMatch(/# leader: n1.*# quorum: ACKS/s);
+  expect(parseMapping(draft)).toEqual({ ok: true, value: {} });
+});
+
+test.for(['-', ', ', '..'])('a range with "%s" in one variable is read, and set in the same form', (separator) => {
+  const leader = { environment: { SPAN: `50${separator}800` } };
+  const settings = settingsOf(leader, [], { delay: { min: 'SPAN', max: 'SPAN' } });
+  expect(fileSettingsOf(settings, variablesOf(leader))).toMatchObject({ delay: { min: 50, max: 800 }, longestDelayMs: 800 });
+  expect(settings.delay && withBounds(settings.delay, 0, 150)).toEqual({ SPAN: `0${separator}150` });
 });

@@ -59,7 +59,7 @@ test.for([
   expect(JSON.parse(stdout).results.filter(isMarked)).toHaveLength(marked);
   const summary = readFileSync(join(home.path, 'run', 'summary.md'), 'utf8');
   expect(summary).toContain('kvctl requested quorums 0 and 1');
-  expect(summary.includes('shows no effect')).toBe(marked > 0);
+  expect(summary.includes('shows no clear effect')).toBe(marked > 0);
   if (marked > 0) expect(exitCode).toBe(5);
 });
 
