@@ -3,6 +3,7 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
+import { sleep } from '../../io/wait.ts';
 import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.ts';
 import { decodePlans, type Plans } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
@@ -14,6 +15,7 @@ import {
   diagnose,
   diagnoseConnecting,
   formatDiagnosis,
+  isOverdue,
   refinePlans,
   type SeenCluster,
   type SeenDamage,
@@ -31,6 +33,8 @@ const LOOK_MS = 3_000;
 const SHORT_LOOK_MS = 700;
 /** Time that the client waits longer than the node, in ms, so that the node's own answer arrives. */
 const GRACE_MS = 1_000;
+/** Longer than the pause between two attempts to connect a follower. */
+const RETRY_MS = 2_000;
 /** For this long after `docker compose up`, a silent container counts as slow and not as hung. */
 const SLOW_START_MS = 5 * 60_000;
 
@@ -52,9 +56,17 @@ export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, qu
   // Only the leader could report whether enough followers respond.
   if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
   const seen = await seenCluster(cluster, status);
-  const asked = { ...seen, quorum: quorum ?? seen.quorum };
+  const asked = await confirmOverdue(cluster, { ...seen, quorum: quorum ?? seen.quorum });
   const trouble = diagnose(asked) ?? diagnoseConnecting(asked);
   return trouble === null ? null : formatDiagnosis(asked, trouble, commandsFor(cluster));
+}
+
+/** A follower also seems overdue between the end of a long partition and the next attempt to connect it, so this looks again. */
+async function confirmOverdue(cluster: Cluster, seen: SeenCluster): Promise<SeenCluster> {
+  if (!seen.nodes.some(isOverdue) || diagnose(seen) === null) return seen;
+  await sleep(RETRY_MS);
+  const later = await clusterStatus(cluster);
+  return { ...seen, nodes: seen.nodes.map((node, index) => ({ ...node, connectingMs: later.nodes[index]?.connecting_ms })) };
 }
 
 /** Returns what helps if no node leads. */
@@ -126,6 +138,8 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
       isOutdated: row.is_outdated ?? false,
       isEmpty: row.is_empty ?? false,
       hasDiverged: row.has_diverged ?? false,
+      logPosition: row.log_position,
+      connectingMs: row.connecting_ms,
       ...(row.stuck && { repair: decodePlans(row.stuck.next) }),
       ...(damages[index] && { damage: damages[index] }),
     })),

@@ -78,9 +78,12 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly stuck?: NonNullable<NodeStatus['stuck']>;
   /** Present if the node runs, and its link is down although no partition separates it from the leader. */
   readonly is_connecting?: true;
-  /** These two are as in `NodeStatus`. */
+  /** With `is_connecting`: for how long. */
+  readonly connecting_ms?: number;
+  /** These three are as in `NodeStatus`. */
   readonly is_empty?: true;
   readonly has_diverged?: true;
+  readonly log_position?: number;
   /** Present if earlier data of a database's node were set aside: the directory of the newest copy. */
   readonly replaced_data?: string;
   readonly lag_ms: number | null;
@@ -137,9 +140,10 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       const fromOthers = isRemote && status === null && item.process === 'running' ? reportedByOthers(item.id, leader, reported) : {};
       const replaced = copyDirectories(cluster, item.id).at(-1);
       const isCut = cutFromLeader.includes(item.id) || cutFrom?.some((other) => other === leader?.node);
+      const isConnecting = status !== null && leader !== null && row.state === 'running' && row.link === 'down' && !isCut;
       return {
         ...row,
-        ...(row.state === 'running' && row.link === 'down' && !isCut && { is_connecting: true as const }),
+        ...(isConnecting && { is_connecting: true as const, connecting_ms: connectingMsOf(status, leader) }),
         ...(replaced !== undefined && { replaced_data: replaced }),
         ...fromOthers,
         is_replaced: isOld,
@@ -148,6 +152,11 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       };
     }),
   };
+}
+
+function connectingMsOf(follower: NodeStatus, leader: NodeStatus): number {
+  const link = leader.replicas.find(({ node }) => node === follower.node);
+  return link?.connecting_ms ?? Math.min(link?.silent_ms ?? leader.uptime_ms, follower.uptime_ms);
 }
 
 /** Returns what the nodes that respond report about one that kvctl cannot reach. */
@@ -304,6 +313,7 @@ function rowOf(
     ...(stuck && { stuck }),
     ...(status?.is_empty && { is_empty: true }),
     ...(status?.has_diverged && { has_diverged: true }),
+    ...(status?.log_position !== undefined && { log_position: status.log_position }),
     ...(status?.is_blocked && { is_blocked: true }),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,

@@ -19,6 +19,9 @@ import type { StoreName } from '../../store/api/store.ts';
  */
 export type NodeCondition = 'running' | 'connecting' | 'catching up' | 'stuck' | 'cut off' | 'paused' | 'stopped' | 'unreachable';
 
+/** After this time, a follower is no longer expected to connect by itself. */
+const CONNECT_MS = 30_000;
+
 /** What is known of a node, from outside and by its leader. */
 export interface NodeSignals {
   readonly process: 'running' | 'paused' | 'stopped' | 'elsewhere';
@@ -65,6 +68,10 @@ export interface SeenNode {
   readonly isEmpty?: boolean;
   /** True for a database's replica whose promotion would give up the writes of all other nodes. */
   readonly hasDiverged?: boolean;
+  /** Higher for the diverged replica with the longer log. */
+  readonly logPosition?: number | undefined;
+  /** How long it has been `connecting`. */
+  readonly connectingMs?: number | undefined;
   /** True if a partition keeps the node from others, and a `heal` that names it would be refused, or would not be enough. */
   readonly isCut?: boolean;
   /** Set if the node cannot run with its files, so that a plain restart does not help. */
@@ -165,8 +172,18 @@ export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, lastLeader, isStarting } = cluster;
   const seen = ignoringStuck(cluster);
   const diagnosis =
-    leader === null ? markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), lastLeader) : diagnoseQuorum(cluster, leader);
+    leader === null
+      ? markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), lastLeader)
+      : diagnoseQuorum(withOverdueUnreachable(cluster), leader);
   return diagnosis !== null && isStarting ? { ...diagnosis, plans: [[{ kind: 'status' }]] } : diagnosis;
+}
+
+export function isOverdue({ condition, connectingMs = 0 }: SeenNode): boolean {
+  return condition === 'connecting' && connectingMs >= CONNECT_MS;
+}
+
+function withOverdueUnreachable(cluster: SeenCluster): SeenCluster {
+  return { ...cluster, nodes: cluster.nodes.map((node) => (isOverdue(node) ? { ...node, condition: 'unreachable' } : node)) };
 }
 
 /** For a cluster that needs no repair. Returns null unless its quorum depends on followers that are connecting. */
@@ -262,7 +279,14 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   const haveAllDeclined = nodes.filter(isAvailable).every(({ candidacy, isEmpty }) => isEmpty || candidacy?.kind === 'impossible');
   if (promotionSteps[0]?.kind === 'ask' && haveAllDeclined && returning.length > 0)
     return { kind: 'no leader', available, unresponsiveLeader, plans: [bringBack(returning)] };
-  const byPromotion = withFollowers(cluster, promotionSteps, [...others, ...(last ? [last] : [])].slice(0, neededNodes));
+  const followers = [...others, ...(last ? [last] : [])].slice(0, neededNodes);
+  const byPromotion = withFollowers(cluster, promotionSteps, followers);
+  // A promotion is an alternative to the return of nodes only if it does not need them all, too.
+  const byReturnOrPromotion = (returned: readonly SeenNode[]): Plans => {
+    const needsAll = promotionSteps[0]?.kind === 'promote' && returned.every((node) => followers.includes(node));
+    if (!needsAll) return promotionSteps.length === 0 ? [bringBack(returned)] : [bringBack(returned), byPromotion];
+    return [bringBack(returned), [...promotionSteps, ...lowerQuorumSteps(cluster, Math.max(0, available - 1))]];
+  };
   // Only empty nodes run.
   if (last === undefined && byPromotion.length === 0)
     return {
@@ -274,10 +298,10 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   // A leader that lost its data must not lead the others again.
   if (last === undefined || isEmptied) {
     const mayBecomeSafe = promotionSteps.some((step) => step.kind === 'promote' && step.isForced) && returning.length > 0;
-    return { kind: 'no leader', available, unresponsiveLeader, plans: mayBecomeSafe ? [bringBack(returning), byPromotion] : [byPromotion] };
+    return { kind: 'no leader', available, unresponsiveLeader, plans: mayBecomeSafe ? byReturnOrPromotion(returning) : [byPromotion] };
   }
-  const byReturn = bringBack([last, ...others].slice(0, Math.max(1, neededNodes)));
-  return { kind: 'no leader', available, unresponsiveLeader, plans: promotionSteps.length === 0 ? [byReturn] : [byReturn, byPromotion] };
+  const returned = [last, ...others].slice(0, Math.max(1, neededNodes));
+  return { kind: 'no leader', available, unresponsiveLeader, plans: byReturnOrPromotion(returned) };
 }
 
 /**
@@ -339,7 +363,7 @@ function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[])
 
 /**
  * The last leader comes first if it is intact, because it has every write. Outdated nodes come next, because their rows are certainly
- * kept only if they are forced to lead. Replicas that are stuck come last, and empty ones are left out.
+ * kept only if they are forced to lead. Replicas that are stuck come last, the longest log first. Empty ones are left out.
  */
 function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
   const rankOf = ({ id, isOutdated, isBlank, hasDiverged, repair }: SeenNode): number => {
@@ -347,7 +371,7 @@ function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
     if (isOutdated) return 1;
     return id === lastLeader && !isBlank ? 0 : 2;
   };
-  return nodes.filter(({ isEmpty }) => !isEmpty).sort((a, b) => rankOf(a) - rankOf(b));
+  return nodes.filter(({ isEmpty }) => !isEmpty).sort((a, b) => rankOf(a) - rankOf(b) || (b.logPosition ?? 0) - (a.logPosition ?? 0));
 }
 
 /** Recommends a safe promotion if there is one, else a forced one, else a dry run that shows why no node can lead. */

@@ -70,9 +70,16 @@ export function notLosslessError({ candidate, gather }: Candidacy, assessment: A
   const canReturn = assessment.diverged.length === 0 && missing.length > 0;
   const next: Plans = [
     [canReturn ? { kind: 'restart', nodes: missing } : { kind: 'status' }],
-    [{ kind: 'promote', nodes: idsOf([candidate]), isForced: true, isAlone: gather === 'none' }],
+    [{ kind: 'promote', nodes: idsOf([nodeToForce(candidate, assessment)]), isForced: true, isAlone: gather === 'none' }],
   ];
   return new KvctlError('not_lossless', { finding, next }, { missing });
+}
+
+/** A diverged replica gathers nothing, so the one with the longest log keeps the most. */
+function nodeToForce(candidate: number, { observations, diverged }: Assessment): number {
+  if (!diverged.includes(candidate) || observations[candidate]?.received === UNKNOWN_POSITION) return candidate;
+  const rivals = observations.map((seen, node) => (diverged.includes(node) ? seen : null));
+  return nodeWithLongestLog(rivals, candidate);
 }
 
 function describeRisk({ observations, unreachable, incomplete, diverged, kMin }: Assessment, quorum: number, idsOf: IdsOf): string {

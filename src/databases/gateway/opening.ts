@@ -9,6 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
 import type { Context } from './context.ts';
 import type { Phase } from './leadership.ts';
+import type { WatchedLog } from './rewind-watch.ts';
 
 /** How long a caller waits for a comparison. One of long logs goes on, and a later call gets its result. */
 const COMPARE_MS: Ms = 2_000;
@@ -20,6 +21,8 @@ export class Opening {
   readonly #comparisons = new Map<number, { readonly phase: Phase; readonly done: Promise<void> }>();
   /** By node: the error of its last comparison. */
   readonly #failures = new Map<number, string>();
+  /** The primary's log before its first comparison. A primary that has outlived a gateway can be reset while it is opening. */
+  #comparedLog: WatchedLog | null = null;
   #obstacle: string | null = null;
   #version = { incarnation: null as string | null, text: '' };
 
@@ -57,9 +60,17 @@ export class Opening {
     }
   }
 
-  /** Records the error of a server as the obstacle, if it is the primary. */
+  /** Records the error of a server as the obstacle, if it is the primary. A rewind may have been its last response. */
   failed(node: number, { message }: Error): void {
-    if (node === this.#context.leadership.roles.primary) this.#obstacle = message;
+    const { phase, roles } = this.#context.leadership;
+    if (node !== roles.primary) return;
+    this.#obstacle = message;
+    try {
+      if (phase.name !== 'promoting') this.#recordRewind();
+    } catch (error) {
+      // The file could not be saved. The next failure tries again.
+      this.#obstacle = (error as Error).message;
+    }
   }
 
   /** Closes a primary that has started again, or has begun a new log. */
@@ -84,16 +95,16 @@ export class Opening {
   }
 
   /**
-   * Call it as soon as a replica connects to its link, which shows that it has read its own log. If it still accepts no queries then, it
-   * is a new copy of a running PostgreSQL, of which only the files can be compared.
+   * Call it as soon as a replica connects to its link, which shows that it has read its own log. If it still accepts no queries then, as
+   * a new copy of a running PostgreSQL does, only its files can be compared.
    */
   async asksForLog(node: number): Promise<void> {
     const { engine, leadership, replicas, processes, time } = this.#context;
     const isStarting = replicas.mayFollow(node) ? undefined : engine.control?.isStarting?.(node);
     if (isStarting === undefined || !(await within(COMPARE_MS, isStarting, time))) return;
     const relation = engine.control?.compareFiles?.(node, leadership.roles.primary) ?? 'unknown';
-    if (relation === 'ahead') return replicas.stranded(node, processes.pidOf(node));
-    replicas.dataReplaced(node);
+    const isAhead = relation === 'ahead' || (relation === 'unknown' && replicas.mayHaveDiverged(node));
+    if (isAhead) return replicas.stranded(node, processes.pidOf(node));
     replicas.compared(node, null, relation, false);
   }
 
@@ -102,7 +113,7 @@ export class Opening {
     const { replicas, servers } = this.#context;
     if (!replicas.mayHaveDiverged(node)) return;
     const seen = await servers.tryObserve(node, COMPARE_MS);
-    if (seen?.isEmpty && replicas.mayHaveDiverged(node)) replicas.dataReplaced(node);
+    if (seen?.isEmpty && replicas.mayHaveDiverged(node)) replicas.emptied(node);
   }
 
   /** Compares a replica that is not known to fit the primary. One that was excluded may have got a new copy. */
@@ -142,6 +153,7 @@ export class Opening {
       leadership.foundCurrent(phase);
       return null;
     }
+    await this.#noteComparedLog(phase);
     const others = servers.except(leadership.roles.primary);
     await Promise.all(others.map((node) => this.compare(node)));
     if (replicas.isPrimaryOutdated) {
@@ -151,8 +163,37 @@ export class Opening {
     const starting = others.filter((node) => !replicas.isCompared(node) && processes.isRunning(node));
     if (starting.length > 0 && phase.name === 'opening' && time.now() - phase.since < REPLICAS_MS)
       return `its log is compared with that of ${list(servers.idsOf(starting))} first`;
+    if (await this.#detectEarlyRewind(phase)) return 'it has a new log';
+    // A slow comparison may have ended meanwhile.
+    if (replicas.isPrimaryOutdated) return whyOutdated(this.#context);
     leadership.foundCurrent(phase);
     return null;
+  }
+
+  async #noteComparedLog(phase: Phase): Promise<void> {
+    const { engine, leadership } = this.#context;
+    const { epoch, primary } = leadership.roles;
+    const { incarnation } = phase;
+    if (incarnation === null || engine.control?.positionOf === undefined || this.#comparedLogOf(phase) !== null) return;
+    const highest = await engine.control.positionOf(primary);
+    if (phase === leadership.phase) this.#comparedLog = this.#comparedLogOf(phase) ?? { epoch, incarnation, highest };
+  }
+
+  #comparedLogOf({ incarnation }: Phase): WatchedLog | null {
+    const log = this.#comparedLog;
+    return log?.epoch === this.#context.leadership.roles.epoch && log.incarnation === incarnation ? log : null;
+  }
+
+  /** Returns true if the primary has gone backwards since its comparisons began. */
+  async #detectEarlyRewind(phase: Phase): Promise<boolean> {
+    const { engine, leadership, rewinds, servers } = this.#context;
+    const log = this.#comparedLogOf(phase);
+    if (log === null) return false;
+    const position = await engine.control?.positionOf?.(leadership.roles.primary);
+    if (position === undefined || position >= log.highest || phase !== leadership.phase) return false;
+    rewinds.primaryOpened(log.incarnation, log.highest);
+    await servers.watchPrimary();
+    return true;
   }
 
   /** Returns true if a crash has interrupted the promotion of the primary, and the primary still has what it was promoted with. */

@@ -4,7 +4,7 @@
  * Invariant: the record of a divergence ends only by a conclusive comparison, by new data, or by the promotion that chooses one log.
  */
 import type { Advice } from '../../lib/next-step.ts';
-import type { LogRelation } from '../engine.ts';
+import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
 import { byReseeding } from '../stuck-replica.ts';
 
@@ -21,6 +21,8 @@ export class Replicas {
   /** By node: the last `Leadership.linkGeneration` in which the replica has streamed. */
   readonly #streamedIn = new Map<number, number>();
   readonly #connecting = new Set<number>();
+  /** By node: `EngineStatus.received` at its last observation. */
+  readonly #logEnds = new Map<number, number>();
 
   constructor(ids: readonly string[], rollsBack: boolean, diverged: Stored<number[]>) {
     this.#ids = ids;
@@ -70,7 +72,18 @@ export class Replicas {
       return { finding: `${id} has writes that the promotion of ${primaryId} gave up`, next: byReseeding(node) };
     const finding = `${id} has writes that ${primaryId} has lost`;
     if (!this.#diverged.value.includes(node)) return { finding, next: [] };
+    if (this.#hasLongerRival(node)) return { finding, next: byReseeding(node) };
     return { finding, next: [...byReseeding(node), [{ kind: 'promote', nodes: [id], isForced: true, isAlone: true }]] };
+  }
+
+  /** The promotion of a diverged replica gathers nothing, so it would give up what another one has beyond it. */
+  #hasLongerRival(node: number): boolean {
+    const endOf = (replica: number): number => this.#logEnds.get(replica) ?? UNKNOWN_POSITION;
+    return endOf(node) !== UNKNOWN_POSITION && this.#diverged.value.some((other) => endOf(other) > endOf(node));
+  }
+
+  sawLogEnd(node: number, received: number): void {
+    this.#logEnds.set(node, received);
   }
 
   /** @param hasPrimaryOpened true if the primary may have taken writes since its start */
@@ -84,8 +97,7 @@ export class Replicas {
     else if (hasPrimaryOpened && !this.mayHaveDiverged(node)) this.#diverged.save([...this.#diverged.value, node]);
   }
 
-  /** Records that the replica is empty, or has a new copy. */
-  dataReplaced(node: number): void {
+  emptied(node: number): void {
     this.#relations.delete(node);
     this.#endDivergence(node);
   }

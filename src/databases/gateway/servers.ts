@@ -8,6 +8,7 @@ import type { Ms } from '../../lib/units.ts';
 import { asKvctlError } from '../../store/node/response.ts';
 import { type Engine, type EngineStatus, hasApplied } from '../engine.ts';
 import { byReseeding } from '../stuck-replica.ts';
+import { ConnectWatch } from './connect-watch.ts';
 import type { Processes } from './owners.ts';
 import type { GatewayState } from './state.ts';
 
@@ -38,6 +39,7 @@ export class Servers {
   /** The indexes of all nodes. */
   readonly all: readonly number[];
   readonly #options: ServersOptions;
+  readonly #connects = new ConnectWatch();
 
   constructor(options: ServersOptions) {
     this.#options = options;
@@ -74,7 +76,7 @@ export class Servers {
   }
 
   async #observe(node: number): Promise<Observation> {
-    const { engine, state } = this.#options;
+    const { engine, state, time } = this.#options;
     const incarnation = await this.incarnationOf(node);
     const isComplete = (): boolean => {
       const { phase, roles } = state.leadership;
@@ -94,7 +96,15 @@ export class Servers {
     const isFollowing =
       node !== roles.primary && phase.name === 'open' && wasComplete && status.isStreaming && state.replicas.mayFollow(node);
     if (isFollowing && log?.incarnation === phase.incarnation) state.rewinds.reached(log, status.position);
+    state.replicas.sawLogEnd(node, status.received);
+    if (status.isStreaming || state.network.isCut(node, roles.primary)) this.#connects.forget(node);
+    else this.#connects.waits(node, { phase, incarnation, position: status.position }, time.now());
     return { ...status, incarnation, isComplete: engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites) };
+  }
+
+  /** Returns how long a replica has been observed without a connection, a partition or progress. */
+  connectingMs(node: number): Ms {
+    return this.#connects.waitedMs(node, this.#options.time.now());
   }
 
   /** Looks for a rewind, if the engine can do that at little cost. Waits for a frozen primary without limit. */

@@ -141,7 +141,7 @@ export class MariadbEngine implements Engine {
   async lead(node: number, { epoch, quorum, rewoundFrom = 0, throwIfSuperseded }: LeadOrder): Promise<void> {
     if (this.#replaced.hasUnapplied(node)) await this.#replaced.keep(node);
     await this.#connections.withControl(node, async (server) => {
-      const { isReadOnly, position } = await roleOf(server);
+      const { isReadOnly, position } = await this.#readRole(node, server);
       throwIfSuperseded();
       const nextAfter = (last: number): number => this.#gaps.nextAfter(last, epoch, rewoundFrom);
       if (isReadOnly) return becomePrimary(server, epoch, quorum, nextAfter);
@@ -157,9 +157,13 @@ export class MariadbEngine implements Engine {
   }
 
   async #roleOf(node: number): Promise<Role> {
-    const role = await this.#connections.withControl(node, (server) => roleOf(server, this.#appliers[node]?.isHeld));
+    const role = await this.#connections.withControl(node, (server) => this.#readRole(node, server));
     if (role.link?.state === 'failed') this.#replaced.markUnapplied(node);
     return role;
+  }
+
+  #readRole(node: number, server: Connection): Promise<Role> {
+    return roleOf(server, { port: this.#options.linkPorts[node] as number, isHeld: (this.#appliers[node] as Applier).isHeld });
   }
 
   async #stepDown(node: number, server: Connection): Promise<void> {
@@ -171,6 +175,7 @@ export class MariadbEngine implements Engine {
     // The node is asked first, because the other one may be a primary that writes.
     const { received } = await this.#roleOf(node);
     const { received: end } = await this.#roleOf(other);
+    if (received === 0 && !(await this.#connections.withControl(node, isEmpty))) return 'unknown';
     if (received <= end && !this.#gaps.has(received)) return 'contained';
     return epochOf(received) < epochOf(end) ? 'replaced' : 'ahead';
   }
@@ -246,7 +251,7 @@ export class MariadbEngine implements Engine {
 
   status(node: number): Promise<EngineStatus> {
     return this.#connections.withControl(node, async (server) => {
-      const { position, received, hasReplayFailed, link } = await roleOf(server, this.#appliers[node]?.isHeld);
+      const { position, received, hasReplayFailed, link } = await this.#readRole(node, server);
       const isStreaming = link?.state === 'streaming' && position >= (this.#catchUpTargets.get(node) ?? 0);
       const mayHaveLostWrites = hasReplayFailed || link?.hasConnected === false;
       const progress = { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites, hasReplayFailed };
@@ -285,7 +290,7 @@ export class MariadbEngine implements Engine {
     const needsAll = await this.#connections.withControl(node, isEmpty);
     const getsAll = await this.#connections.withControl(source, hasFirstStatement);
     // It may have begun to apply the log meanwhile.
-    return needsAll === getsAll || (await this.#roleOf(node)).received > 0;
+    return (needsAll && getsAll) || (await this.#roleOf(node)).received > 0;
   }
 
   #canRefill(source: number): Promise<boolean> {
@@ -315,7 +320,7 @@ export class MariadbEngine implements Engine {
     const canRefill = refusal !== null && (await tryWithin(SOURCE_MS, this.#canRefill(source))) === true;
     const target = (await tryWithin(SOURCE_MS, this.#roleOf(source)))?.position ?? 0;
     await this.#connections.withControl(node, async (server) => {
-      const { isReadOnly, position, hasReplayFailed, link } = await roleOf(server, this.#appliers[node]?.isHeld);
+      const { isReadOnly, position, hasReplayFailed, link } = await this.#readRole(node, server);
       throwIfSuperseded();
       // A source rejects a replica if it lacks the replica's last transaction. A source that was behind may still receive it.
       // If the source was in a later epoch and lacked it anyway, a promotion has given it up, and the replica must start over.

@@ -20,7 +20,7 @@ export interface Role {
   readonly received: number;
   /** True if it will not apply the rest: its applier has failed, or both threads have stopped, and discard it when they start. */
   readonly hasReplayFailed: boolean;
-  /** Null for a server that follows no other. */
+  /** Null for a server that follows no other node. */
   readonly link: ReplicaLink | null;
 }
 
@@ -73,6 +73,12 @@ where user not in ('', 'PUBLIC', 'mariadb.sys', 'mysql', '${APPLICATION}', '${Ob
  */
 const OPEN_MEMORY_TABLES = `
 select table_rows from information_schema.tables where engine = 'MEMORY' and table_schema not in ('${SYSTEM_DATABASES.join(`', '`)}')`;
+/** Has no row on a new server. */
+const ANY_DATA = `
+(select 1 from kv limit 1)
+union select 1 from information_schema.tables
+  where table_schema not in ('${SYSTEM_DATABASES.join(`', '`)}') and not (table_schema = '${DATABASE}' and table_name in ('kv', 'kv_seq'))
+union select 1 from information_schema.routines where routine_schema not in ('${SYSTEM_DATABASES.join(`', '`)}')`;
 /** The first transaction after a gap (gaps.ts). */
 const GAP_STATEMENT = `create /* after a gap */ database if not exists ${DATABASE}`;
 /** The binary log, which has every transaction since the cluster was created, and the relay log. */
@@ -89,16 +95,26 @@ const CLIENTS = `
 select id from information_schema.processlist
 where id not in (connection_id(), ?) and user not in ('system user', 'event_scheduler', '${USERS.replica}')`;
 
-/** @param isHeld true if kvctl has stopped the thread that applies the log. It then counts as running while the other one does */
-export async function roleOf(server: Connection, isHeld = false): Promise<Role> {
+interface ExpectedLink {
+  /** A source at another port is an administrator's, as for an import, and says nothing about the position in the cluster's log. */
+  readonly port: number;
+  /** True if kvctl has stopped the thread that applies the log. It then counts as running while the other one does. */
+  readonly isHeld: boolean;
+}
+
+export async function roleOf(server: Connection, expected?: ExpectedLink): Promise<Role> {
   const [reported] = await server.query<SlaveStatus>('show slave status');
-  const isPaused = isHeld && reported?.Last_SQL_Error === '' && reported.Slave_IO_Running !== 'No';
+  const isPaused = expected?.isHeld && reported?.Last_SQL_Error === '' && reported.Slave_IO_Running !== 'No';
   const status = isPaused ? { ...reported, Slave_SQL_Running: 'Yes' } : reported;
   const text = 'select @@read_only as readOnly, @@gtid_binlog_pos as logged, @@gtid_slave_pos as applied';
   const [{ readOnly, logged, applied }] = (await server.query<Positions>(text)) as [Positions];
   const isReadOnly = !['0', 'OFF'].includes(`${readOnly}`);
-  const position = numberOf(status === undefined ? logged : applied);
-  if (status === undefined) return { isReadOnly, position, received: position, hasReplayFailed: false, link: null };
+  const hasOtherSource = expected !== undefined && status?.Master_Port !== expected.port;
+  // The replica of a cluster that was moved has another port, too.
+  const mayLackLog = isReadOnly && numberOf(logged) < numberOf(applied);
+  const isReplica = status !== undefined && (!hasOtherSource || mayLackLog);
+  const position = numberOf(isReplica ? applied : logged);
+  if (!isReplica) return { isReadOnly, position, received: position, hasReplayFailed: false, link: null };
   // If it went on, its log would have a hole, and so would the data of each replica that it fills after a promotion.
   if (status.Master_Server_Id === 0 && status.Slave_SQL_Running === 'No' && numberOf(logged) < position) {
     const link = { port: status.Master_Port, state: 'failed', error: 'its own binary log has lost its end', hasConnected: false } as const;
@@ -125,12 +141,19 @@ function numberOf(gtids: string): number {
   return Number(gtid?.split('-').at(-1) ?? 0);
 }
 
-/** Returns true if a server has never led or applied a transaction. An empty log does not show that, because it may have been reset. */
+async function lastLoggedBy(server: Connection): Promise<number> {
+  const [row] = await server.query<{ logged: string }>('select @@gtid_binlog_pos as logged');
+  return numberOf(row?.logged ?? '');
+}
+
+/** Returns true if a server has never led, and has no data. An empty log does not show that, because it may have been reset. */
 export async function isEmpty(server: Connection): Promise<boolean> {
   const rows = await server.query(
     `select 1 from kv_seq where next_not_cached_value = 0 and concat(@@gtid_binlog_pos, @@gtid_slave_pos) = ''`,
   );
-  return rows.length > 0;
+  if (rows.length === 0) return false;
+  const data = await server.query(ANY_DATA);
+  return data.length === 0;
 }
 
 /**
@@ -145,7 +168,7 @@ export async function becomePrimary(server: Connection, epoch: number, quorum: n
   await server.query('reset slave all');
   await setQuorum(server, 0);
   const statement = (await isEmpty(server)) ? FIRST_STATEMENT : GAP_STATEMENT;
-  await server.query('set gtid_seq_no = ?', [nextAfter((await roleOf(server)).position)]);
+  await server.query('set gtid_seq_no = ?', [nextAfter(await lastLoggedBy(server))]);
   await server.query(statement);
   const first = (epoch - 1) * EPOCH_SIZE;
   // Each primary sets its own sequence. In the log, this statement could deadlock the parallel threads of a replica.
@@ -166,7 +189,7 @@ export async function skipTo(server: Connection, helper: Connection, next: numbe
   await helper.query('set gtid_seq_no = ?', [next]);
   // A statement about kvctl's own database would lock it while the commit waits.
   const committed = helper.query(`drop database if exists ${DATABASE}_gap_${next}`);
-  while ((await within(POLL_MS, committed)) === null) if ((await roleOf(server)).position >= next) return;
+  while ((await within(POLL_MS, committed)) === null) if ((await lastLoggedBy(server)) >= next) return;
 }
 
 async function applyReceived(server: Connection): Promise<void> {

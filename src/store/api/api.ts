@@ -93,6 +93,8 @@ export const replicaStatus = z.object({
    * fails silently, the follower is shown as up until a request times out.
    */
   silent_ms: z.nullable(z.number()),
+  /** Present if a database's replica responds, but does not receive the log: for how long it has made no progress. */
+  connecting_ms: z.optional(z.number()),
   /** This and `watermark` are as in `nodeStatus`. */
   is_blank: z.boolean(),
   watermark: versionText,
@@ -151,6 +153,8 @@ export const nodeStatus = z.object({
   /** Present if the server of a database has no data, and if its log and that of the primary have diverged. */
   is_empty: z.optional(z.literal(true)),
   has_diverged: z.optional(z.literal(true)),
+  /** With `has_diverged`: a number that is higher for a longer log. */
+  log_position: z.optional(z.number()),
   /** `waiting_for` without its advice. Absent if the node does not wait, or runs an older kvctl. */
   waiting_finding: z.optional(z.string()),
   /** The variable HOSTNAME, which identifies the container of the node. */

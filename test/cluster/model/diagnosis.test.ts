@@ -10,7 +10,7 @@ import {
   type SeenNode,
 } from '../../../src/cluster/model/diagnosis.ts';
 
-type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' | 'diverged';
+type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' | 'diverged' | 'diverged further' | 'overdue';
 
 /** By default n1 leads n2 to n6 with quorum 3, and all run. */
 interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'store' | 'hasSuccessor'>> {
@@ -30,7 +30,9 @@ function nodeOf(id: `n${number}`, situation: Situation): SeenNode {
     candidacy: kind === undefined ? null : { kind, why: '' },
     isBlank: data === 'blank',
     isEmpty: data === 'empty',
-    hasDiverged: data === 'diverged',
+    hasDiverged: data === 'diverged' || data === 'diverged further',
+    logPosition: data === 'diverged further' ? 2 : 1,
+    connectingMs: data === 'overdue' ? 30_000 : 29_000,
     isOutdated: data === 'outdated',
     ...(isDamaged && { damage: { isAcceptable: data !== 'unreadable', isAhead: data === 'ahead' } }),
   };
@@ -262,13 +264,27 @@ test('followers that are connecting need no repair', () => {
   expect(commandsFor({ quorum: 5, n2: ['connecting'], n3: ['stopped'] })).toBe('`restart n3` or `quorum 4`');
 });
 
+test('a follower that has not connected for 30 s does not count', () => {
+  expect(commandsFor({ quorum: 5, n2: ['connecting', 'overdue'] })).toBe('`restart n2` or `quorum 4`');
+});
+
 test.each<[string, Situation, string]>([
+  [
+    'the longer of two diverged logs wins',
+    { n2: ['stuck', 'diverged'], n3: ['stuck', 'diverged further'] },
+    '`restart n1` or `promote n3 --force`',
+  ],
   ['a stuck replica comes last', { n2: ['stuck'] }, '`restart n1` or `promote n3 --force`'],
   ['a diverged replica comes last', { n2: ['running', 'diverged'] }, '`restart n1` or `promote n3 --force`'],
   ['an empty replica is left out', { n2: ['running', 'empty'], n3: ['stuck'] }, '`restart n1` or `promote n3 --force`'],
   ['there is none if all are empty', { n2: ['running', 'empty'], n3: ['running', 'empty'] }, '`restart n1`'],
   ['a restart follows it', { n2: ['stopped'] }, '`restart n1` or `promote n3 --force` `restart n2`'],
-  ['the quorum may need the old leader', { quorum: 2, candidacy: 'safe' }, '`restart n1` or `promote n2` `restart n1`'],
+  ['it does without the old leader', { quorum: 2, candidacy: 'safe' }, '`restart n1` or `promote n2` `quorum 1`'],
+  [
+    'it does without the node that may avoid force',
+    { n1: ['catching up', 'outdated'], n3: ['stopped'] },
+    '`restart n3` or `promote n2 --force` `quorum 0`',
+  ],
 ])('the advice for a promotion: %s', (_, situation, commands) => {
   expect(commandsFor({ store: 'postgres', size: 3, quorum: 1, leader: null, candidacy: 'unsafe', n1: ['stopped'], ...situation })).toBe(
     commands,

@@ -1,5 +1,5 @@
 /** What kvctl reports after an administrator has reset a log, restored a backup or created a tablespace. */
-import { chownSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { appendFileSync, chownSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
@@ -10,7 +10,22 @@ import { runHere } from '../../cli/here.ts';
 import { NODE } from '../../cli/kvctl.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
-import { cutOff, healAll, home, killNode, put, restartNodes, run, sendTo, start, urlOf, useHome, valueAt } from './engine-cluster.ts';
+import {
+  client,
+  cutOff,
+  healAll,
+  home,
+  killNode,
+  portsOf,
+  put,
+  restartNodes,
+  run,
+  sendTo,
+  start,
+  urlOf,
+  useHome,
+  valueAt,
+} from './engine-cluster.ts';
 
 homePerTest(useHome);
 
@@ -26,6 +41,9 @@ test('mariadb: after RESET MASTER all commands report the replica as stuck, and 
   requireEngine(context, 'mariadb');
   await start('mariadb', '--followers', '1', '--quorum', '0');
   await put('before', '"kept"');
+  // A source that an administrator has set, as for an import, begins no new log.
+  const setSource = `change master to master_host = '127.0.0.1', master_port = ${portsOf()[1]}`;
+  await sendTo('mariadb', 'n1', setSource);
   await run('parity', '--wait', '60s');
   // There are more commits after the reset than before it.
   const commits = Array.from({ length: 20 }, (_, index) => `insert into kv values ('after${index}', '1', 1, false)`);
@@ -37,10 +55,20 @@ test('mariadb: after RESET MASTER all commands report the replica as stuck, and 
   expect(await response.json()).toMatchObject({ error: 'not_caught_up' });
   expect(await refused('restart n2 --purge')).toContain('nothing was deleted');
 
+  // A replica that has lost its log still has its rows.
+  await sendTo('mariadb', 'n2', 'reset master');
+  await killNode('n2');
+  // This stands for RESET SLAVE ALL, which would race with the gateway's next START SLAVE.
+  rmSync(join(dataOf('n2'), 'master.info'));
+  await refused('restart n2');
+  const stuck = { finding: 'n2 has writes that n1 has lost' };
+  await expect.poll(() => client.status(urlOf('n2'))).toMatchObject({ has_diverged: true, stuck });
+
   await killNode('n2');
   rmSync(dataOf('n2'), { recursive: true });
   expect(await refused('restart n2')).toContain('the log of n1 does not begin where the data of n2 end');
   await restartNodes('n1', 'n2');
+  await sendTo('mariadb', 'n1', setSource);
   await run('promote', 'n2');
   expect([await valueAt('n2', 'before'), await valueAt('n2', 'after19')]).toEqual(['kept', 1]);
 
@@ -94,7 +122,12 @@ test('postgres: a diverged replica keeps its data through a restart, although th
   const nextSegment = [`select pg_logical_emit_message(true, '', '')`, 'select pg_switch_wal()', 'checkpoint'];
   for (const text of ['alter system set wal_keep_size = 0', 'select pg_reload_conf()', ...nextSegment, ...nextSegment, ...nextSegment])
     await sendTo('postgres', 'n1', text);
+  await killNode('n2');
+  const settings = join(dataOf('n2'), 'postgresql.auto.conf');
+  appendFileSync(settings, 'hot_standby = off\n');
+  expect(await refused('restart n2')).toContain('a log that n1 has lost');
   await run('down');
+  appendFileSync(settings, 'hot_standby = on\n');
   expect(await refused('up')).toContain('kvctl promote n2 --force --gather none');
   expect(await valueAt('n2', 'order')).toBe('kept');
   await restartNodes('n2');

@@ -21,3 +21,17 @@ test('a replica rarely connects while the primary is down, and streams at once w
   await time.run(time.delay(500));
   expect(link.source).toBe(primary);
 });
+
+test('the status has the time for which a replica has failed to connect since its start', async () => {
+  const cluster = new ModelCluster('postgres', 2, new Prng(1));
+  const { time } = cluster;
+  const gateway = cluster.startGateway(1);
+  const link = cluster.links[1] ?? expect.fail('n2 has a link');
+  const connectingMs = async () => (await time.run(gateway.status(0))).replicas[0]?.connecting_ms;
+  link.admits = async () => false;
+  await time.run(time.delay(40_000));
+  expect(await connectingMs()).toBeGreaterThan(39_000);
+  cluster.server(1).kill();
+  cluster.start(cluster.server(1));
+  expect(await connectingMs()).toBeLessThan(1_000);
+});

@@ -157,3 +157,52 @@ describe.each(['postgres', 'mariadb', 'redis'] as const)('the first request afte
     await expect(time.run(gateway.promote(1, {}))).rejects.toThrow('have diverged');
   });
 });
+
+describe('a primary goes backwards while n2 lacks a write that n3 has acknowledged', () => {
+  async function rewind() {
+    const cluster = new ModelCluster('mariadb', 3, new Prng(1));
+    const { time, primary } = cluster;
+    const settle = () => time.run(time.delay(60_000));
+    const gateway = cluster.startGateway(1);
+    await settle();
+    cluster.server(1).kill();
+    await time.run(gateway.write(0, { key: 'a', value: '1', quorum: null, timeoutMs: null, ifVersion: null }));
+    primary.resetLog();
+    cluster.start(cluster.server(1));
+    return { cluster, gateway, time, settle };
+  }
+
+  test('only the promotion of n3 is advised', async () => {
+    const { gateway, time, settle } = await rewind();
+    await settle();
+    const { replicas } = await time.run(gateway.status(0));
+    const steps = replicas.flatMap(({ stuck }) => stuck?.next.flat() ?? []);
+    expect(steps.map(({ action, nodes }) => `${action} ${nodes}`)).toEqual(['reseed n2', 'reseed n3', 'promote n3']);
+    await expect(time.run(gateway.promote(1, {}))).rejects.toMatchObject({ next: [[{ kind: 'status' }], [{ nodes: ['n3'] }]] });
+    const [n2, n3] = [await time.run(gateway.status(1)), await time.run(gateway.status(2))];
+    expect(n3.log_position).toBeGreaterThan(n2.log_position as number);
+  });
+
+  test('the next gateway has the divergence, even if the primary died right after it was observed', async () => {
+    const { cluster, gateway, time, settle } = await rewind();
+    await time.run(gateway.servers.watchPrimary().then(() => cluster.primary.kill()));
+    await settle();
+    cluster.crashGateway();
+    expect(await time.run(cluster.startGateway(1).status(2))).toMatchObject({ has_diverged: true });
+  });
+});
+
+test('a primary that goes backwards while a new gateway compares its replicas has a new log', async () => {
+  const cluster = new ModelCluster('mariadb', 3, new Prng(1));
+  const { time, primary } = cluster;
+  cluster.startGateway(1);
+  await time.run(time.delay(60_000));
+  cluster.crashGateway();
+  cluster.server(1).incomparable = 'rejects';
+  const gateway = cluster.startGateway(1);
+  await time.run(time.delay(1_000));
+  primary.resetLog();
+  await time.run(time.delay(60_000));
+  expect(gateway.whyClosed).toBeNull();
+  expect(await time.run(gateway.status(2))).toMatchObject({ has_diverged: true });
+});

@@ -106,8 +106,8 @@ export class ModelEngine implements Engine {
   }
 
   whyReplicaIsStuck(node: number, _behind: number, primary: number): Promise<Advice | null> {
-    return this.#call(node, ({ id, isStuck, refusedBy }) =>
-      (isStuck || refusedBy?.node === primary) && node !== primary ? { finding: `${id} is stuck`, next: byReseeding(node) } : null,
+    return this.#call(node, ({ id, isStuck }) =>
+      isStuck && node !== primary ? { finding: `${id} is stuck`, next: byReseeding(node) } : null,
     );
   }
 

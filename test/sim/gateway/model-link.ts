@@ -31,7 +31,8 @@ export class ModelLink implements Link {
   readonly #flavor: Flavor;
   readonly #time: Time;
   #stream: Stream | null = null;
-  #isConnecting = false;
+  /** The start of the replica whose connection is under way. A new process does not wait for that of an earlier one. */
+  #connectingStart: number | null = null;
 
   constructor(ends: Ends, flavor: Flavor, time: Time) {
     this.#ends = ends;
@@ -70,7 +71,7 @@ export class ModelLink implements Link {
     if (stream === null) {
       // A standby of PostgreSQL connects only when it has replayed what it has.
       const isReplaying = this.#flavor === 'postgres' && replica.applied < replica.log.length;
-      if (wantsLog && !isReplaying && !this.#isConnecting) void this.#connect();
+      if (wantsLog && !isReplaying && this.#connectingStart !== replica.starts) void this.#connect();
       return;
     }
     if (this.isCut || (this.loss === 1 && !this.isDelaySkipped) || stream.isHeld) return;
@@ -90,12 +91,12 @@ export class ModelLink implements Link {
   async #connect(): Promise<void> {
     const { replica, source } = this.#ends;
     const { starts } = replica;
-    this.#isConnecting = true;
+    this.#connectingStart = starts;
     await this.#time.delay(1);
     if ((await this.admits()) && replica.starts === starts) this.#stream = { source: source(), queue: [], sent: null, isHeld: false };
     this.advance();
     await this.#time.delay(RECONNECT_MS);
-    this.#isConnecting = false;
+    if (this.#connectingStart === starts) this.#connectingStart = null;
     this.advance();
   }
 
@@ -118,8 +119,7 @@ export class ModelLink implements Link {
     replica.hasConnected = true;
     // This stands for the copy of the source's files.
     if (replica.log.length === 0 && source.hasResetAfter(0)) replica.replaceLog(source.log.slice(0, source.applied));
-    replica.refusedBy = source.hasResetAfter(replica.log.length) ? source : null;
-    if (source.has(replica.log.at(-1)) && replica.refusedBy === null) return true;
+    if (source.has(replica.log.at(-1)) && !source.hasResetAfter(replica.log.length)) return true;
     if (this.#overwrites) replica.replaceLog(source.log);
     if (this.#flavor === 'mariadb') replica.rejectedIn = source.epoch;
     return this.#overwrites;

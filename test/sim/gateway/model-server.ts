@@ -42,8 +42,6 @@ export class ModelServer {
   hasConnected = false;
   /** The epoch of the source that has rejected its position; 0 if none has. */
   rejectedIn = 0;
-  /** The source that has refused its position because of a reset. MariaDB's engine reports such a replica as stuck (refusals.ts). */
-  refusedBy: ModelServer | null = null;
   /** By replica: how many records it has acknowledged. */
   readonly acks = new Map<number, number>();
   state: 'running' | 'paused' | 'down' = 'running';
@@ -217,7 +215,6 @@ export class ModelServer {
     this.role = this.#roleAtStart(this.role === 'primary');
     Object.assign(this, { isHeld: false, hasConnected: false, rejectedIn: 0, starts: this.starts + 1, startedAt: this.#time.now() });
     this.isFenced = true;
-    this.refusedBy = null;
     this.disturb({ state: 'running' });
   }
 

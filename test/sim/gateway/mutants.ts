@@ -32,7 +32,7 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
         right(node, ...others) && { finding: '', next: [[{ kind: 'purge', nodes: [`n${node + 1}`], isForced: false }]] },
     ),
   },
-  { seed: 80, ...mutant('a primary may go backwards', RewindWatch.prototype, 'sawPrimary', () => undefined) },
+  { seed: 207, ...mutant('a primary may go backwards', RewindWatch.prototype, 'sawPrimary', () => undefined) },
   { seed: 315, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
   {
     seed: 127,

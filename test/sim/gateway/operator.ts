@@ -65,7 +65,8 @@ export class Operator {
     });
     const candidacy = status === null || primary?.phase === 'open' ? null : await this.#dryRun(node);
     const { is_outdated: isOutdated = false, is_empty: isEmpty = false, has_diverged: hasDiverged = false, stuck } = status ?? {};
-    return { id, condition, candidacy, isOutdated, isEmpty, hasDiverged, ...(stuck && { repair: decodePlans(stuck.next) }) };
+    const progress = { logPosition: status?.log_position, connectingMs: link?.connecting_ms };
+    return { id, condition, candidacy, isOutdated, isEmpty, hasDiverged, ...progress, ...(stuck && { repair: decodePlans(stuck.next) }) };
   }
 
   async #dryRun(node: number): Promise<Candidacy> {

@@ -19,8 +19,7 @@ const REST_MS: Ms = 5_000;
 const ELECTING_REST_MS: Ms = 12_000;
 const LOAD_WRITES = 12;
 const RETRY_MS: Ms = 40;
-/** A model replica that has restarted still waits for the backoff of its earlier connection, which can take nine rounds. */
-const MAX_ADVICE = 16;
+const MAX_ADVICE = 8;
 const NO_TROUBLE = { slowMs: 0, failure: 0 };
 
 export interface Result {

@@ -1,0 +1,28 @@
+/** Measures how long a replica has failed to connect. Only reports read it. */
+import type { Ms } from '../../lib/units.ts';
+import type { Phase } from './leadership.ts';
+
+/** The time begins again when one of these changes, so that neither a restart nor a long catch-up counts. */
+interface Situation {
+  readonly phase: Phase;
+  readonly incarnation: string;
+  readonly position: number;
+}
+
+export class ConnectWatch {
+  readonly #waits = new Map<number, Situation & { readonly since: Ms }>();
+
+  waits(node: number, seen: Situation, now: Ms): void {
+    const known = this.#waits.get(node);
+    const isSame = known?.phase === seen.phase && known.incarnation === seen.incarnation && known.position === seen.position;
+    if (!isSame) this.#waits.set(node, { ...seen, since: now });
+  }
+
+  forget(node: number): void {
+    this.#waits.delete(node);
+  }
+
+  waitedMs(node: number, now: Ms): Ms {
+    return now - (this.#waits.get(node)?.since ?? now);
+  }
+}
