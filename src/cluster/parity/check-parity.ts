@@ -179,11 +179,11 @@ class ParityCheck {
 
   async #compare(checkpoint: Checkpoint): Promise<ParityRow[]> {
     const { status } = checkpoint;
-    const compare = (judge: Judge): Promise<ParityRow[]> => this.#read(checkpoint, judge);
     if (!traitsOf(status.store).hasGateway) return this.#compareVersions(checkpoint);
     // The gateway would wait the whole time for a follower that is down.
     const leftMs = status.replicas.every((replica) => replica.is_up) ? this.#leftMs : 0;
     const doubtsLag = this.#query.includesLog === true || this.#query.withinMs > 0;
+    const compare = (judge: Judge, suspected?: ReadonlySet<string>): Promise<ParityRow[]> => this.#read(checkpoint, judge, suspected);
     return compareAndConfirm({ checkpoint, doubtsLag, compare, waitForLog: () => this.#waitForLog(Math.max(leftMs, LOG_GRACE_MS)) });
   }
 
@@ -202,10 +202,12 @@ class ParityCheck {
   }
 
   /** A follower that only kvctl cannot reach is judged by what it has acknowledged to the leader. */
-  async #read(checkpoint: Checkpoint, judge: Judge): Promise<ParityRow[]> {
-    const { client, isRemote } = this.#cluster;
+  async #read(checkpoint: Checkpoint, judge: Judge, suspected?: ReadonlySet<string>): Promise<ParityRow[]> {
+    const { client, leader, isRemote } = this.#cluster;
+    const followers = this.#cluster.followers.filter(({ id }) => suspected?.has(id) ?? true);
+    const maxRows = suspected === undefined ? (this.#query.maxRows ?? MAX_ROWS) : Number.POSITIVE_INFINITY;
     this.#comparedAfterMs = this.#elapsedMs;
-    const rows = await compareReplicas(client, this.#cluster, { maxRows: this.#query.maxRows ?? MAX_ROWS, judge });
+    const rows = await compareReplicas(client, { leader, followers }, { maxRows, judge });
     if (!isRemote || rows.every(({ status }) => status !== 'unreachable')) return rows;
     checkpoint.status = await this.#leaderStatus();
     return rows.map((row) => {

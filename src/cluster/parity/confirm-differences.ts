@@ -16,14 +16,15 @@ interface Confirmation {
   readonly checkpoint: Checkpoint;
   /** False to accept as lag what the dumps show as lag, which saves the wait for the log. */
   readonly doubtsLag: boolean;
-  readonly compare: (judge: Judge) => Promise<ParityRow[]>;
+  /** With `suspected`, it reads the rows of only these followers. */
+  readonly compare: (judge: Judge, suspected?: ReadonlySet<string>) => Promise<ParityRow[]>;
   readonly waitForLog: () => Promise<readonly FollowerLog[] | null>;
 }
 
 interface Reading {
   readonly rows: ParityRow[];
-  /** The differences that every reading so far has found, each with the same two rows. */
-  readonly suspects: ReadonlySet<string>;
+  /** The differences that every reading so far has found, each with the same two rows, and the follower of each. */
+  readonly suspects: ReadonlyMap<string, string>;
 }
 
 export async function compareAndConfirm(confirmation: Confirmation): Promise<ParityRow[]> {
@@ -42,21 +43,21 @@ async function read(
   previous: Reading | null,
   logs: readonly FollowerLog[] | null,
 ): Promise<Reading> {
-  const suspects = new Set<string>();
-  const rows = await compare((difference) => {
+  const suspects = new Map<string, string>();
+  const judge: Judge = (difference) => {
     const { node, key, leaderRow, followerRow } = difference;
     const verdict = checkpoint.judge(difference);
     const isSuspect = verdict === 'fault' || (verdict === 'lag' && doubtsLag && isOverdue(difference, checkpoint));
     if (!isSuspect) return verdict;
     const id = JSON.stringify([node, key, leaderRow, followerRow]);
     if (previous !== null && !previous.suspects.has(id)) return checkpoint.isReachedBy(node) ? 'rewritten' : 'lag';
-    suspects.add(id);
-    return verdictAfterWait(
-      difference,
-      logs?.find((log) => log.node === node),
-      checkpoint,
-    );
-  });
+    suspects.set(id, node);
+    const log = logs?.find((each) => each.node === node);
+    return verdictAfterWait(difference, log, checkpoint);
+  };
+  if (previous === null) return { rows: await compare(judge), suspects };
+  const reread = await compare(judge, new Set(previous.suspects.values()));
+  const rows = previous.rows.map((row) => reread.find(({ node }) => node === row.node) ?? row);
   return { rows, suspects };
 }
 

@@ -26,7 +26,8 @@ test.for(['postgres', 'mariadb', 'redis', 'etcd'] as const)('the replicas of %s 
   await start(engine, '--delay', '150');
   await put('counter', '0');
   const stop = writeNatively(loadState('default', home.path), 20);
-  onTestFinished(async () => void (await stop()));
+  // The client must disconnect before the cluster stops.
+  await using _writer = { [Symbol.asyncDispose]: async () => void (await stop()) };
   await expect.poll(() => run('get', 'counter')).not.toMatch(/^0$/m);
   await run('parity');
   await run('parity', '--wait', '60s');
