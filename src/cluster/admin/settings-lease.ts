@@ -91,6 +91,11 @@ export class SettingsLease {
     return readBackup(this.#cluster) ?? this.#fallback;
   }
 
+  /** False if only this process has the backup, for example on a full disk. */
+  get isStored(): boolean {
+    return benchmarkPid(this.#cluster) === process.pid;
+  }
+
   /** Returns the arguments of `kvctl quorum` since the last `setQuorum`. */
   get quorumsTypedSince(): readonly number[] {
     return this.backup.typed_quorums?.slice(this.#typedBefore) ?? [];

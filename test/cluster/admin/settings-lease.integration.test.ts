@@ -1,4 +1,7 @@
 /** The user's changes outlast a benchmark, however the two address the cluster. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openRunningCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
 import { discover } from '../../../src/cluster/inspect/cluster-ref.ts';
@@ -72,8 +75,21 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
     await benchmark.close();
     const { exitCode, stdout, stderr } = await ended;
     expect(MEASURED, stderr).toContain(exitCode);
-    expect(stderr).not.toContain('other clients');
+    expect(stderr).not.toMatch(/other clients|could not save/);
     expect(JSON.parse(stdout).cluster.delay).toBe('0');
     expect(await type('quorum')).toMatchObject({ write_quorum: 2 });
   });
+});
+
+test('a benchmark that cannot save the settings warns, and restores them', async () => {
+  using home = new Home();
+  const nodes = await NodesHere.plan({ followers: 2, quorum: 2 });
+  await nodes.startAll();
+  writeFileSync(join(home.path, 'backups'), 'not a directory');
+  const env = { KVCTL_LEADER: nodes.cluster.leader.url, KVCTL_TOKEN: TOKEN };
+  const { exitCode, stderr } = await runHere(home, 'bench --quorums 1 --writes 5 --initial-warmup 0'.split(' '), { env });
+  expect(MEASURED, stderr).toContain(exitCode);
+  expect(stderr).toContain("could not save the cluster's settings");
+  const { stdout } = await runHere(home, ['quorum', '-o', 'json'], { env });
+  expect(JSON.parse(stdout)).toMatchObject({ write_quorum: 2 });
 });

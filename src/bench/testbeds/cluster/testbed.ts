@@ -23,6 +23,10 @@ import { warmUpCluster } from './warm-up.ts';
 /** Opens the cluster of the plan, or for a step of the kind `cluster` the one that replaces it. */
 export type OpenCluster = (instead: RebuildStep | null) => Promise<ExperimentCluster>;
 
+const NO_BACKUP =
+  "could not save the cluster's settings in the state directory: another benchmark will not wait for this one, " +
+  'and they are not restored if this one is killed';
+
 export class ClusterTestbed implements Testbed {
   readonly isDisposable: boolean;
   readonly #openCluster: OpenCluster;
@@ -50,6 +54,7 @@ export class ClusterTestbed implements Testbed {
     const cluster = this.#cluster as ExperimentCluster;
     const { lease } = cluster;
     if (lease !== undefined) this.#otherClients = new OtherClients(cluster, lease, run);
+    if (lease?.isStored === false) run.warn(NO_BACKUP);
     await this.#withFirstLeader(cluster, signal, async () => {
       this.#control ??= await ClusterControl.open(cluster, signal);
       await this.#otherClients?.watchForWriters();
