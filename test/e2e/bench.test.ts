@@ -11,6 +11,7 @@ import { changeClusterState, writeClusterState } from '../cli/cluster-state.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import { finished, KVCTL, MEASURED, NODE } from '../cli/kvctl.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
+import { needs } from '../support/capabilities.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
 /** A program of util-linux that runs a command on its own terminal. */
@@ -78,7 +79,7 @@ test('doctor and the next run name a temporary cluster that has outlived its run
 });
 
 test('`nohup kvctl bench` goes on when the terminal is closed, and leaves only the run folder with its report', async (ctx) => {
-  if (process.platform !== 'linux') return ctx.skip('only nohup of Linux leaves a trace');
+  needs(ctx, '/proc');
   // nohup gives a program that has a terminal as stdin a file that can only be written.
   const prefix = ['sh', '-c', 'exec "$@" 0>/dev/null', 'sh'];
   const child = home.start('bench --followers 2 --delay 0-20 --writes 20 -o json'.split(' '), { prefix });

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { finished, KVCTL, NODE } from '../cli/kvctl.ts';
+import { needs } from '../support/capabilities.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
 homePerTest();
@@ -23,7 +24,7 @@ async function begin(script: string, ...command: string[]) {
 }
 
 test('open files of the caller keep their numbers', async (ctx) => {
-  if (process.platform !== 'linux') return ctx.skip('only Linux lists the descriptors of a process');
+  needs(ctx, '/proc');
   const prefix = ['bash', '-c', 'exec "$@" 3>&1 12< <(echo twelve)', 'bash'];
   const ran = await home.kvctl([...EXEC, 'bash', '-c', 'cat /dev/fd/12; echo three >&3'], { prefix });
   expect([ran.exitCode, ran.stdout], ran.stderr).toEqual([0, 'twelve\nthree\n']);
@@ -46,7 +47,7 @@ test.each([
 });
 
 test('a signal for the process group reaches a command that has left the group', async (ctx) => {
-  if (process.platform !== 'linux') return ctx.skip('only Linux has setsid');
+  needs(ctx, 'setsid');
   const { child, pid } = await begin('exec "$@"', 'setsid', NODE, '-e', LISTENER);
   const closed = once(child, 'close');
   process.kill(-pid, 'SIGTERM');
@@ -54,7 +55,7 @@ test('a signal for the process group reaches a command that has left the group',
 });
 
 test('under nohup, the command outlives its terminal', async (ctx) => {
-  if (process.platform !== 'linux') return ctx.skip('only nohup of Linux leaves a trace');
+  needs(ctx, '/proc');
   // nohup gives a program that has a terminal as stdin a file that can only be written.
   const { child, pid } = await begin('exec "$@" 0>/dev/null', 'sh', '-c', 'trap "exit 42" TERM; echo ready; while sleep 0.1; do :; done');
   const ended = finished(child);

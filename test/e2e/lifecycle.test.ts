@@ -1,5 +1,5 @@
 /** Starting, stopping and restarting clusters through the real executable, with real nodes. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -19,11 +19,9 @@ import { KvClient } from '../../src/store/client/kv-client.ts';
 import { runHere } from '../cli/here.ts';
 import { finished, type Home, KVCTL, NODE } from '../cli/kvctl.ts';
 import { freePorts, makeHome, until } from '../cluster/sandbox.ts';
+import { needs } from '../support/capabilities.ts';
 import { ELSEWHERE, onDisk, requireNamespaces } from '../support/other-machine.ts';
 import { homeOfTest, sharedHome } from './home-per-test.ts';
-
-/** A program of util-linux that runs a command on its own terminal. */
-const PSEUDO_TERMINAL = 'script';
 
 const upArguments = async (followers: number, ...more: string[]) =>
   `up --followers ${followers} --delay 0 --port ${await freePorts(followers + 1)}`.split(' ').concat(more);
@@ -83,10 +81,10 @@ describe('up', () => {
   });
 
   test('on a terminal ends, and the nodes outlive the terminal', async (context) => {
-    if (process.platform !== 'linux' || spawnSync(PSEUDO_TERMINAL, ['--version']).status !== 0) context.skip(`no ${PSEUDO_TERMINAL} here`);
+    needs(context, 'a terminal of `script -c`');
     const home = homeOfTest();
     const args = await upArguments(0);
-    const terminal = spawn(PSEUDO_TERMINAL, ['-qec', [NODE, KVCTL, ...args].join(' '), '/dev/null'], {
+    const terminal = spawn('script', ['-qec', [NODE, KVCTL, ...args].join(' '), '/dev/null'], {
       env: { ...home.env(), TERM: 'xterm' },
       stdio: 'pipe',
     });

@@ -8,6 +8,7 @@ const CAPABILITIES = {
   ps: () => succeeds('/bin/ps', '-o', 'ppid=', '-p', `${process.pid}`),
   'a terminal of `script -c`': () => succeeds('script', '-qec', 'test -t 1', '/dev/null'),
   root: () => process.getuid?.() === 0,
+  setsid: () => succeeds('setsid', 'true'),
   // The shell of Git for Windows has `ulimit` too, which does not limit Node.
   ulimit: () => process.getuid !== undefined && succeeds('sh', '-c', 'ulimit -n 64'),
 } satisfies Record<string, () => boolean>;

@@ -6,6 +6,7 @@ import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../../src/io/process.ts';
 import { runHere, succeed } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { needs } from '../../support/capabilities.ts';
 import { requireEngine } from '../../support/require.ts';
 import { home, homePerTest } from '../home-per-test.ts';
 
@@ -27,7 +28,7 @@ const running = (pids: readonly number[]): number[] => pids.filter((pid) => find
 
 test('down deletes no data under running servers, and stops them if the second copy is there (failure 213)', async (ctx) => {
   requireEngine(ctx, 'redis');
-  ctx.skip(process.platform !== 'linux', 'needs /proc, which shows who uses the files');
+  needs(ctx, '/proc');
   const { stateFile, copy, dataRoot } = await start('--engine', 'redis');
   const [pids, text] = [processes(), readFileSync(copy, 'utf8')];
   for (const file of [stateFile, copy]) rmSync(file);

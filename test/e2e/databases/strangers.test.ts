@@ -6,6 +6,7 @@ import { databasePortOf } from '../../../src/cluster/spec/node-plan.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { runHere } from '../../cli/here.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { needs } from '../../support/capabilities.ts';
 import { expectOk } from '../../support/expect-error.ts';
 import { put } from '../../support/raw-http.ts';
 import { RealCluster, RealNode, TOKEN } from '../../support/real-node.ts';
@@ -100,7 +101,7 @@ test('no command tells it anything', async () => {
 
 test('the password of a database does not reach it from the gateway, nor from a replica', async (ctx) => {
   requireEngine(ctx, 'redis');
-  ctx.skip(process.platform !== 'linux', 'other systems take too long to tell who listens');
+  needs(ctx, '/proc');
   const home = homeOfTest();
   const port = await freePorts(12);
   const run = (line: string) => runHere(home, line.split(' '));
