@@ -104,7 +104,7 @@ test('on a running cluster it is killed and its settings are restored (failure 2
   await end;
   // The nodes have stored the quorum, and start with it again.
   for (const verb of ['down', 'up']) await succeed(home, verb);
-  expect(await succeed(home, 'status')).toContain('a `kvctl bench` was killed and left quorum 2 instead of 1');
+  expect(await succeed(home, 'status')).toContain('an earlier `kvctl bench` left quorum 2 instead of 1');
   expect(await succeed(home, 'bench', '--restore')).toBe('restored the quorum and the delays\n');
 
   await succeed(home, 'kill', 'n3');

@@ -40,7 +40,7 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
   ];
   if (left.length === 0) return null;
   return {
-    finding: `a \`kvctl bench\` was killed and left ${left.join(' and ')}`,
+    finding: `an earlier \`kvctl bench\` left ${left.join(' and ')}`,
     advice: `${suggest('bench --restore', optionOf(cluster))} restores the settings`,
   };
 }
