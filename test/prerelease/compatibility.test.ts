@@ -60,7 +60,7 @@ const OWN_STEPS: Readonly<Partial<Record<Store, readonly string[]>>> = {
 /** Members whose values do not depend on time or chance. */
 const STABLE = /\.(?:key|value|existed|committed|count|required|write_quorum|previous)$/;
 /** Members that are null or empty in some runs, so that what is below them cannot be compared. */
-const VARYING = /\.(?:caveats|notices|gap|ci95_ms|comparisons|parity_method|overlaps)$/;
+const VARYING = /\.(?:caveats|notices|gap|ci95_ms|comparisons|parity_method|overlaps|reasons)$/;
 
 function factsOf(value: unknown, path: string): string[] {
   if (STABLE.test(path)) return [`${path} = ${JSON.stringify(value)}`];
