@@ -56,7 +56,10 @@ const call = z.strictObject({
   ok: z.strictObject({ status: z.int().min(200).max(599), body: z.json() }),
 });
 const service = z.preprocess(asText, z.string().regex(/^[\w.-]+$/, 'expected the name of a service'));
-const variableName = z.string().regex(/^[A-Za-z_][\w.-]*$/, 'expected the name of an environment variable');
+const variableName = z.preprocess(
+  (name) => (typeof name === 'number' ? `${name}` : name),
+  z.string().regex(/^[A-Za-z_][\w.-]*$/, 'expected the name of an environment variable'),
+);
 const mapping = z
   .strictObject({
     leader: service,

@@ -168,7 +168,7 @@ class Search {
     let found: DialectCall | null = null;
     for (const call of calls) {
       const read = await this.#tryRead(this.#leader, call, written);
-      if (read === null) continue;
+      if (read === null || (await this.#ignoresKey(call, written))) continue;
       const [follower] = this.#followers;
       if (follower === undefined) return read;
       // Only the first read waits for the replication. After that, the value has had its time to arrive.
@@ -177,6 +177,14 @@ class Search {
       found ??= read;
     }
     return found;
+  }
+
+  /** Returns true if a path of the sources returns all keys, whichever one the query or the body names. A plain GET of it comes last. */
+  async #ignoresKey(call: DialectCall, written: Written): Promise<boolean> {
+    const { read: given, paths = [] } = this.#hints;
+    if (call === given || !paths.includes(call.path) || (call.query ?? call.body) === undefined) return false;
+    const ofOtherKey = await this.#tryRead(this.#leader, call, { ...written, key: freshText('key') });
+    return ofOtherKey !== null;
   }
 
   async #respondsAtRoot(): Promise<boolean> {

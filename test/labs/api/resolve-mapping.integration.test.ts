@@ -246,11 +246,12 @@ test('a write with the key in its path may have another member for the value', a
   expect((await recogniseApi(leader, [], SIGNAL)).write).toMatchObject({ path: '/kv/{key}', body: { data: '{value}' } });
 });
 
-test('a read at a path of the sources may have the key in its body', async () => {
+test('a read at a path of the sources may have the key in its body, and comes before one of all keys', async () => {
   const leader = await startStore((request, data) => {
+    if (request.call.endsWith(' /everything')) return [200, Object.fromEntries(data)];
     if (request.call === 'POST /lookup') return read(data, String(member(request.body, 'key')), String);
     return request.call === 'POST /write' ? usual(request, data) : [404];
   });
-  const found = await recogniseApi(leader, [], SIGNAL, { paths: ['/write', '/lookup'] });
+  const found = await recogniseApi(leader, [], SIGNAL, { paths: ['/write', '/everything', '/lookup'] });
   expect(found.read).toMatchObject({ method: 'POST', path: '/lookup', body: { key: '{key}' } });
 });
