@@ -23,6 +23,9 @@ import { needs } from '../support/capabilities.ts';
 import { ELSEWHERE, onDisk, requireNamespaces } from '../support/other-machine.ts';
 import { homeOfTest, sharedHome } from './home-per-test.ts';
 
+/** A program of util-linux that runs a command on its own terminal. */
+const PSEUDO_TERMINAL = 'script';
+
 const upArguments = async (followers: number, ...more: string[]) =>
   `up --followers ${followers} --delay 0 --port ${await freePorts(followers + 1)}`.split(' ').concat(more);
 
@@ -84,7 +87,7 @@ describe('up', () => {
     needs(context, 'a terminal of `script -c`');
     const home = homeOfTest();
     const args = await upArguments(0);
-    const terminal = spawn('script', ['-qec', [NODE, KVCTL, ...args].join(' '), '/dev/null'], {
+    const terminal = spawn(PSEUDO_TERMINAL, ['-qec', [NODE, KVCTL, ...args].join(' '), '/dev/null'], {
       env: { ...home.env(), TERM: 'xterm' },
       stdio: 'pipe',
     });
