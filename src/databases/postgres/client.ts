@@ -53,6 +53,15 @@ const END_MS = 1_000;
 /** The server rejects this user, host or encryption by its `pg_hba.conf`. */
 const NOT_AUTHORIZED = '28000';
 
+const brokenClients = new WeakSet<Client>();
+
+/** Returns the client, or a new one if its connection broke while it was idle, for example by `idle_session_timeout`. */
+export async function reconnectIfBroken(client: Client, address: Address): Promise<Client> {
+  if (!brokenClients.has(client)) return client;
+  destroySocket(client);
+  return connectPostgres(address);
+}
+
 /** Returns an open connection. Throws `unreachable` with the message of the server, and `usage` for invalid parameters. */
 export async function connectPostgres(address: Address): Promise<Client> {
   const parameters = resolveParameters(address);
@@ -144,7 +153,7 @@ async function open(parameters: Parameters, ssl: NonNullable<ClientConfig['ssl']
     keepAlive: true,
   } as ClientConfig);
   // The caller that waits for a response gets the error, too.
-  client.on('error', () => undefined);
+  client.on('error', () => brokenClients.add(client));
   try {
     await client.connect();
     return client;

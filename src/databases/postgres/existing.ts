@@ -26,7 +26,7 @@ import {
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { SingleFlight } from '../single-flight.ts';
-import { APPLICATION_NAME, backendPidOf, connectPostgres, disconnect } from './client.ts';
+import { APPLICATION_NAME, backendPidOf, connectPostgres, disconnect, reconnectIfBroken } from './client.ts';
 import { describeLeftovers, LEFTOVER_COLUMN, type LeftoverColumns } from './leftover.ts';
 import { MANAGER_COLUMN } from './manager.ts';
 import { outageOf, presentQuorum, waitsFor } from './outage.ts';
@@ -319,7 +319,7 @@ export class PostgresDatabase implements ExternalDatabase {
    * breaks, the queued queries fail with it, and the next call reconnects.
    */
   async #query<T extends object>(text: string): Promise<T[]> {
-    const idleClient = this.#control ?? connectPostgres(this.#address);
+    const idleClient = this.#control?.then((client) => reconnectIfBroken(client, this.#address)) ?? connectPostgres(this.#address);
     const result = idleClient.then((client) => client.query<T>(limited(text)));
     const idleAgain = clientAfter(result, idleClient);
     this.#control = idleAgain;

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { parseAddress } from '../../../src/databases/address.ts';
+import { openExisting } from '../../../src/databases/databases.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 import { finished, MEASURED, type Ran } from '../../cli/kvctl.ts';
 import { until } from '../../cluster/sandbox.ts';
@@ -247,6 +249,16 @@ test('Ctrl-C cancels a commit of the run that hangs', async () => {
     far.isCut = false;
     await configure('alter system reset synchronous_standby_names');
   }
+});
+
+test('a connection that the server has ended between two loads is replaced', async () => {
+  const address = parseAddress(urlOf(`bench:${encodeURIComponent(PASSWORD)}`));
+  const database = await openExisting(address.ok ? address.value : expect.unreachable());
+  onTestFinished(async () => void (await database.close()));
+  const sessions = `from pg_stat_activity where application_name = 'kvctl bench'`;
+  await server.query(`select pg_terminate_backend(pid) ${sessions}`);
+  await until('the session has ended', async () => (await server.query(`select pid ${sessions}`)).length === 0);
+  expect(await database.status()).toMatchObject({ connected: 2 });
 });
 
 test('a load continues after the server has ended all its connections', async () => {
