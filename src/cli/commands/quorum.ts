@@ -8,6 +8,7 @@ import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { DEFAULT_BASE_PORT } from '../../cluster/spec/spec.ts';
 import { quorumCaveat, traitsOf } from '../../databases/traits.ts';
 import { promotionOf } from '../../lib/majority.ts';
+import type { NodeStatus } from '../../store/api/api.ts';
 import { quorumCurl } from '../../store/api/curl.ts';
 import type { Context } from '../context.ts';
 import { examples, integer } from '../options/parsers.ts';
@@ -17,6 +18,8 @@ import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settin
 interface QuorumOptions {
   readonly force?: boolean;
 }
+
+type Promotion = ReturnType<typeof promotionOf>;
 
 const FIRST_NODE = `http://127.0.0.1:${DEFAULT_BASE_PORT}`;
 
@@ -49,7 +52,7 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   const { write_quorum, previous } =
     k === undefined ? await client.quorum(node.url) : await changeQuorum({ ...target, signal: context.signal }, k, options.force);
   const followers = cluster.nodes.length - 1;
-  const promotion = promotionOf(write_quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
+  const promotionAt = (quorum: number): Promotion => promotionOf(quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
   const useless = k === undefined || failoverMsOf(cluster) === 0 ? null : failoverWarning(write_quorum, followers);
   if (useless !== null) context.out.warn(useless);
   noteRunningBenchmark(context, target.cluster);
@@ -57,10 +60,21 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   const change = k === undefined ? `quorum ${write_quorum}` : describeChange(previous, k);
   const caveat = quorumCaveat(storeOf(cluster), write_quorum);
   const first = `${context.out.paint('bold', change)}: ${meaningOf(write_quorum, followers)}${caveat === null ? '' : `\n${caveat}`}`;
+  const lines = [first];
+  if (k === undefined) {
+    const earlier = earlierQuorum(await client.status(node.url)) ?? write_quorum;
+    const [usual, present] = [sentenceOf(promotionAt(write_quorum), followers), sentenceOf(promotionAt(earlier), followers)];
+    lines.push(present === usual ? usual : `${present} until all followers have the writes of quorum ${earlier}`);
+  }
   context.out.result({
-    table: () => (k === undefined ? `${first}\n${sentenceOf(promotion, followers)}` : first),
-    json: { write_quorum, previous, followers, ...promotion },
+    table: () => lines.join('\n'),
+    json: { write_quorum, previous, followers, ...promotionAt(write_quorum) },
   });
+}
+
+/** A lower quorum counts until every follower has its writes. Returns null if all are connected, because they soon have them. */
+function earlierQuorum({ k_min: kMin, replicas }: NodeStatus): number | null {
+  return replicas.every((replica) => replica.is_up) ? null : kMin;
 }
 
 function describeChange(previous: number, k: number): string {
@@ -72,7 +86,7 @@ function meaningOf(k: number, followers: number): string {
   return `a write is acknowledged when the leader and ${k} of ${followers} followers have stored it`;
 }
 
-function sentenceOf({ lossless_promotion_needs: needed }: ReturnType<typeof promotionOf>, followers: number): string {
+function sentenceOf({ lossless_promotion_needs: needed }: Promotion, followers: number): string {
   if (needed === null) return 'if the leader fails, a safe promotion of another node is not possible';
   return `if the leader fails, a safe promotion needs responses from ${needed} of the ${followers} followers`;
 }
