@@ -17,6 +17,7 @@ import { type ComparedRow, hasCaughtUp, isAtMost, type Judge, unreadRow, version
 import { Checkpoint } from './checkpoint.ts';
 import { compareReplicas, type Replicas, rowForReadFailure } from './compare-replicas.ts';
 import { compareAndConfirm } from './confirm-differences.ts';
+import { readInitialRows } from './initial-rows.ts';
 import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from './log-parity.ts';
 
 export interface ComparedCluster extends Replicas {
@@ -153,7 +154,7 @@ class ParityCheck {
 
   /** One comparison is enough, unless a follower is down or has restarted. */
   async #compareWhenReached(checkpoint: Checkpoint): Promise<LogParityRow[]> {
-    if (this.#query.includesLog) checkpoint.logs = await this.#waitForLog(this.#leftMs);
+    if (this.#query.includesLog) await this.#waitForInitialLog(checkpoint);
     // A replica that has failed to apply the log will not catch up.
     const hasFailed = checkpoint.logs?.some(({ state }) => state === 'failed');
     for (let pauseMs = SLOW_POLL_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
@@ -162,6 +163,17 @@ class ParityCheck {
       if (hasFailed || (await this.#isFinal(rows))) return withLog(rows, checkpoint.logs);
       await sleep(Math.min(pauseMs, this.#leftMs), this.#query.signal);
     }
+  }
+
+  /** Reads the leader's rows meanwhile, unless the cluster is at rest, and never waits for them. */
+  async #waitForInitialLog(checkpoint: Checkpoint): Promise<void> {
+    const { client, leader } = this.#cluster;
+    const waiting = new AbortController();
+    const isAtRest = checkpoint.status.replicas.every((replica) => replica.lag_records === 0);
+    [checkpoint.initialRows, checkpoint.logs] = await Promise.all([
+      isAtRest ? null : readInitialRows(client, leader.url, waiting.signal),
+      this.#waitForLog(this.#leftMs).finally(() => waiting.abort()),
+    ]);
   }
 
   /** Also returns if only followers whose link is down are behind, because a comparison shows whether they respond. */

@@ -1,6 +1,7 @@
 /** The version at which replicas are compared, and the followers that have everything up to it. */
 import type { FollowerLog, NodeStatus } from '../../store/api/api.ts';
 import { isAtMost, type KeyDifference, type Verdict, versionOf } from '../model/replica-diff.ts';
+import type { InitialRows } from './initial-rows.ts';
 
 export class Checkpoint {
   /** The leader's head when the comparison began. */
@@ -9,6 +10,7 @@ export class Checkpoint {
   status: NodeStatus;
   /** Whether the followers of a database have applied the log up to this point; null if that was not asked. */
   logs: readonly FollowerLog[] | null = null;
+  initialRows: InitialRows | null = null;
 
   constructor(status: NodeStatus) {
     this.version = status.head;
@@ -23,6 +25,11 @@ export class Checkpoint {
 
   watermarkOf(node: string): ReturnType<typeof versionOf> {
     return versionOf(this.status.replicas.find((replica) => replica.node === node)?.watermark ?? '0.0');
+  }
+
+  /** Returns true if the leader's row is known to have changed after the checkpoint, whatever its version. */
+  isRewritten({ key, leaderRow }: KeyDifference): boolean {
+    return this.initialRows !== null && (this.initialRows.get(key) ?? null) !== (leaderRow?.content ?? null);
   }
 
   /** A follower that has reached the checkpoint does not lag by the writes after it. */

@@ -50,7 +50,8 @@ async function read(
     const isSuspect = verdict === 'fault' || (verdict === 'lag' && doubtsLag && isOverdue(difference, checkpoint));
     if (!isSuspect) return verdict;
     const id = JSON.stringify([node, key, leaderRow, followerRow]);
-    if (previous !== null && !previous.suspects.has(id)) return checkpoint.isReachedBy(node) ? 'rewritten' : 'lag';
+    const hasChanged = checkpoint.isRewritten(difference) || (previous !== null && !previous.suspects.has(id));
+    if (hasChanged) return checkpoint.isReachedBy(node) ? 'rewritten' : 'lag';
     suspects.set(id, node);
     const log = logs?.find((each) => each.node === node);
     return verdictAfterWait(difference, log, checkpoint);

@@ -141,8 +141,8 @@ export class KvClient {
   }
 
   /** Does the same as `dump`, but yields the rows while they arrive. */
-  async openDump(url: string): Promise<ReceivedDump> {
-    const call: Call = { method: 'GET', url, path: '/dump?tombstones=1' };
+  async openDump(url: string, signal?: AbortSignal): Promise<ReceivedDump> {
+    const call: Call = { method: 'GET', url, path: '/dump?tombstones=1', ...(signal && { signal }) };
     const [{ body, close }, { openDump }] = await Promise.all([this.#openStream(call), import('./dump.ts')]);
     const dump = await openDump(body).catch(rethrowFor(call));
     async function* batches() {

@@ -1,10 +1,14 @@
 /** `parity` and `bench` on each store while kvctl's clients and native clients write. */
 import { expect, onTestFinished, test } from 'vitest';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
+import { checkParity } from '../../../src/cluster/parity/check-parity.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
+import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { runHere } from '../../cli/here.ts';
 import { MEASURED } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { sendPast } from '../../databases/other-client.ts';
+import { HELD } from '../../support/gate.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
 import { writeNatively } from '../in-use/native-writer.ts';
@@ -53,4 +57,33 @@ test.for(['sqlite', 'mariadb'] as const)('a missing and an altered row of %s are
   const rows: ParityRow[] = JSON.parse(stdout).parity;
   expect(rows.map(({ reasons }) => reasons.map(({ key, reason }) => `${key} ${reason}`))).toEqual([PLANTED_REASONS, []]);
   expect(exitCode).toBe(3);
+});
+
+test('mariadb: a row that a native client inserts after the start is unverified without a second wait for the log', async (ctx) => {
+  requireEngine(ctx, 'mariadb');
+  await start('mariadb', '--quorum', '0', '--delay', HELD);
+  await put('earlier', '1');
+  const { nodes, token } = loadState('default', home.path);
+  const [leader, ...followers] = nodes;
+  const initialRead = Promise.withResolvers<void>();
+  let waits = 0;
+  class InsertingClient extends KvClient {
+    override async openDump(url: string, signal?: AbortSignal): ReturnType<KvClient['openDump']> {
+      const dump = await super.openDump(url, signal);
+      return { ...dump, end: () => initialRead.resolve(dump.end()) };
+    }
+
+    override async logStatus(url: string, waitMs: number, signal: AbortSignal): ReturnType<KvClient['logStatus']> {
+      waits += 1;
+      await initialRead.promise;
+      await this.catchUp(url, waitMs, signal);
+      const logs = await super.logStatus(url, waitMs, signal);
+      await sendPast('mariadb', leader!.port + nodes.length, token, `insert into kv values ('native-${waits}', '1', 1, 0)`);
+      return logs;
+    }
+  }
+  const query = { withinMs: 60_000, includesLog: true, signal: ctx.signal };
+  const { rows } = await checkParity({ client: new InsertingClient({ token }), leader: leader!, followers }, query);
+  expect(rows).toMatchObject(followers.map(() => ({ status: 'match', unverified_keys: 1 })));
+  expect(waits).toBe(1);
 });
