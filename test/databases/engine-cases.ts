@@ -140,7 +140,10 @@ function promotionCases({ flavor, gateway, engine, time, signal, start }: Rig, {
     'a fenced primary rejects writes until it leads again': async () => {
       await control.fence(0);
       expect(await write(0, PATIENT_MS, 0)).not.toBe('acknowledged');
-      await engine.lead(0, { epoch: 1, quorum: 1, throwIfSuperseded: () => undefined });
+      const minPosition = await control.positionOf?.(0);
+      const order = { epoch: 1, quorum: 1, minPosition, throwIfSuperseded: () => undefined };
+      if (minPosition !== undefined) await expect(engine.lead(0, { ...order, minPosition: minPosition + 1 })).rejects.toThrow('a new log');
+      await engine.lead(0, order);
       await settle();
       expect(await write(0)).toBe('acknowledged');
     },

@@ -186,14 +186,12 @@ export class Opening {
 
   /** Returns true if the primary has gone backwards since its comparisons began. */
   async #detectEarlyRewind(phase: Phase): Promise<boolean> {
-    const { engine, leadership, rewinds, servers } = this.#context;
+    const { leadership, rewinds, servers } = this.#context;
     const log = this.#comparedLogOf(phase);
-    if (log === null) return false;
-    const position = await engine.control?.positionOf?.(leadership.roles.primary);
-    if (position === undefined || position >= log.highest || phase !== leadership.phase) return false;
-    rewinds.primaryOpened(log.incarnation, log.highest);
+    if (log === null || phase !== leadership.phase) return false;
+    rewinds.watch(log);
     await servers.watchPrimary();
-    return true;
+    return rewinds.isUnrecorded;
   }
 
   /** Returns true if a crash has interrupted the promotion of the primary, and the primary still has what it was promoted with. */
@@ -212,10 +210,12 @@ export class Opening {
     const { incarnation } = phase;
     if (incarnation !== this.#version.incarnation) this.#version = { incarnation, text: await engine.version(primary) };
     await reconciler.reconcile(primary);
-    const position = (await engine.control?.positionOf?.(primary)) ?? UNKNOWN_POSITION;
+    const position = await engine.control?.positionOf?.(primary);
     if (phase === leadership.phase && engine.control !== null) {
       refills.primaryOpened(primary, incarnation);
-      rewinds.primaryOpened(incarnation, position);
+      // A promoted primary is watched only from here, and may have been reset already.
+      const reached = position === undefined ? UNKNOWN_POSITION : Math.max(position, leadership.promotedAtPosition ?? 0);
+      rewinds.primaryOpened(incarnation, reached);
     }
     leadership.installed(phase);
   }

@@ -120,8 +120,9 @@ export class Reconciler {
     if (role.name !== 'primary' || (control === null && this.#state.leadership.phase.name === 'open')) return;
     if (control !== null && role.incarnation !== this.#progressOf(node).incarnation) throw new Error('it has started again');
     this.#state.quorums.willUse(role.quorum);
-    const { rewoundFrom } = this.#state.rewinds;
-    await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, rewoundFrom, throwIfSuperseded });
+    const { rewoundFrom, log } = this.#state.rewinds;
+    const minPosition = log?.incarnation === role.incarnation ? log.highest : undefined;
+    await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, rewoundFrom, minPosition, throwIfSuperseded });
   }
 
   async #set(node: number, role: ServerRole): Promise<void> {

@@ -25,7 +25,7 @@ export class RewindWatch {
     this.#leadership = leadership;
   }
 
-  /** Null until the primary opens. */
+  /** Null until the primary has been compared with the replicas. */
   get log(): WatchedLog | null {
     return this.#ifCurrent(this.#log);
   }
@@ -45,10 +45,14 @@ export class RewindWatch {
     return this.#counts.has(node) ? `${start}+${this.#counts.get(node)}` : start;
   }
 
+  watch(log: WatchedLog): void {
+    if (this.#isWatched(log)) this.reached(log, log.highest);
+    else if (!this.isUnrecorded) this.#log = log;
+  }
+
   primaryOpened(incarnation: string, position: number): void {
-    if (this.isUnrecorded || this.log?.incarnation === incarnation) return;
-    this.#log = { epoch: this.#leadership.roles.epoch, incarnation, highest: position };
-    this.#ended = null;
+    this.watch({ epoch: this.#leadership.roles.epoch, incarnation, highest: position });
+    if (!this.isUnrecorded) this.#ended = null;
   }
 
   /** @param before the value of `log` before the primary was asked, because a later response may overtake this one */

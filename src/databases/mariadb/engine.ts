@@ -138,11 +138,12 @@ export class MariadbEngine implements Engine {
     });
   }
 
-  async lead(node: number, { epoch, quorum, rewoundFrom = 0, throwIfSuperseded }: LeadOrder): Promise<void> {
+  async lead(node: number, { epoch, quorum, rewoundFrom = 0, minPosition = 0, throwIfSuperseded }: LeadOrder): Promise<void> {
     if (this.#replaced.hasUnapplied(node)) await this.#replaced.keep(node);
     await this.#connections.withControl(node, async (server) => {
       const { isReadOnly, position } = await this.#readRole(node, server);
       throwIfSuperseded();
+      if (position < minPosition) throw new Error('it has a new log');
       const nextAfter = (last: number): number => this.#gaps.nextAfter(last, epoch, rewoundFrom);
       if (isReadOnly) return becomePrimary(server, epoch, quorum, nextAfter);
       await setQuorum(server, quorum);

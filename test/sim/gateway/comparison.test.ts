@@ -206,3 +206,51 @@ test('a primary that goes backwards while a new gateway compares its replicas ha
   expect(gateway.whyClosed).toBeNull();
   expect(await time.run(gateway.status(2))).toMatchObject({ has_diverged: true });
 });
+
+describe('a reset of the log is detected at each moment before the primary opens', () => {
+  const STEP_MS = 0.25;
+
+  /** Returns the times after the order to lead at which the gateway misses a reset. */
+  async function missedResets(reopen: (cluster: ModelCluster) => unknown): Promise<number[]> {
+    const missed: number[] = [];
+    for (let afterMs = 0, hadOpened = false; !hadOpened; afterMs += STEP_MS) {
+      const cluster = new ModelCluster('mariadb', 3, new Prng(1));
+      const { time } = cluster;
+      const gateway = () => cluster.gateway ?? expect.fail('the gateway runs');
+      cluster.startGateway(1);
+      await time.run(time.delay(5_000));
+      const lead = Promise.withResolvers<void>();
+      cluster.observer.sent = (call) => call === 'lead' && lead.resolve();
+      reopen(cluster);
+      await time.run(lead.promise);
+      await time.run(time.delay(afterMs));
+      hadOpened = gateway().whyClosed === null;
+      if (cluster.primary.role !== 'primary') continue;
+      cluster.primary.resetLog();
+      await time.run(time.delay(5_000));
+      expect(gateway().whyClosed).toBeNull();
+      if (!cluster.logLines.some((line) => line.includes('went backwards'))) missed.push(afterMs);
+    }
+    return missed;
+  }
+
+  test('after a restart of the gateway', async () => {
+    const restart = (cluster: ModelCluster) => {
+      cluster.crashGateway();
+      cluster.startGateway(1);
+    };
+    expect(await missedResets(restart)).toEqual([]);
+  });
+
+  test('after a restart of the primary', async () => {
+    const restart = (cluster: ModelCluster) => {
+      cluster.primary.kill();
+      cluster.start(cluster.primary);
+    };
+    expect(await missedResets(restart)).toEqual([]);
+  });
+
+  test('after a promotion', async () => {
+    expect(await missedResets(({ gateway }) => gateway?.promote(1, {}).catch(() => undefined))).toEqual([]);
+  });
+});

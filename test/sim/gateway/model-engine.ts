@@ -60,7 +60,7 @@ export class ModelEngine implements Engine {
     };
   }
 
-  async lead(node: number, { epoch, quorum, throwIfSuperseded }: LeadOrder): Promise<void> {
+  async lead(node: number, { epoch, quorum, minPosition = 0, throwIfSuperseded }: LeadOrder): Promise<void> {
     await this.#call(node, () => undefined);
     throwIfSuperseded();
     await this.#change('lead', node, (server) => {
@@ -68,7 +68,9 @@ export class ModelEngine implements Engine {
       if (server.hasReplayFailed) server.replaceLog(server.log.slice(0, server.applied));
       if (server.isBlocked && server.applied < server.log.length) throw new Error('it has not applied its log');
       const { flavor } = this.#cluster;
-      const last = (server.log.at(-1)?.position ?? 0) % EPOCH_SIZE;
+      const position = server.log.at(-1)?.position ?? 0;
+      if (flavor === 'mariadb' && position < minPosition) throw new Error('it has a new log');
+      const last = position % EPOCH_SIZE;
       const offset = flavor === 'postgres' ? last + 1 : GAP * this.#cluster.countOpening();
       const isReset = flavor === 'mariadb' && last < GAP;
       if (!server.isWritable || server.epoch !== epoch || isReset) server.append(null, epoch, (epoch - 1) * EPOCH_SIZE + offset);
