@@ -74,7 +74,8 @@ async function open(file: string): Promise<Readable> {
   const pipe = namedPipeAt(file);
   if (pipe !== null) {
     const { readNamedPipe } = await import('./named-pipe.ts');
-    return readNamedPipe(pipe);
+    // Opening an open pipe again would wait for another writer if its writer has ended.
+    return readNamedPipe(descriptorNamedBy(file) ?? pipe);
   }
   // Without O_NONBLOCK, opening a pipe blocks this process, and its signal handlers, until another program opens it.
   const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -85,6 +86,12 @@ async function open(file: string): Promise<Readable> {
     if (isatty(descriptor)) return new ReadStream(descriptor);
   }
   return createReadStream('', { fd: descriptor });
+}
+
+function descriptorNamedBy(file: string): number | null {
+  if (file === '/dev/stdin') return 0;
+  const digits = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(file)?.[1];
+  return digits === undefined ? null : Number(digits);
 }
 
 /** Returns the real path of a named pipe; null for other files, and for a descriptor of this process, as in `<(command)`. */

@@ -6,11 +6,16 @@ import { accessSync, constants } from 'node:fs';
 import { PassThrough, type Readable } from 'node:stream';
 import { execa } from 'execa';
 
-/** The stream ends only if the whole pipe was read. Destroying it ends `cat`. */
-export function readNamedPipe(absolutePath: string): Readable {
-  accessSync(absolutePath, constants.R_OK);
+/**
+ * The stream ends only if the whole pipe was read. Destroying it ends `cat`.
+ * @param pipe an absolute path, or an open descriptor
+ */
+export function readNamedPipe(pipe: string | number): Readable {
+  const isOpen = typeof pipe === 'number';
+  if (!isOpen) accessSync(pipe, constants.R_OK);
   const content = new PassThrough();
-  const reader = execa('cat', [absolutePath], { stdin: 'ignore', stderr: 'ignore', buffer: false });
+  // execa takes any descriptor, but its types list only some.
+  const reader = execa('cat', isOpen ? [] : [pipe], { stdin: isOpen ? (pipe as 0) : 'ignore', stderr: 'ignore', buffer: false });
   reader.stdout.pipe(content, { end: false });
   reader.then(
     () => content.end(),

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, constants, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { readFileWithin } from '../../src/io/incoming.ts';
 import { finished } from '../cli/kvctl.ts';
 import { until } from '../cluster/sandbox.ts';
@@ -65,4 +65,16 @@ test('a named pipe whose writer writes nothing is empty', async () => {
   const pipe = makePipe('empty');
   const [content] = await Promise.all([readFileWithin(pipe, 5, 'a text'), writerOf(pipe).then(closeSync)]);
   expect(content).toHaveLength(0);
+});
+
+test.each([
+  ['/dev/stdin', 0],
+  ['/dev/fd/7', 7],
+])('%s is read if it is a named pipe whose writer has ended', async (file, descriptor) => {
+  const pipe = makePipe(`ended-${descriptor}`);
+  const history = ['write', 'read'].flatMap((f) => ['invoke', 'ok'].map((type) => ({ process: 0, type, f, value: 1 })));
+  const script = `echo '${JSON.stringify(history)}' >"$0" & exec ${descriptor}<"$0"; wait; exec "$@"`;
+  const child = home.start(['check-history', file], { prefix: ['sh', '-c', script, pipe] });
+  onTestFinished(() => void child.kill());
+  expect(await finished(child)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('2 operations') });
 });
