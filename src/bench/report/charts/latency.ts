@@ -32,7 +32,7 @@ function legendOf(measured: readonly MeasuredRow[]): string[] {
     `${has('ci95_ms') ? 'pale bars: 95 % interval of the mean · ' : ''}p95, p99: 95 and 99 % of writes were faster`,
     ...(has('model_ms') ? ['model (dashed): the expected delay of the k-th fastest follower'] : []),
     ...(measured.some((row) => drawnMs(row) !== null)
-      ? ['drawn (rings): what the random delays of this run cost, without any overhead']
+      ? ['delays (rings): what the random delays of this run cost, without any overhead']
       : []),
   ];
 }
@@ -40,6 +40,10 @@ function legendOf(measured: readonly MeasuredRow[]): string[] {
 function drawnMs({ model_ms: model, floor_ms: drawn }: MeasuredRow): number | null {
   return model === null ? null : drawn;
 }
+
+/** A bar of this width, in px, is visible beside a ring. With more rows, such bars would touch. */
+const WIDE_BAR = 22;
+const MAX_WIDE_BARS = 12;
 
 function drawLatency(facts: Facts, width: number, height: number): ChartSpec {
   const series = seriesOf(facts.measured);
@@ -53,8 +57,8 @@ function drawLatency(facts: Facts, width: number, height: number): ChartSpec {
   return {
     encoding: { x: sweptAxis(facts, width), y: y.encoding },
     layer: [
+      intervalBars(intervals, facts.rows.length > MAX_WIDE_BARS ? undefined : WIDE_BAR),
       ...lines(series),
-      intervalBars(intervals),
       pointLabels(meansOf(facts.measured), COLORS.measured, y.top),
       ...endLabels(series, { top: y.top, height, places: facts.rows.map((row) => row.x) }),
       failureMarks(facts),
@@ -78,7 +82,7 @@ function seriesOf(measured: readonly MeasuredRow[]): Series[] {
     { label: 'p95', color: COLORS.tail, style: 'thin', points: of((row) => row.p95_latency_ms) },
     { label: 'median', color: COLORS.kept, style: 'thin', points: of((row) => row.median_latency_ms) },
     { label: 'mean', color: COLORS.measured, style: 'strong', points: meansOf(measured) },
-    { label: 'drawn', color: COLORS.model, style: 'rings', points: of(drawnMs) },
+    { label: 'delays', color: COLORS.model, style: 'rings', points: of(drawnMs) },
     { label: 'model', color: COLORS.model, style: 'dashed', points: of((row) => row.model_ms) },
     {
       label: 'with row locks',

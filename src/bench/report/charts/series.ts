@@ -50,10 +50,10 @@ function marksOf({ points, color, style }: Series): ChartSpec[] {
 }
 
 /** Draws 95 % intervals as broad pale lines, from `ms` to `high`. */
-export function intervalBars(values: readonly (Point & { readonly high: number })[]): ChartSpec {
+export function intervalBars(values: readonly (Point & { readonly high: number })[], strokeWidth = 10): ChartSpec {
   return {
     data: { values },
-    mark: { type: 'rule', color: COLORS.measured, strokeWidth: 10, opacity: 0.28 },
+    mark: { type: 'rule', color: COLORS.measured, strokeWidth, opacity: 0.28 },
     encoding: { y2: { field: 'high' } },
   };
 }

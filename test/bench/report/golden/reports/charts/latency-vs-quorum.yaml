@@ -5,7 +5,7 @@ title:
     - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
     - "pale bars: 95 % interval of the mean · p95, p99: 95 and 99 % of writes were faster"
     - "model (dashed): the expected delay of the k-th fastest follower"
-    - "drawn (rings): what the random delays of this run cost, without any overhead"
+    - "delays (rings): what the random delays of this run cost, without any overhead"
 width: 600
 height: 320
 encoding:
@@ -37,6 +37,22 @@ encoding:
       tickCount: 5
       labels: true
 layer:
+  - data:
+      values:
+        - x: 1
+          ms: 66.2452
+          high: 103.219
+        - x: 3
+          ms: 183.503
+          high: 251.341
+    mark:
+      type: rule
+      color: "#0072B2"
+      strokeWidth: 22
+      opacity: 0.28
+    encoding:
+      y2:
+        field: high
   - data:
       values:
         - x: 1
@@ -153,22 +169,6 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 66.2452
-          high: 103.219
-        - x: 3
-          ms: 183.503
-          high: 251.341
-    mark:
-      type: rule
-      color: "#0072B2"
-      strokeWidth: 10
-      opacity: 0.28
-    encoding:
-      y2:
-        field: high
-  - data:
-      values:
-        - x: 1
           ms: 84.7323
           text: "84.7"
           dx: -32
@@ -255,7 +255,7 @@ layer:
           ms: 219.999
     mark:
       type: text
-      text: drawn 216
+      text: delays 216
       align: left
       baseline: middle
       dx: 12
