@@ -418,8 +418,8 @@ function isPort(port: number): boolean {
 export const ASKED_OF_FILE = {
   followers: `${TASK_FOLLOWERS} followers`,
   containers: 'a container for each follower',
-  quorum: 'a variable of the leader for the write quorum, like WRITE_QUORUM',
-  delays: 'variables for the least and the greatest delay, like MIN_DELAY and MAX_DELAY',
+  quorum: 'a variable of the leader for the write quorum',
+  delays: 'variables for the least and the greatest delay',
 } as const;
 
 /**
