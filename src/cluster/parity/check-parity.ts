@@ -17,7 +17,7 @@ import { type ComparedRow, hasCaughtUp, isAtMost, type Judge, unreadRow, version
 import { Checkpoint } from './checkpoint.ts';
 import { compareReplicas, type Replicas, rowForReadFailure } from './compare-replicas.ts';
 import { compareAndConfirm } from './confirm-differences.ts';
-import { readInitialRows } from './initial-rows.ts';
+import { needsInitialRows, readInitialRows } from './initial-rows.ts';
 import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from './log-parity.ts';
 
 export interface ComparedCluster extends Replicas {
@@ -165,13 +165,12 @@ class ParityCheck {
     }
   }
 
-  /** Reads the leader's rows meanwhile, unless the cluster is at rest, and never waits for them. */
+  /** Reads the leader's rows meanwhile, but never waits for them. */
   async #waitForInitialLog(checkpoint: Checkpoint): Promise<void> {
     const { client, leader } = this.#cluster;
     const waiting = new AbortController();
-    const isAtRest = checkpoint.status.replicas.every((replica) => replica.lag_records === 0);
     [checkpoint.initialRows, checkpoint.logs] = await Promise.all([
-      isAtRest ? null : readInitialRows(client, leader.url, waiting.signal),
+      needsInitialRows(checkpoint.status) ? readInitialRows(client, leader.url, waiting.signal) : null,
       this.#waitForLog(this.#leftMs).finally(() => waiting.abort()),
     ]);
   }

@@ -70,6 +70,6 @@ function isOverdue({ node, leaderRow }: KeyDifference, checkpoint: Checkpoint): 
 function verdictAfterWait({ kind, verdict }: KeyDifference, log: FollowerLog | undefined, { status }: Checkpoint): Verdict {
   if (log === undefined || log.state === 'failed') return verdict;
   if (log.state !== 'applied') return 'lag';
-  // The replica of an SQL database can show a commit that its primary hides until the quorum is met.
+  // A replica of PostgreSQL can show a commit that its primary hides until the quorum is met.
   return kind === 'extra' && traitsOf(status.store).locksRows ? verdict : 'fault';
 }

@@ -216,6 +216,8 @@ function addStatusRoutes({ router, gateway, metrics, node, id, lacksToken }: Rou
     });
     const rows = hasTombstones ? 'values and tombstones' : 'values';
     const text = dumpText(gateway, node, hasRows ? rows : 'none', lacksToken(context));
+    // Ends the scan even if the client leaves before the body is read.
+    context.res.once('close', () => void text.return(undefined));
     // Read the first chunk before sending headers, so that an early failure gets an error response. A later one aborts the stream.
     const { value: first } = await text.next();
     const body = Readable.from(prepend(first, text)).once('error', () => context.res.destroy());

@@ -65,17 +65,21 @@ test('mariadb: a row that a native client inserts after the start is unverified 
   await put('earlier', '1');
   const { nodes, token } = loadState('default', home.path);
   const [leader, ...followers] = nodes;
-  const initialRead = Promise.withResolvers<void>();
+  let isRead = false;
   let waits = 0;
   class InsertingClient extends KvClient {
     override async openDump(url: string, signal?: AbortSignal): ReturnType<KvClient['openDump']> {
       const dump = await super.openDump(url, signal);
-      return { ...dump, end: () => initialRead.resolve(dump.end()) };
+      const end = () => {
+        dump.end();
+        isRead = true;
+      };
+      return { ...dump, end };
     }
 
     override async logStatus(url: string, waitMs: number, signal: AbortSignal): ReturnType<KvClient['logStatus']> {
       waits += 1;
-      await initialRead.promise;
+      await until('the leader has been read', () => isRead);
       await this.catchUp(url, waitMs, signal);
       const logs = await super.logStatus(url, waitMs, signal);
       await sendPast('mariadb', leader!.port + nodes.length, token, `insert into kv values ('native-${waits}', '1', 1, 0)`);
