@@ -160,7 +160,7 @@ export interface LeadOrder {
   readonly quorum: number;
   /** The position that the node had before it went backwards (gateway/rewind-watch.ts). Its new log must begin beyond that. */
   readonly rewoundFrom?: number | undefined;
-  /** An engine with `positionOf` rejects the order if the node is below this, because a gap in the positions would hide that rewind. */
+  /** If the node is below this, an engine with `positionOf` rejects instead of skipping positions, which would hide the rewind. */
   readonly minPosition?: number | undefined;
   /** Throws if the node is to have another role by now. Call it after each wait, because a frozen server can resume at any time. */
   readonly throwIfSuperseded: () => void;

@@ -143,8 +143,10 @@ export class MariadbEngine implements Engine {
     await this.#connections.withControl(node, async (server) => {
       const { isReadOnly, position } = await this.#readRole(node, server);
       throwIfSuperseded();
-      if (position < minPosition) throw new Error('it has a new log');
-      const nextAfter = (last: number): number => this.#gaps.nextAfter(last, epoch, rewoundFrom);
+      const nextAfter = (last: number): number => {
+        if (last < minPosition) throw new Error('it has a new log');
+        return this.#gaps.nextAfter(last, epoch, rewoundFrom);
+      };
       if (isReadOnly) return becomePrimary(server, epoch, quorum, nextAfter);
       await setQuorum(server, quorum);
       if (position >= Math.max(rewoundFrom, this.#gaps.end)) return;

@@ -207,7 +207,7 @@ test('a primary that goes backwards while a new gateway compares its replicas ha
   expect(await time.run(gateway.status(2))).toMatchObject({ has_diverged: true });
 });
 
-describe('a reset of the log is detected at each moment before the primary opens', () => {
+describe('a reset of the log is detected between any two calls that install the primary', () => {
   const STEP_MS = 0.25;
 
   /** Returns the times after the order to lead at which the gateway misses a reset. */
