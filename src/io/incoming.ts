@@ -71,11 +71,10 @@ export async function openStream(file: string, expected: string): Promise<Readab
 
 /** The stream closes the descriptor. */
 async function open(file: string): Promise<Readable> {
-  const pipe = namedPipeAt(file);
+  const pipe = pipeAt(file);
   if (pipe !== null) {
     const { readNamedPipe } = await import('./named-pipe.ts');
-    // Opening an open pipe again would wait for another writer if its writer has ended.
-    return readNamedPipe(descriptorNamedBy(file) ?? pipe);
+    return readNamedPipe(pipe);
   }
   // Without O_NONBLOCK, opening a pipe blocks this process, and its signal handlers, until another program opens it.
   const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -94,9 +93,12 @@ function descriptorNamedBy(file: string): number | null {
   return digits === undefined ? null : Number(digits);
 }
 
-/** Returns the real path of a named pipe; null for other files, and for a descriptor of this process, as in `<(command)`. */
-function namedPipeAt(file: string): string | null {
+/** Returns the descriptor of a pipe that this process has open, or the real path of a named one; null for other files. */
+function pipeAt(file: string): string | number | null {
   if (!statSync(file).isFIFO()) return null;
+  // Opening a named pipe again would wait for another writer if its writer has ended.
+  const descriptor = descriptorNamedBy(file);
+  if (descriptor !== null) return descriptor;
   try {
     const path = realpathSync.native(file);
     return path.startsWith('/') && !path.startsWith('/dev/fd/') ? path : null;

@@ -68,12 +68,12 @@ test('a named pipe whose writer writes nothing is empty', async () => {
 });
 
 test.each([
-  ['/dev/stdin', 0],
-  ['/dev/fd/7', 7],
-])('%s is read if it is a named pipe whose writer has ended', async (file, descriptor) => {
+  ['/dev/stdin', 0, 'true'],
+  ['/dev/fd/7', 7, 'rm "$0"'],
+])('%s is read if it is a named pipe whose writer has ended', async (file, descriptor, afterwards) => {
   const pipe = makePipe(`ended-${descriptor}`);
   const history = ['write', 'read'].flatMap((f) => ['invoke', 'ok'].map((type) => ({ process: 0, type, f, value: 1 })));
-  const script = `echo '${JSON.stringify(history)}' >"$0" & exec ${descriptor}<"$0"; wait; exec "$@"`;
+  const script = `echo '${JSON.stringify(history)}' >"$0" & exec ${descriptor}<"$0"; wait; ${afterwards}; exec "$@"`;
   const child = home.start(['check-history', file], { prefix: ['sh', '-c', script, pipe] });
   onTestFinished(() => void child.kill());
   expect(await finished(child)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('2 operations') });
