@@ -1,10 +1,11 @@
 /** What a system may lack. Each is detected by trying it, so a container or a mount can imitate a system without it. */
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { TestContext } from 'vitest';
 
 const CAPABILITIES = {
-  '/proc': () => existsSync('/proc/self/stat'),
+  // Wine shows the /proc of its host, where processes have other numbers.
+  '/proc': () => existsSync('/proc/self/stat') && readFileSync('/proc/self/stat', 'utf8').startsWith(`${process.pid} `),
   ps: () => succeeds('/bin/ps', '-o', 'ppid=', '-p', `${process.pid}`),
   'a terminal of `script -c`': () => succeeds('script', '-qec', 'test -t 1', '/dev/null'),
   root: () => process.getuid?.() === 0,
