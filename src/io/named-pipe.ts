@@ -13,13 +13,14 @@ import { execa } from 'execa';
 export function readNamedPipe(pipe: string | number): Readable {
   const isOpen = typeof pipe === 'number';
   if (!isOpen) accessSync(pipe, constants.R_OK);
-  const content = new PassThrough();
+  // The reader receives the error, too. Without this handler, an error before it begins would end the process.
+  const content = new PassThrough().on('error', () => undefined);
   // execa takes any descriptor, but its types list only some.
   const reader = execa('cat', isOpen ? [] : [pipe], { stdin: isOpen ? (pipe as 0) : 'ignore', stderr: 'ignore', buffer: false });
   reader.stdout.pipe(content, { end: false });
   reader.then(
     () => content.end(),
-    (error: Error) => content.destroy(error),
+    (cause: Error) => content.destroy(new Error('an error from the pipe', { cause })),
   );
   return content.once('close', () => {
     reader.kill();

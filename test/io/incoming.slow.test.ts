@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, constants, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { readFileWithin } from '../../src/io/incoming.ts';
+import { openStream, readFileWithin } from '../../src/io/incoming.ts';
 import { finished } from '../cli/kvctl.ts';
 import { until } from '../cluster/sandbox.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
@@ -77,4 +77,20 @@ test.each([
   const child = home.start(['check-history', file], { prefix: ['sh', '-c', script, pipe] });
   onTestFinished(() => void child.kill());
   expect(await finished(child)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('2 operations') });
+});
+
+test('the error of a pipe that cannot be read waits for its reader', async () => {
+  const pipe = makePipe('write-only');
+  const other = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK);
+  const writer = await writerOf(pipe);
+  onTestFinished(() => [other, writer].forEach(closeSync));
+  const stream = await openStream(`/dev/fd/${writer}`, 'a text');
+  await until('the stream has failed', () => stream.closed);
+  await expect(stream.toArray()).rejects.toThrow('an error from the pipe');
+});
+
+test('`kvctl put --from` without a cluster ends although the pipe has no writer yet', async () => {
+  const child = home.start(['put', '--from', makePipe('unused')]);
+  onTestFinished(() => void child.kill());
+  expect((await finished(child)).stderr).toContain('no cluster "default" is known');
 });

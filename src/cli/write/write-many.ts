@@ -36,12 +36,12 @@ export async function putAll(
   if (file === '-') promptForStdin(context, 'keys');
   const input = file === '-' ? context.stdin : await openStream(file, `to read --from ${file}`);
   // After an error nothing more is read, also from a program that still writes.
-  const writer = new Writer(
-    context,
-    options,
-    { name, stop: () => void input.destroy() },
-    await targetNodeOf(context, { needs: { quorum: options.quorum } }),
-  );
+  const source: Source = { name, stop: () => void input.destroy() };
+  const leader = await targetNodeOf(context, { needs: { quorum: options.quorum } }).catch((error: unknown) => {
+    source.stop();
+    throw error;
+  });
+  const writer = new Writer(context, options, source, leader);
   const startMs = performance.now();
   const reader = new EntryReader(file, options);
   const writing = context.out.step(`writing the keys of ${name}`, async ({ detail }) => {
