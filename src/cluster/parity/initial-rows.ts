@@ -1,3 +1,7 @@
+/**
+ * The leader's rows at the beginning of a comparison. A native client writes without a new version, so only these rows show at once
+ * that it has written a key since. Without them, confirm-differences.ts has to wait for the log again.
+ */
 import { KvctlError } from '../../lib/errors.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
