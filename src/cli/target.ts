@@ -10,8 +10,9 @@ import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspe
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { selectNodes } from '../cluster/spec/selector.ts';
+import type { ClusterState } from '../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
-import { type ClusterState, loadState, readState } from '../cluster/state/state-file.ts';
+import { loadState, readState } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';

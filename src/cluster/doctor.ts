@@ -30,8 +30,9 @@ import { observeNodes } from './drivers/select-driver.ts';
 import { diagnoseNodes } from './inspect/advice.ts';
 import { nameOption } from './spec/names.ts';
 import { DEFAULT_BASE_PORT, DEFAULT_FOLLOWERS } from './spec/spec.ts';
+import type { ClusterState } from './state/cluster-state.ts';
 import { clusterPaths, requirePrivateHome, stateHome } from './state/paths.ts';
-import { type ClusterState, leftOverNames, listNames, readableStates, readState } from './state/state-file.ts';
+import { leftOverNames, listNames, readableStates, readState } from './state/state-file.ts';
 
 export interface DoctorCheck {
   readonly id: string;

@@ -3,8 +3,9 @@
 import { stoppedNodes } from '../../src/cluster/lifecycle/prepare.ts';
 import { planCluster } from '../../src/cluster/spec/node-plan.ts';
 import { type ClusterSpecInput, parseSpec } from '../../src/cluster/spec/spec.ts';
+import { type ClusterState, withProcess } from '../../src/cluster/state/cluster-state.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
-import { type ClusterState, loadState, withProcess, writeState } from '../../src/cluster/state/state-file.ts';
+import { loadState, writeState } from '../../src/cluster/state/state-file.ts';
 import { thisMachine, thisProcess } from '../../src/io/process.ts';
 import { TOKEN } from '../support/real-node.ts';
 

@@ -7,8 +7,9 @@ import { onTestFinished } from 'vitest';
 import { down } from '../../src/cluster/lifecycle/down.ts';
 import { planCluster } from '../../src/cluster/spec/node-plan.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
+import type { ClusterState } from '../../src/cluster/state/cluster-state.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
-import { type ClusterState, listNames } from '../../src/cluster/state/state-file.ts';
+import { listNames } from '../../src/cluster/state/state-file.ts';
 import { thisMachine } from '../../src/io/process.ts';
 import { claimPorts } from '../support/port-claims.ts';
 

@@ -6,7 +6,7 @@ import { Client } from 'undici';
 import { down } from '../../src/cluster/lifecycle/down.ts';
 import { up } from '../../src/cluster/lifecycle/up.ts';
 import { type ClusterSpecInput, parseSpec } from '../../src/cluster/spec/spec.ts';
-import type { ClusterState } from '../../src/cluster/state/state-file.ts';
+import type { ClusterState } from '../../src/cluster/state/cluster-state.ts';
 import type { NodeStatus } from '../../src/store/api/api.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 

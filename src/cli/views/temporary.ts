@@ -1,6 +1,7 @@
 /** Says what happens to the data of a temporary cluster, for the commands that would otherwise promise to keep them. */
 import { nameOption } from '../../cluster/spec/names.ts';
-import { type ClusterState, isOwnerAlive } from '../../cluster/state/state-file.ts';
+import type { ClusterState } from '../../cluster/state/cluster-state.ts';
+import { isOwnerAlive } from '../../cluster/state/observe.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 
 /** Returns null for a cluster that the user has started. */

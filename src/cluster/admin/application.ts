@@ -14,8 +14,8 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import { nameOption } from '../spec/names.ts';
 import { databasePortOf, HOST, rolePortsOf } from '../spec/node-plan.ts';
+import type { ClusterState, NodeAddress, NodeState } from '../state/cluster-state.ts';
 import { clusterPaths } from '../state/paths.ts';
-import type { ClusterState, NodeAddress, NodeState } from '../state/state-file.ts';
 
 export type ConnectionVariables = Readonly<Record<string, string>>;
 

@@ -15,9 +15,10 @@ import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Cluster } from '../inspect/cluster-ref.ts';
+import { type SettingsBackup, settingsBackup } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
 import { clusterPaths, requirePrivateHome, stateHome } from '../state/paths.ts';
-import { readableStates, readState, type SettingsBackup, settingsBackup } from '../state/state-file.ts';
+import { readableStates, readState } from '../state/state-file.ts';
 import { changeState } from './change-state.ts';
 
 /** Longer than `up` or `restart` holds the lock of the state file. A command that holds a lock even longer is taken to be suspended. */

@@ -1,8 +1,9 @@
 /** Records a change of a running cluster in its state file. */
 import type { Cluster } from '../inspect/cluster-ref.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import { type LockOptions, withLock } from '../state/lock.ts';
 import { clusterPaths } from '../state/paths.ts';
-import { type ClusterState, loadState, writeState } from '../state/state-file.ts';
+import { loadState, writeState } from '../state/state-file.ts';
 
 /** A change that has succeeded waits this long for the lock of the state file. After that it is not recorded. */
 const LOCK_TIMEOUT_MS = 1_000;

@@ -2,7 +2,7 @@
 import type { Ms } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
-import type { NodeAddress } from '../state/state-file.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
 import type { SettingsLease } from './settings-lease.ts';
 
 export interface ControlledCluster {

@@ -8,7 +8,7 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import type { Action, NetworkChange } from '../model/action.ts';
 import { applyAction, encodeFaults, linkChanges, linksFrom, type NodeFaults, type Settings, selectedBy } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
-import type { NodeAddress } from '../state/state-file.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
 import { setMeasuredQuorum } from './change-settings.ts';
 import type { ControlledCluster } from './controlled-cluster.ts';
 import { sendSettings } from './send-settings.ts';

@@ -10,7 +10,8 @@ import type { KvClient } from '../../store/client/kv-client.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
 import { watchLeader } from '../inspect/leader.ts';
 import { askNodes, findLeaderAmong, unchallengedLeader } from '../inspect/leader-rules.ts';
-import { loadState, type NodeAddress } from '../state/state-file.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
+import { loadState } from '../state/state-file.ts';
 import { ADMIN_TIMEOUT_MS, type ControlledCluster } from './controlled-cluster.ts';
 import type { DesiredSettings } from './desired-settings.ts';
 

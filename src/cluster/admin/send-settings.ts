@@ -4,7 +4,7 @@
  */
 import type { KvClient } from '../../store/client/kv-client.ts';
 import { cutsAt, encodeFaults, type LinkChanges, linksFrom, type Settings } from '../spec/runtime-settings.ts';
-import type { NodeAddress } from '../state/state-file.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
 
 /** `links`: the delays and losses to the other nodes. `cuts`: the partitions. `faults`: clock and disk. */
 export type SettingsPart = 'links' | 'cuts' | 'faults';

@@ -7,7 +7,7 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { decodeLinks, type Settings } from '../spec/runtime-settings.ts';
-import type { NodeAddress, SettingsBackup } from '../state/state-file.ts';
+import type { NodeAddress, SettingsBackup } from '../state/cluster-state.ts';
 import { readBackup } from './backup-store.ts';
 import { settingsInForce } from './change-settings.ts';
 

@@ -13,7 +13,7 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
 import { type EncodedLink, encodeLinks } from '../spec/runtime-settings.ts';
-import type { NodeAddress, SettingsBackup } from '../state/state-file.ts';
+import type { NodeAddress, SettingsBackup } from '../state/cluster-state.ts';
 import { benchmarkPid, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
 import { sendToFollowers, setMeasuredQuorum, settingsInForce } from './change-settings.ts';
 import { backupOfKilledRun } from './settings-backup.ts';

@@ -11,8 +11,9 @@
 import type { ProcessIdentity } from '../../io/host/types.ts';
 import type { ClusterPlan, NodePlan } from '../spec/node-plan.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import type { ObservedNode } from '../state/observe.ts';
 import type { ClusterPaths } from '../state/paths.ts';
-import type { ClusterState, ObservedNode } from '../state/state-file.ts';
 import type { LogLine } from './log-lines.ts';
 
 export interface DriverOptions {

@@ -7,7 +7,7 @@ import { sleep } from '../../io/wait.ts';
 import { parseJson } from '../../lib/text.ts';
 import { type DamageReport, damageReport } from '../../store/api/damage.ts';
 import { damageInOldMessage } from '../../store/api/older-messages.ts';
-import type { NodeState } from '../state/state-file.ts';
+import type { NodeState } from '../state/cluster-state.ts';
 import { type LogLine, parseLogLine } from './log-lines.ts';
 
 export type LogSource = Pick<NodeState, 'id' | 'log'>;

@@ -6,7 +6,8 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { requireFeature } from '../../io/host/features.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
-import { type ClusterState, type ObservedNode, observe } from '../state/state-file.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { type ObservedNode, observe } from '../state/observe.ts';
 import type { Driver } from './driver.ts';
 
 /** Throws `usage` if this system cannot run such a cluster. */

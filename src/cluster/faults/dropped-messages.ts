@@ -1,7 +1,7 @@
 /** Counts the messages that links have dropped while they were cut, which shows that a partition had an effect. */
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { CutChange, Pair } from '../spec/runtime-settings.ts';
-import type { NodeAddress } from '../state/state-file.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
 
 export class DroppedMessages {
   readonly #client: KvClient;

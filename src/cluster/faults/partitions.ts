@@ -15,8 +15,10 @@ import { requireRunning } from '../inspect/liveness.ts';
 import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { nameOption } from '../spec/names.ts';
 import { type CutChange, cutsAt, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { lacksGateway, type ObservedNode } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
-import { type ClusterState, lacksGateway, type ObservedNode, writeState } from '../state/state-file.ts';
+import { writeState } from '../state/state-file.ts';
 import { type FaultOutcome, onNodes, stoppedOf } from './process-faults.ts';
 
 export type NetworkConnection = 'connected' | 'disconnected';

@@ -7,9 +7,11 @@ import { driverOf } from '../drivers/select-driver.ts';
 import { requireRunning } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
 import type { LifecycleOptions } from '../lifecycle/options.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
+import type { ObservedNode, ProcessState } from '../state/observe.ts';
 import { clusterPaths } from '../state/paths.ts';
-import { type ClusterState, loadState, type ObservedNode, type ProcessState } from '../state/state-file.ts';
+import { loadState } from '../state/state-file.ts';
 
 /** The state of one node before and after a fault. Both are equal if there was nothing to do. */
 export interface FaultOutcome<State extends string = ProcessState> {

@@ -22,7 +22,8 @@ import {
   withoutForcedPromotion,
   withPartitions,
 } from '../model/diagnosis.ts';
-import { type ClusterState, lacksGateway } from '../state/state-file.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { lacksGateway } from '../state/observe.ts';
 import { accessTo, areProcessesKnown, type Cluster, commandsFor, storeOf } from './cluster-ref.ts';
 import { type DryRun, dryRunAt } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';

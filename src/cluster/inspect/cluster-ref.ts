@@ -17,7 +17,8 @@ import type { Access } from '../../store/client/handshake-agent.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
 import { nameOption } from '../spec/names.ts';
 import { specFailoverMs } from '../spec/spec.ts';
-import type { ClusterState, NodeAddress, ProcessState } from '../state/state-file.ts';
+import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
+import type { ProcessState } from '../state/observe.ts';
 import { isNodeOf } from './leader-rules.ts';
 
 /** The options with which the user names a remote cluster. */

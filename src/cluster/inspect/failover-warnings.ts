@@ -1,7 +1,7 @@
 /** Says what becomes of a cluster with failover without its leader: whether another node takes over by itself. */
 
 import { observeNodes } from '../drivers/select-driver.ts';
-import type { ClusterState } from '../state/state-file.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import { failoverMsOf } from './cluster-ref.ts';
 import { explainMissingMajority } from './leader-rules.ts';
 import { openLeader } from './preconditions.ts';

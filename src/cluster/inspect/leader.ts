@@ -10,7 +10,8 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { isTimeout } from '../../store/client/response.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
-import { type ClusterState, lacksGateway, type NodeAddress } from '../state/state-file.ts';
+import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
+import { lacksGateway } from '../state/observe.ts';
 import {
   adviceFor,
   areProcessesKnown,

@@ -6,7 +6,8 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { bringBack } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
-import type { ClusterState, ObservedNode } from '../state/state-file.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import type { ObservedNode } from '../state/observe.ts';
 import { type Cluster, optionOf } from './cluster-ref.ts';
 
 export async function isRunning(state: ClusterState): Promise<boolean> {

@@ -10,7 +10,8 @@ import type { KvClient } from '../../store/client/kv-client.ts';
 import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { Candidacy } from '../model/diagnosis.ts';
-import type { NodeAddress, ProcessState } from '../state/state-file.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
+import type { ProcessState } from '../state/observe.ts';
 import { type Cluster, remoteProcessOf } from './cluster-ref.ts';
 
 /** A node of any cluster, as it is seen without asking it. */

@@ -6,8 +6,9 @@ import { isThisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
+import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { holderOf } from '../state/lock.ts';
-import type { ClusterState, NodeState, ObservedNode } from '../state/state-file.ts';
+import type { ObservedNode } from '../state/observe.ts';
 import { findLeader } from './leader.ts';
 
 /**

@@ -11,8 +11,10 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import type { ObservedNode, ProcessState } from '../state/observe.ts';
 import { clusterPaths, stateHome } from '../state/paths.ts';
-import { type ClusterState, listNames, type ObservedNode, type ProcessState, readableStates, readCopy } from '../state/state-file.ts';
+import { listNames, readableStates, readCopy } from '../state/state-file.ts';
 import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import {
   askNodes,

@@ -1,6 +1,6 @@
 /**
  * Turns a copied directory of a cluster into a separate cluster, with its own ports, token and name in Docker. The original stays
- * as it is. state/state-file.ts recognises copies.
+ * as it is. state/location.ts recognises copies.
  *
  * Members of etcd store each other's addresses, and no option changes them. So a copy of etcd has the ports of the original, and
  * only one of the two can run.
@@ -15,9 +15,11 @@ import { busyPorts, choosePorts, portTaken } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { planCluster } from '../spec/node-plan.ts';
 import { DEFAULT_BASE_PORT, portCount } from '../spec/spec.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { inodeOf } from '../state/location.ts';
 import { withLock } from '../state/lock.ts';
 import { clusterPaths } from '../state/paths.ts';
-import { type ClusterState, inodeOf, readCopy, writeState } from '../state/state-file.ts';
+import { readCopy, writeState } from '../state/state-file.ts';
 import { freeProject, reservedPorts, stoppedNodes } from './prepare.ts';
 
 export interface AdoptOptions extends DriverOptions {

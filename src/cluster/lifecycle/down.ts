@@ -11,9 +11,10 @@ import { removePath } from '../../io/private-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
+import { type ClusterState, nodeIdsOf, withoutProcesses } from '../state/cluster-state.ts';
 import { holderOf, withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, requirePrivateHome } from '../state/paths.ts';
-import { type ClusterState, nodeIdsOf, readCopy, readState, withoutProcesses, writeState } from '../state/state-file.ts';
+import { readCopy, readState, writeState } from '../state/state-file.ts';
 import type { LifecycleOptions } from './options.ts';
 import { requireNoOrphans } from './orphans.ts';
 import { stopNodes } from './stop-nodes.ts';
@@ -64,7 +65,7 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   const hasStateFile = existsSync(paths.stateFile);
   const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
   if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
-  // Without the state file, the nodes were found in its backup copy. An older kvctl may have started others without updating that.
+  // Without the state file, the nodes were found in its spare. An older kvctl may have started others without updating that.
   if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
   if (isPurged) removeClusterDirectory(paths);
   else if (state !== null) recordStop(state, paths);

@@ -2,7 +2,7 @@
 
 import type { DriverOptions, StartOptions } from '../drivers/driver.ts';
 import type { PortOptions } from '../drivers/ports.ts';
-import type { ClusterState } from '../state/state-file.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 
 export interface LifecycleOptions extends DriverOptions {
   /** The directory in which kvctl keeps its state. Defaults to stateHome(). */

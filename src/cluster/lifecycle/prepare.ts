@@ -21,9 +21,11 @@ import { observeForChange } from '../inspect/preconditions.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
 import { type ClusterSpec, type ClusterSpecInput, DEFAULT_BASE_PORT, differences, parseSpec, portCount } from '../spec/spec.ts';
+import { type ClusterState, withLeader } from '../state/cluster-state.ts';
+import { inodeOf } from '../state/location.ts';
 import { withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, stateHome, suggestMoveAside } from '../state/paths.ts';
-import { type ClusterState, inodeOf, readableStates, readState, removeState, withLeader, writeState } from '../state/state-file.ts';
+import { readableStates, readState, removeState, writeState } from '../state/state-file.ts';
 
 /**
  * Completes the requested options to a full spec. What is left out is taken from the existing cluster of that name, so

@@ -19,7 +19,7 @@ import { accessTo, commandsFor } from '../inspect/cluster-ref.ts';
 import { whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
 import { nameOption } from '../spec/names.ts';
-import type { ClusterState, NodeState } from '../state/state-file.ts';
+import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 
 export interface ReadinessOptions extends DriverOptions {
   readonly state: ClusterState;

@@ -20,9 +20,11 @@ import type { DriverOptions } from '../drivers/driver.ts';
 import { endProcesses } from '../drivers/process/spawn.ts';
 import { planCluster } from '../spec/node-plan.ts';
 import { parseSpec } from '../spec/spec.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
+import { inodeOf } from '../state/location.ts';
 import { holderOf, withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, suggestMoveAside } from '../state/paths.ts';
-import { inodeOf, isStateLost, type NodeAddress, readState, writeState } from '../state/state-file.ts';
+import { isStateLost, readState, writeState } from '../state/state-file.ts';
 import { stoppedNodes } from './prepare.ts';
 
 /** How long a running node may take to answer the requests that it has accepted, in ms. */

@@ -11,7 +11,8 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import { findLeaderAmong } from '../inspect/leader-rules.ts';
-import { type ClusterState, loadState, type NodeState } from '../state/state-file.ts';
+import type { ClusterState, NodeState } from '../state/cluster-state.ts';
+import { loadState } from '../state/state-file.ts';
 import { restart } from './restart.ts';
 
 const ANSWER_MS = 5_000;

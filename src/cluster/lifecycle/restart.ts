@@ -6,9 +6,11 @@ import { adviceOnDamage } from '../inspect/advice.ts';
 import { waitForLeader } from '../inspect/leader.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
 import { crashedNodes } from '../inspect/status.ts';
+import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
+import { idsIn, lacksGateway } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
-import { type ClusterState, idsIn, lacksGateway, loadState, type NodeState } from '../state/state-file.ts';
+import { loadState } from '../state/state-file.ts';
 import { DEFAULT_WAIT_MS, type LaunchOptions } from './options.ts';
 import {
   deadlineOf,

@@ -10,17 +10,10 @@ import { waitForLeader } from '../inspect/leader.ts';
 import { noCopyWarning } from '../inspect/replaced-data.ts';
 import { nameOption } from '../spec/names.ts';
 import { planOf } from '../spec/node-plan.ts';
+import { type ClusterState, nodeIdsOf, withLeader, withProcess } from '../state/cluster-state.ts';
+import { idsIn, lacksGateway, type ObservedNode } from '../state/observe.ts';
 import type { ClusterPaths } from '../state/paths.ts';
-import {
-  type ClusterState,
-  idsIn,
-  lacksGateway,
-  nodeIdsOf,
-  type ObservedNode,
-  withLeader,
-  withProcess,
-  writeState,
-} from '../state/state-file.ts';
+import { writeState } from '../state/state-file.ts';
 import { DEFAULT_WAIT_MS, type LaunchOptions } from './options.ts';
 import { type ReadinessOptions, waitUntilReady } from './readiness.ts';
 

@@ -2,7 +2,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { requireFreePorts } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
-import type { ClusterState } from '../state/state-file.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import type { LifecycleOptions } from './options.ts';
 
 /** How long nodes that are told to end may take to answer the requests they have accepted, in ms. */

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { thisProcess } from '../../io/process.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
-import type { ClusterState } from '../state/state-file.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import { purgeOwned } from './down.ts';
 import type { LaunchOptions } from './options.ts';
 import { up } from './up.ts';

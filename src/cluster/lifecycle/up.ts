@@ -12,20 +12,11 @@ import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
 import { encodeLinks } from '../spec/runtime-settings.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
+import { type ClusterState, nodeIdsOf, withLeader, withoutProcesses } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
+import { idsIn, isOwnerAlive, lacksGateway } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
-import {
-  type ClusterState,
-  idsIn,
-  isOwnerAlive,
-  lacksGateway,
-  loadState,
-  nodeIdsOf,
-  readState,
-  withLeader,
-  withoutProcesses,
-  writeState,
-} from '../state/state-file.ts';
+import { loadState, readState, writeState } from '../state/state-file.ts';
 import type { LaunchOptions } from './options.ts';
 import { discard, requireSame, reserve, reusableState } from './prepare.ts';
 import {

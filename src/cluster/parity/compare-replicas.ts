@@ -18,7 +18,7 @@ import {
   unknownRow,
   unreachableRow,
 } from '../model/replica-diff.ts';
-import type { NodeAddress } from '../state/state-file.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
 import { Lockstep } from './lockstep-reader.ts';
 
 export interface Replica extends NodeAddress {

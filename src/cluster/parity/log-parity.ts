@@ -7,7 +7,7 @@ import type { Ms } from '../../lib/units.ts';
 import { type FollowerLog, MAX_LOG_WAIT_MS } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
-import type { NodeAddress } from '../state/state-file.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
 
 export interface LogParityRow extends ParityRow {
   /** Whether the follower has applied the leader's log, and why it cannot. Absent if the leader does not report it. */

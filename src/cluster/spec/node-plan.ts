@@ -3,8 +3,8 @@
  * so `up --dry-run` prints exactly what would happen.
  */
 import { traitsOf } from '../../databases/traits.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import type { ClusterPaths } from '../state/paths.ts';
-import type { ClusterState } from '../state/state-file.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, nodeIds } from './spec.ts';
 
 export interface NodePlan {

@@ -9,7 +9,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, isEngine, type StoreName } from '../../store/api/store.ts';
-import type { ClusterState } from '../state/state-file.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import { DEFAULT_NAME, parseName, TARGETS } from './names.ts';
 
 /** The options of a cluster, which its state file keeps. */

@@ -2,8 +2,10 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { withLeader } from '../../../src/cluster/state/cluster-state.ts';
+import { lacksGateway } from '../../../src/cluster/state/observe.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
-import { lacksGateway, loadState, withLeader, writeState } from '../../../src/cluster/state/state-file.ts';
+import { loadState, writeState } from '../../../src/cluster/state/state-file.ts';
 import { runHere } from '../../cli/here.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { requireEngine } from '../../support/require.ts';

@@ -1,7 +1,8 @@
 /** What a database's cluster keeps when its gateway ends. */
 import { expect, test } from 'vitest';
 import { accessTo } from '../../../src/cluster/inspect/cluster-ref.ts';
-import { lacksGateway, loadState } from '../../../src/cluster/state/state-file.ts';
+import { lacksGateway } from '../../../src/cluster/state/observe.ts';
+import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { succeed } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';

@@ -1,7 +1,7 @@
 /** Makes a follower differ from its leader, as a fault of replication would. */
 import { kill } from '../../../src/cluster/faults/process-faults.ts';
 import { restart } from '../../../src/cluster/lifecycle/restart.ts';
-import type { ClusterState } from '../../../src/cluster/state/state-file.ts';
+import type { ClusterState } from '../../../src/cluster/state/cluster-state.ts';
 import type { KvRecord } from '../../../src/store/core/record.ts';
 import { openSqliteStore } from '../../../src/store/node/store/sqlite.ts';
 import { sendPast } from '../../databases/other-client.ts';

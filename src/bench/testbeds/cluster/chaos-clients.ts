@@ -9,7 +9,7 @@
  * Reads at followers may be stale. They are recorded in a history of their own, which local-reads.ts judges by other rules.
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
-import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { formatEvent, type HistoryAction, type HistoryEvent } from '../../../history/event.ts';
 import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
-import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { pollFor, sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';

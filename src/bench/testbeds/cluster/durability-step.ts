@@ -12,7 +12,7 @@
 import { driverOf, observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import type { NodeEnvironments } from '../../../cluster/lifecycle/options.ts';
 import { restart } from '../../../cluster/lifecycle/restart.ts';
-import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { loadState } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { until } from '../../../io/wait.ts';

@@ -12,7 +12,7 @@
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
-import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';

@@ -4,7 +4,8 @@
  */
 import { closeSync } from 'node:fs';
 import { openForAppending } from '../../../io/private-files.ts';
-import type { ClusterState, NodeState, ObservedNode, ProcessState } from '../../state/state-file.ts';
+import type { ClusterState, NodeState } from '../../state/cluster-state.ts';
+import type { ObservedNode, ProcessState } from '../../state/observe.ts';
 import { docker } from './docker.ts';
 
 /** Time limit of listing and inspecting, in ms, which is slow while Docker is busy. */

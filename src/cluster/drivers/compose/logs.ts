@@ -7,7 +7,8 @@
 
 import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { ClusterState, NodeState, ObservedNode } from '../../state/state-file.ts';
+import type { ClusterState, NodeState } from '../../state/cluster-state.ts';
+import type { ObservedNode } from '../../state/observe.ts';
 import type { LogView } from '../driver.ts';
 import { tailLog } from '../log-files.ts';
 import { type LogLine, parseLogLine } from '../log-lines.ts';

@@ -3,7 +3,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { host } from '../../../io/host/host.ts';
-import type { ProcessState } from '../../state/state-file.ts';
+import type { ProcessState } from '../../state/observe.ts';
 import { ASK_MS, OF_SERVICE, PROJECT_LABEL, SERVICE_LABEL, STATES } from './containers.ts';
 import { docker } from './docker.ts';
 

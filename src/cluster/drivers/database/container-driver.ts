@@ -15,7 +15,7 @@ import { isAtLeast } from '../../../lib/program-version.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { databasePortOf, planOf } from '../../spec/node-plan.ts';
-import type { ClusterState } from '../../state/state-file.ts';
+import type { ClusterState } from '../../state/cluster-state.ts';
 import { observeContainers, volumesOf } from '../compose/containers.ts';
 import { dockerInfo } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';

@@ -4,7 +4,7 @@ import { sameProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../../lib/errors.ts';
 import { rolePortsOf } from '../../spec/node-plan.ts';
-import { type ClusterState, GATEWAY } from '../../state/state-file.ts';
+import { type ClusterState, GATEWAY } from '../../state/cluster-state.ts';
 import type { StartedNode, StartOptions } from '../driver.ts';
 import { tailLog } from '../log-files.ts';
 import { endProcesses, spawnNode } from '../process/spawn.ts';

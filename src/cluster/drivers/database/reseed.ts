@@ -21,8 +21,9 @@ import { KvClient } from '../../../store/client/kv-client.ts';
 import { nameOption } from '../../spec/names.ts';
 import type { NodePlan } from '../../spec/node-plan.ts';
 import { planOf } from '../../spec/node-plan.ts';
+import type { ClusterState } from '../../state/cluster-state.ts';
+import type { ObservedNode } from '../../state/observe.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
-import type { ClusterState, ObservedNode } from '../../state/state-file.ts';
 import type { StartedNode, StartOptions } from '../driver.ts';
 
 /** How long a member may take to tell whether a majority answers it, in ms. It has to ask the leader, through the simulated delays. */

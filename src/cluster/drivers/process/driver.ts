@@ -10,7 +10,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import { HardStateFile } from '../../../store/node/store/hard-state.ts';
 import type { ClusterPlan } from '../../spec/node-plan.ts';
-import { type ObservedNode, observe } from '../../state/state-file.ts';
+import { type ObservedNode, observe } from '../../state/observe.ts';
 import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { followLogs, tailLog } from '../log-files.ts';
 import { endProcesses, KILL_MS, spawnNode, untilGone } from './spawn.ts';

@@ -1,0 +1,131 @@
+/** What the state file records of a cluster, and changes of that record. state-file.ts reads and writes it. */
+import * as z from 'zod/mini';
+import type { ProcessIdentity } from '../../io/host/types.ts';
+import { STORES } from '../../store/api/store.ts';
+import { TARGETS } from '../spec/names.ts';
+
+export const SCHEMA_VERSION = 1;
+
+const nodeState = z.object({
+  id: z.string(),
+  /** The role after the last `kvctl up` or `kvctl promote`. Only the nodes themselves know their present role. */
+  role: z.enum(['leader', 'follower']),
+  url: z.string(),
+  port: z.int(),
+  /** The pid of the last start; null after `down`, and for a container. It identifies the process only together with start_time. */
+  pid: z.nullable(z.int()),
+  start_time: z.nullable(z.string()),
+  /** A directory, or for a container the name of its volume. */
+  data_dir: z.nullable(z.string()),
+  /** For a container, the file to which its log is copied before the container is removed. */
+  log: z.string(),
+});
+
+/** A node, for callers that only send it requests. */
+export interface NodeAddress {
+  readonly id: string;
+  readonly url: string;
+}
+
+export type NodeState = z.infer<typeof nodeState>;
+
+/** The process of a `kvctl bench`, and the settings that it restores at its end; see admin/backup-store.ts. */
+export const settingsBackup = z.object({
+  pid: z.int(),
+  start_time: z.string(),
+  leader: z.string(),
+  seed: z.number(),
+  quorum: z.int(),
+  links: z.record(z.string(), z.object({ delay: z.string(), loss: z.number() })),
+  /** The arguments of `kvctl quorum` since the benchmark began. */
+  typed_quorums: z.optional(z.array(z.int())),
+  /** How often `kvctl network` has changed the network since the benchmark began. */
+  network_changes: z.optional(z.int()),
+});
+export type SettingsBackup = z.infer<typeof settingsBackup>;
+
+export const clusterState = z.object({
+  schema_version: z.literal(SCHEMA_VERSION),
+  name: z.string(),
+  target: z.enum(TARGETS),
+  /** The name of the Compose project; only with target compose. */
+  project: z.optional(z.string()),
+  /** Bearer token of administrative and internal calls. */
+  token: z.string(),
+  spec: z.object({
+    /** Names the cluster's directory in the state directory; selected by `-n`. */
+    name: z.string(),
+    /** N, from 0 to MAX_FOLLOWERS. There are N+1 nodes, and n1 is the first leader. */
+    followers: z.int(),
+    /** The write quorum k, from 0 to N: how many followers must acknowledge a write. */
+    quorum: z.int(),
+    /** The simulated replication delay, in the canonical text of lib/delay-plan. */
+    delay: z.string(),
+    /** The data are kept by kvctl's own nodes, on disk or in memory, or by a real database. */
+    store: z.enum(STORES),
+    /** Present if the nodes do not sync their files; see `parseTemporarySpec`. */
+    fsync: z.optional(z.literal(false)),
+    /** Port of n1; the other nodes have the next ones. null: 8000, or the next free block. */
+    port: z.nullable(z.int()),
+    /** Seed of the simulated network's random numbers. */
+    seed: z.int(),
+    /** Where the nodes run: as processes of this machine, or as containers of Docker Compose. */
+    target: z.enum(TARGETS),
+    /** Settings of the nodes that have no option of their own, by environment variable (docs/http.md, "Settings of a node"). */
+    settings: z.record(z.string(), z.string()),
+  }),
+  /** The delay and the seed of `kvctl up`, if `kvctl network` has changed them since: repeating that `up` asks for the same cluster. */
+  asked: z.optional(z.object({ delay: z.string(), seed: z.int() })),
+  /** The share of messages to a node that get lost, by its id, as `kvctl network` has set it; absent if none do. */
+  loss: z.optional(z.record(z.string(), z.number())),
+  /** The directed links that `kvctl partition` has cut: `n1 n2` if messages from n1 to n2 are lost; absent if none are. */
+  cut: z.optional(z.array(z.string())),
+  /**
+   * The process that will remove this temporary cluster; absent for a cluster that the user started. `down` and `up` end the
+   * ownership, unless it is exclusive and the owner still runs.
+   */
+  owner: z.optional(z.object({ pid: z.int(), start_time: z.string(), is_exclusive: z.optional(z.boolean()) })),
+  /** The backup of the settings; absent unless a benchmark uses this cluster, or was killed while it did. */
+  run: z.optional(settingsBackup),
+  /** The machine that last started nodes. On others that share the state directory, the pids mean nothing. */
+  machine: z.object({ host: z.string(), id: z.string() }),
+  /**
+   * The inode of the cluster's directory. It stays the same when the directory is moved within its file system, and a copy has
+   * another one.
+   */
+  inode: z.optional(z.number()),
+  /** The directory of the nodes' data; with target compose, the prefix of their volumes' names. */
+  data_root: z.string(),
+  nodes: z.array(nodeState),
+  /** The process that speaks kvctl's API in front of an engine; absent for kvctl's own nodes, and while it does not run. */
+  gateway: z.optional(z.object({ pid: z.int(), start_time: z.string() })),
+  created_at: z.string(),
+  /** When the cluster was first ready; null if its first start was cut short, and then its data is worthless. */
+  born_at: z.nullable(z.string()),
+});
+export type ClusterState = z.infer<typeof clusterState>;
+
+/** The name of the gateway's process where nodes are named by their ids. */
+export const GATEWAY = 'gateway';
+
+export function withLeader(state: ClusterState, id: string): ClusterState {
+  return { ...state, nodes: state.nodes.map((node) => ({ ...node, role: node.id === id ? 'leader' : 'follower' })) };
+}
+
+/** Returns the state with another process (or none) recorded for one node, or for the gateway. */
+export function withProcess(state: ClusterState, id: string, identity: ProcessIdentity | null): ClusterState {
+  if (id === GATEWAY) {
+    const { gateway: _, ...others } = state;
+    return identity === null ? others : { ...others, gateway: identity };
+  }
+  const process = { pid: identity?.pid ?? null, start_time: identity?.start_time ?? null };
+  return { ...state, nodes: state.nodes.map((node) => (node.id === id ? { ...node, ...process } : node)) };
+}
+
+export function withoutProcesses(state: ClusterState): ClusterState {
+  return [...nodeIdsOf(state), GATEWAY].reduce((next, id) => withProcess(next, id, null), state);
+}
+
+export function nodeIdsOf(state: ClusterState): string[] {
+  return state.nodes.map(({ id }) => id);
+}
