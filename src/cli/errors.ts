@@ -29,7 +29,9 @@ export function describeFailure(thrown: unknown, command: Command, isRemote = fa
   }
   if (thrown instanceof KvctlError) {
     if (thrown.code === 'unauthorized' && isRemote) return { exitCode: thrown.exitCode, error: withTokenAdvice(thrown) };
-    if (thrown.code !== 'usage' || thrown.detail.feature !== undefined) return { exitCode: thrown.exitCode, error: thrown };
+    const { feature, keys_written: written = 0 } = thrown.detail;
+    // The usage line does not help if the system lacks a feature, or if the command has already run in part.
+    if (thrown.code !== 'usage' || feature !== undefined || written > 0) return { exitCode: thrown.exitCode, error: thrown };
     return {
       exitCode: EXIT.usage,
       error: new KvctlError('usage', `${withoutPasswords(thrown.message)}\n${usageOf(command)}`, thrown.detail, thrown),

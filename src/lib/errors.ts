@@ -160,6 +160,8 @@ type DecisiveDetail = {
   /** `usage`: the option of a cluster, and the setting of `--set`, whose value is wrong. */
   readonly option?: string | undefined;
   readonly setting?: string | undefined;
+  /** Any error of `put --from`: the number of keys that were acknowledged before the import ended. */
+  readonly keys_written?: number | undefined;
   /** `usage`: kvctl does not recognise the API or the roles of a user's servers, which may be correct. */
   readonly is_unrecognised?: boolean | undefined;
   /** `node_failed`: the images of a submission did not build, a program ended or did not respond, or it was still starting. */

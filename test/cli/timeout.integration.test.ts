@@ -1,5 +1,6 @@
-/** `--timeout` covers the way to the leader, too, not only the write itself. */
+/** `--timeout` covers the way to the leader, too, not only the write itself. An import repeats writes that time out. */
 import { expect, onTestFinished, test } from 'vitest';
+import { KvctlError } from '../../src/lib/errors.ts';
 import { FOLLOWS } from '../cluster/answers.ts';
 import { answerJson, scriptedPeer } from '../store/client/scripted-peer.ts';
 import { runHere } from './here.ts';
@@ -20,4 +21,22 @@ test('a write gets what is left once the leader is found', async () => {
   const givenMs = Number(new URL(put?.target ?? '', slow.url).searchParams.get('timeout_ms'));
   expect(givenMs).toBeGreaterThan(0);
   expect(givenMs).toBeLessThanOrEqual(19_500);
+});
+
+test.for([
+  { errors: ['quorum_not_met', 'not_open'], attempts: 3, exitCode: 0 },
+  { errors: Array(9).fill('quorum_not_met'), attempts: 4, exitCode: 1 },
+  { errors: ['storage_failed'], attempts: 1, exitCode: 1 },
+] as const)('an import makes $attempts attempts after $errors.0', async ({ errors, attempts, exitCode }) => {
+  let made = 0;
+  const leader = await scriptedPeer(({ method }, response) => {
+    if (method !== 'PUT') return answerJson(response, 200, { ...FOLLOWS, role: 'leader', phase: 'open', members: [{ id: 'n1', url: '' }] });
+    const code = errors[made++];
+    if (code !== undefined) return answerJson(response, 503, new KvctlError(code, 'not now').toBody());
+    answerJson(response, 200, { key: 'a', version: '1.1', follower_acks: 0, required: 0, quorum_met: true, node: 'n1' });
+  });
+  onTestFinished(() => leader.close());
+  using home = new Home();
+  const ran = await runHere(home, ['--leader', leader.url, 'put', '--from', '-'], { stdin: '{"key":"a","value":1}' });
+  expect([ran.exitCode, made]).toEqual([exitCode, attempts]);
 });

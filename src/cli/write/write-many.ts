@@ -2,26 +2,36 @@
  * Writes the keys of a file, many at a time, for `kvctl put --from`. The file is read as a stream, so it may have any length.
  *
  * Writes to the same key are made in the order of the file. After an error no other write begins, and the
- * message names the entry. The same command can be repeated, because it writes the same values.
+ * message names the entry. A write, or the whole command, can be repeated, because it writes the same values.
  */
 
-import { accessTo, type Cluster, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
+import { accessTo, type Cluster } from '../../cluster/inspect/cluster-ref.ts';
+import { retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
 import { openStream } from '../../io/incoming.ts';
 import { sleep } from '../../io/wait.ts';
-import { KvctlError } from '../../lib/errors.ts';
+import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
+import type { Ms } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BulkWriter } from '../../store/client/bulk-writer.ts';
+import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { promptForStdin } from '../options/stdin.ts';
-import { failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
+import { type TargetNode, targetNodeOf } from '../target.ts';
 import { type Entry, EntryReader, type ReadOptions } from './read-entries.ts';
-import { isWithoutLeader, RETRY_MS, type WriteCommandOptions } from './write-one.ts';
+import { retryOptionsOfWrite, type WriteCommandOptions } from './write-one.ts';
 
 /** Most of the time a write waits for simulated delays, and uses no processor. */
 const MAX_IN_FLIGHT = 500;
 /** The same limit for large values, in characters. */
 const MAX_CHARACTERS = 32 * 2 ** 20;
+
+/** The pauses before the repetitions of a write that timed out. They give the leader time to reach its followers again. */
+const REPEAT_PAUSES_MS: readonly Ms[] = [500, 1_000, 2_000];
+/** No repetition begins later than this after the first failure, because each one may take a whole timeout. */
+const REPEAT_WITHIN_MS: Ms = 15_000;
+
+const TRANSIENT_ERRORS: readonly ErrorCode[] = ['quorum_not_met', 'request_timeout', 'unreachable', 'not_open', 'deposed'];
 
 /** The progress is shown again after this many entries. */
 const PROGRESS_ENTRIES = 100;
@@ -72,16 +82,16 @@ function reasonOf(error: KvctlError, { valueText }: Entry): string {
   return `the value has ${bytes} bytes, more than the cluster accepts (MAX_VALUE_BYTES, ${usual / 2 ** 20} MiB by default)`;
 }
 
+/** Returns true if the write timed out, lost its connection or found too few nodes, as after a short sleep of the machine. */
+function mayBeTransient(error: KvctlError): boolean {
+  return TRANSIENT_ERRORS.includes(error.code) && !isRefusedConnection(error);
+}
+
 /** Where the keys come from. */
 interface Source {
   readonly name: string;
   /** Reads nothing more. */
   readonly stop: () => void;
-}
-
-interface Leader {
-  readonly cluster: Cluster;
-  readonly client: BulkWriter;
 }
 
 class Writer {
@@ -93,7 +103,8 @@ class Writer {
   #characters = 0;
   /** Resolves when one of them ends. */
   #next = Promise.withResolvers<void>();
-  #leader: Promise<Leader>;
+  readonly #cluster: Cluster;
+  #leader: Promise<BulkWriter>;
   #error: KvctlError | null = null;
   readonly #source: Source;
 
@@ -101,12 +112,13 @@ class Writer {
     this.#source = source;
     this.#context = context;
     this.#options = options;
+    this.#cluster = leader.cluster;
     this.#leader = Promise.resolve(this.#connectTo(leader));
   }
 
-  #connectTo({ cluster, node }: TargetNode): Leader {
+  #connectTo({ cluster, node }: TargetNode): BulkWriter {
     const { quorum, timeout } = this.#options;
-    return { cluster, client: new BulkWriter(node.url, accessTo(cluster), { quorum, timeoutMs: timeout }) };
+    return new BulkWriter(node.url, accessTo(cluster), { quorum, timeoutMs: timeout });
   }
 
   get hasFailed(): boolean {
@@ -151,10 +163,10 @@ class Writer {
   /** Resolves when all writes have ended. Throws the first error. */
   async end(): Promise<void> {
     await Promise.all(this.#inFlight.values());
-    (await this.#leader.catch(() => null))?.client.close();
+    (await this.#leader.catch(() => null))?.close();
     if (this.#error === null) return;
     const { code, message, detail } = this.#error;
-    throw new KvctlError(code, `${message}\n${this.#progress()}`, detail, this.#error);
+    throw new KvctlError(code, `${message}\n${this.#progress()}`, { ...detail, keys_written: this.written }, this.#error);
   }
 
   #progress(): string {
@@ -163,24 +175,34 @@ class Writer {
     return `${count(this.written, 'key')} ${verb} written; repeating the command starts at the first entry`;
   }
 
-  /** If another node becomes the leader, the write is made there, unless it may have happened already. */
-  async #put({ key, valueText }: Entry): Promise<void> {
-    const { timeout } = this.#options;
-    const startMs = performance.now();
-    for (;;) {
-      const leader = this.#leader;
-      const { client, cluster } = await leader;
+  async #put(entry: Entry): Promise<void> {
+    let deadlineMs: Ms | undefined;
+    for (let repetition = 0; ; repetition += 1) {
       try {
-        await client.put(key, valueText);
-        return;
+        return await this.#putAtLeader(entry);
       } catch (error) {
-        const isOver = performance.now() - startMs > (timeout ?? failoverTimeoutMs(cluster));
-        if (failoverMsOf(cluster) === 0 || isOver || !isWithoutLeader(error)) throw error;
-        await sleep(RETRY_MS, this.#context.signal);
-        if (this.#leader !== leader) continue;
-        client.close();
-        this.#leader = targetNodeOf(this.#context).then((found) => this.#connectTo(found));
+        const pauseMs = REPEAT_PAUSES_MS[repetition];
+        deadlineMs ??= performance.now() + REPEAT_WITHIN_MS;
+        if (!(error instanceof KvctlError) || !mayBeTransient(error)) throw error;
+        if (pauseMs === undefined || performance.now() + pauseMs > deadlineMs) throw error;
+        await sleep(pauseMs, this.#context.signal);
+        if (this.hasFailed || this.#context.signal.aborted) throw error;
       }
     }
+  }
+
+  #putAtLeader({ key, valueText }: Entry): Promise<void> {
+    let asked = this.#leader;
+    const attempt = async (): Promise<void> => {
+      asked = this.#leader;
+      await (await asked).put(key, valueText);
+    };
+    // Of all the writes that a leader has refused, only the first looks for the next leader.
+    const beforeRetry = async (): Promise<void> => {
+      if (this.#leader !== asked) return;
+      this.#leader = targetNodeOf(this.#context).then((found) => this.#connectTo(found));
+      (await asked).close();
+    };
+    return retryUntilLeading(attempt, { ...retryOptionsOfWrite(this.#context, this.#cluster, this.#options.timeout), beforeRetry });
   }
 }

@@ -3,9 +3,9 @@
 import type { Command } from 'commander';
 import { type Cluster, commandsFor, failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/leader.ts';
+import { type RetryOptions, retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
 import { host } from '../../io/host/host.ts';
-import { sleep } from '../../io/wait.ts';
-import { KvctlError } from '../../lib/errors.ts';
+import { KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { WriteResponse } from '../../store/api/api.ts';
@@ -15,9 +15,6 @@ import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { duration, integer, writtenVersion } from '../options/parsers.ts';
 import { awaitFailover, failoverTimeoutMs, type TargetNode } from '../target.ts';
-
-/** The pause before a write is made again at the next leader, in ms. */
-export const RETRY_MS = 100;
 
 const olderNodeMessage = (): string =>
   'expected a leader that can compare versions, but it runs an older kvctl, which has written nothing: ' +
@@ -62,26 +59,16 @@ export async function timedWrite(
   const look = `${suggest('status', option)} shows who is away, \`${read}\` what the key holds`;
   context.setInterruptMessage(`interrupted: ${caveat}${look}`);
   let startMs = performance.now();
-  const endMs = startMs + (left() ?? failoverTimeoutMs(cluster));
-  const attempt = async (at: TargetNode): Promise<WriteResponse> => {
+  let target = chosen;
+  const attempt = (): Promise<WriteResponse> => {
     startMs = performance.now();
-    return write(at).catch(async (error: unknown) => {
-      if (failoverMsOf(cluster) === 0 || !isWithoutLeader(error) || performance.now() >= endMs) throw error;
-      await sleep(RETRY_MS, context.signal);
-      const found = await awaitFailover(context, cluster, endMs - performance.now());
-      const id = await requireLeader(cluster, found).catch((cause: unknown) => {
-        // Nothing was written, and the first error says so.
-        throw cause instanceof KvctlError
-          ? new KvctlError(error.code, `${error.message}; ${cause.message}`, error.detail, error.cause)
-          : cause;
-      });
-      const node = cluster.nodes.find((item) => item.id === id);
-      if (node === undefined || found.leader?.phase !== 'open') throw error;
-      return attempt({ ...at, node });
-    });
+    return write(target);
+  };
+  const beforeRetry = async (refusal: KvctlError, leftMs: number): Promise<void> => {
+    target = { ...chosen, node: await nextLeader(context, cluster, refusal, leftMs) };
   };
   try {
-    const answer = await attempt(chosen);
+    const answer = await retryUntilLeading(attempt, { ...retryOptionsOfWrite(context, cluster, left()), beforeRetry });
     return { ...answer, latency_ms: Number((performance.now() - startMs).toFixed(3)) };
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
@@ -105,10 +92,24 @@ async function withAdviceOfCluster(error: KvctlError, cluster: Cluster, quorum: 
   return trouble?.advice ? error.shownAt(commandsFor(cluster), trouble.next) : error;
 }
 
-/** Returns true if the node did not lead any more, or not yet, so that the write certainly did not happen. */
-export function isWithoutLeader(error: unknown): error is KvctlError {
-  if (!(error instanceof KvctlError)) return false;
-  return ['not_leader', 'not_open', 'draining'].includes(error.code) || isRefusedConnection(error);
+/** A write is sent to the next leader only if a failover can elect one, and if the write certainly did not happen. */
+export function retryOptionsOfWrite({ signal }: Context, cluster: Cluster, timeoutMs: number | undefined): RetryOptions {
+  const isWithoutLeader = (error: KvctlError): boolean =>
+    (NOT_LEADING_ERRORS.has(error.code) && error.definite) || isRefusedConnection(error);
+  const withinMs = failoverMsOf(cluster) === 0 ? 0 : (timeoutMs ?? failoverTimeoutMs(cluster));
+  return { withinMs, mayRepeat: isWithoutLeader, signal };
+}
+
+/** Waits for the failover. If no node takes over, throws an error with the code of the refusal, which says that nothing was written. */
+async function nextLeader(context: Context, cluster: Cluster, refusal: KvctlError, timeoutMs: number): Promise<TargetNode['node']> {
+  const found = await awaitFailover(context, cluster, timeoutMs);
+  const id = await requireLeader(cluster, found).catch((cause: unknown) => {
+    if (!(cause instanceof KvctlError)) throw cause;
+    throw new KvctlError(refusal.code, `${refusal.message}; ${cause.message}`, refusal.detail, refusal.cause);
+  });
+  const node = cluster.nodes.find((item) => item.id === id);
+  if (node === undefined || found.leader?.phase !== 'open') throw refusal;
+  return node;
 }
 
 /** Returns a text like `in 512 ms, version 1.7, on n1 and 4 followers (3 needed)`. */

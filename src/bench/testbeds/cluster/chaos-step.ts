@@ -5,6 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import { describeAction } from '../../../cluster/model/action.ts';
 import { type Parity, tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { traitsOf } from '../../../databases/traits.ts';
@@ -17,7 +18,6 @@ import { judgeInThread } from '../../checker/judge-thread.ts';
 import type { ChaosStep } from '../../plan/plan.ts';
 import { RUN_FILES } from '../../run-folder/layout.ts';
 import { Clients, HistoryFile, OPERATIONS, type OperationName, type RequestOutcome, startClock } from './chaos-clients.ts';
-import { retryUntilLeading } from './leader-change.ts';
 import { Nemesis } from './nemesis.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -134,7 +134,7 @@ async function disturb(context: StepContext, step: ChaosStep, clients: Clients, 
   if (signal.aborted) return null;
   context.progress({ phase: 'acting', text: 'mending everything' });
   // A failover may replace the leader meanwhile, and then the next one gets the settings.
-  await retryUntilLeading(() => context.control.faults.recoverAll(), signal);
+  await retryUntilLeading(() => context.control.faults.recoverAll(), { signal });
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
   const settling = await tryCheckParity(cluster, { withinMs: SETTLE_MS, signal });
   recorder.recordParity(step.step, context.nowMs(), settling.rows);

@@ -10,6 +10,7 @@
  */
 
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
+import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
@@ -28,7 +29,6 @@ import { parityFromTrace } from '../../analysis/trace-parity.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, partName, type TimedAction } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
-import { retryUntilLeading } from './leader-change.ts';
 import { type LoadSegment, segmentsOf } from './load-segments.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
@@ -272,10 +272,8 @@ function readSettingsWhenConnected(context: StepContext): Promise<RowSettings> {
   const { cluster, control, plan, signal } = context;
   const isConnected = ({ up }: RowSettings) => signal.aborted || cluster.followers.every(({ id }) => up.has(id) || hasFault(context, id));
   const withinMs = plan.testbed.kind === 'temporary' ? RECONNECT_TIMEOUT_MS : 0;
-  return retryUntilLeading(async (isRetry) => {
-    if (isRetry) await control.leadership.refresh();
-    return pollFor(() => readRowSettings(cluster, control.faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });
-  }, signal);
+  const read = () => pollFor(() => readRowSettings(cluster, control.faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });
+  return retryUntilLeading(read, { beforeRetry: () => control.leadership.refresh(), signal });
 }
 
 /**

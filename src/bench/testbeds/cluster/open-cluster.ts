@@ -15,6 +15,7 @@ import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, optionOf, stor
 import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
 import type { Leadership } from '../../../cluster/inspect/leader-rules.ts';
 import { isRunning, recoveryHints } from '../../../cluster/inspect/liveness.ts';
+import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
 import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
@@ -31,7 +32,6 @@ import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts'
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
 import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
-import { retryUntilLeading } from './leader-change.ts';
 
 const LEADER_CHANGE_TIMEOUT_MS = 5_000;
 const POLL_MS = 50;

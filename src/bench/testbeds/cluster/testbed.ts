@@ -4,6 +4,7 @@
  */
 
 import { ClusterControl } from '../../../cluster/faults/control.ts';
+import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import { isEngine } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
@@ -11,7 +12,6 @@ import { type ExperimentPlan, type RebuildStep, rowsOf, type Step } from '../../
 import { runChaosStep } from './chaos-step.ts';
 import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
 import { runDurabilityStep } from './durability-step.ts';
-import { retryUntilLeading } from './leader-change.ts';
 import { measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
@@ -133,12 +133,12 @@ export class ClusterTestbed implements Testbed {
   /** On a busy machine, a failover can replace n1 before the first step. A temporary cluster promotes it again, as the plan expects. */
   #withFirstLeader(cluster: ExperimentCluster, signal: AbortSignal, prepare: () => Promise<void>): Promise<void> {
     if (!cluster.mayChangeLeader) return prepare();
-    return retryUntilLeading(async (isRetry) => {
+    const beforeRetry = async (): Promise<void> => {
       // If it fails because an election is under way, so does `prepare`.
-      if (isRetry && this.isDisposable) await cluster.client.promote(cluster.leader.url, {}).catch(() => undefined);
-      else if (isRetry) await this.#control?.leadership.refresh();
-      await prepare();
-    }, signal);
+      if (this.isDisposable) await cluster.client.promote(cluster.leader.url, {}).catch(() => undefined);
+      else await this.#control?.leadership.refresh();
+    };
+    return retryUntilLeading(prepare, { beforeRetry, signal });
   }
 
   async #warmUp(cluster: ExperimentCluster, run: PlanRun): Promise<void> {
