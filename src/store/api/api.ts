@@ -130,6 +130,9 @@ export const catchUpsResponse = z.object({ overlapping: z.int() });
 export const logStatusResponse = z.object({ followers: z.array(followerLog) });
 export const MAX_LOG_WAIT_MS = 86_400_000;
 
+/** `POST /admin/stamps` of a gateway: a text for each key, which differs between two calls if the key was written between them. */
+export const stampsResponse = z.object({ stamps: z.array(z.string()) });
+
 const engineFacts = z.object({
   /** The name of the database with its version, for example `PostgreSQL 15.18`. */
   version: z.string(),

@@ -39,6 +39,7 @@ import {
   rolledBackHeader,
   rolledBackItem,
   seenResponse,
+  stampsResponse,
   type TraceItem,
   traceResponse,
   type WriteResponse,
@@ -240,6 +241,11 @@ export class KvClient {
   async logStatus(url: string, waitMs: number, signal: AbortSignal): Promise<readonly FollowerLog[]> {
     const path = `/admin/log-status${queryText({ wait_ms: waitMs })}`;
     return (await this.#call({ method: 'GET', url, path, signal }, logStatusResponse, undefined, waitMs + this.#timeoutMs)).followers;
+  }
+
+  /** Throws `not_found` if the leader's database cannot tell which keys were written. */
+  async stamps(url: string, keys: readonly string[]): Promise<readonly string[]> {
+    return (await this.#call({ method: 'POST', url, path: '/admin/stamps' }, stampsResponse, JSON.stringify({ keys }))).stamps;
   }
 
   /** Like `logStatus`, but throws `not_caught_up` if a running follower has not applied the log in time. */
