@@ -1,6 +1,7 @@
 /** The HTTP server of a node and of a database's gateway: limits, host names, and requests that are not valid HTTP. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { CheckHost } from './auth.ts';
@@ -12,6 +13,11 @@ const MAX_HEADER_BYTES = 16 * 1024;
 const KEEP_ALIVE_TIMEOUT_MS = 65_000;
 /** How often Node checks the connections for expired timeouts. */
 const TIMEOUT_CHECK_INTERVAL_MS = 500;
+/**
+ * How long the connection of a long response may accept no data. The system's buffers hold megabytes, and accept more only after the client
+ * has read one or two of them. A client that reads 20 KB per second therefore looks like a stopped one for more than a minute.
+ */
+const STALLED_READER_MS: Ms = 120_000;
 
 interface ApiServerOptions {
   /** Gets requests for a known host, with a path in `url`. */
@@ -74,6 +80,14 @@ export function createApiServer(options: ApiServerOptions): Server {
  */
 function closeIfResponseUnread(socket: Socket): void {
   if (socket.writableLength > 0) socket.destroy();
+}
+
+/** Gives the client of a long response, such as a dump, more time than the server's timeout, and logs its disconnection. */
+export function waitForSlowReader(response: ServerResponse, log: Pick<Log, 'warn'>, stalledMs: Ms = STALLED_READER_MS): void {
+  // This listener runs after `closeIfResponseUnread`.
+  response.setTimeout(stalledMs).on('timeout', (socket: Socket) => {
+    if (socket.destroyed) log.warn({ url: response.req.url, stalled_ms: stalledMs }, 'disconnected a client that has stopped reading');
+  });
 }
 
 const SCHEME_AND_AUTHORITY = /^[a-z][a-z0-9+.-]*:\/\/([^/?#]*)/i;

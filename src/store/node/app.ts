@@ -44,7 +44,7 @@ export function createApp(parts: NodeParts): Server {
     checkReceiver: receiverCheck(runtime, log),
     bodies: new Bodies(bodyBudgetBytes),
     peerBodies: new Bodies(bodyBudgetBytes),
-    streams: new Streams(config.requestTimeoutMs),
+    streams: new Streams(log),
   };
   const dialect = config.dialect === null ? null : new DialectRoutes(config.dialect, node);
   const formatError = dialect?.formatError ?? nativeErrorFormat;

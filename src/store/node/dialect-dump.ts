@@ -68,7 +68,7 @@ export function fetchFollowerDumps(requests: readonly DumpRequest[]): Promise<Fo
   );
 }
 
-/** Reads the followers one after the other, because a node closes the connection if its data are read too slowly. */
+/** Reads the followers one after the other, because a node closes a connection whose data are not read. */
 async function* followersText(followers: readonly FollowerDump[]): AsyncIterable<string> {
   let before = '{';
   for (const follower of followers) {

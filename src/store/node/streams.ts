@@ -2,23 +2,22 @@
  * Limits for long responses that are written while the data are read: dumps, and the rows that were rolled back.
  *
  * While a dump is read, the write-ahead log of the store keeps growing (store/sqlite-reader.ts). The number of dumps at once is therefore
- * limited, and a client that reads too slowly is disconnected. The client notices this, because its response has no end.
+ * limited, and a client that has stopped reading is disconnected. The client notices this, because its response has no end.
  */
 import type { ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
+import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import type { Ms } from '../../lib/units.ts';
+import { waitForSlowReader } from './api-server.ts';
 
 const MAX_AT_ONCE = 16;
-/** Lowest average rate at which a client must read, in bytes per ms. */
-const MIN_BYTES_PER_MS = 64;
 
 export class Streams {
-  readonly #lookMs: Ms;
+  readonly #log: Log;
   #count = 0;
 
-  constructor(lookMs: Ms) {
-    this.#lookMs = lookMs;
+  constructor(log: Log) {
+    this.#log = log;
   }
 
   /**
@@ -34,19 +33,10 @@ export class Streams {
       );
     }
     this.#count += 1;
+    waitForSlowReader(response, this.#log);
     const body = Readable.from(text);
-    const written = () => response.socket?.bytesWritten ?? 0;
-    let before = written();
-    const timer = setInterval(() => {
-      const now = written();
-      if (now - before < MIN_BYTES_PER_MS * this.#lookMs) {
-        response.destroy();
-        body.destroy();
-      }
-      before = now;
-    }, this.#lookMs);
+    response.once('close', () => body.destroy());
     body.once('close', () => {
-      clearInterval(timer);
       this.#count -= 1;
       close();
     });

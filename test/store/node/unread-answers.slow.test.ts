@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ListResponse } from '../../../src/store/api/api.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { expectError, expectOk } from '../../support/expect-error.ts';
-import { type Answer, call, put, RawConnection, requestText } from '../../support/raw-http.ts';
+import { call, put, RawConnection, requestText } from '../../support/raw-http.ts';
 import { RealCluster } from '../../support/real-node.ts';
 
 const MIB = 1024 * 1024;
@@ -71,36 +71,31 @@ test('a node leaves no file open after a dump that is not read to its end', asyn
   await until('the files are closed', () => (openFiles() ?? 0) <= before + 4);
 });
 
-test('a node limits the number of concurrent dumps, and ends those that are no longer read (failure 70)', async () => {
-  const connections: RawConnection[] = [];
+test('a node limits the number of concurrent dumps (failure 70)', async () => {
+  const connections = await unread(16, '/dump', 1);
   try {
-    let answer: Answer | undefined;
-    const dump = async () => {
-      answer = await get('/dump', at);
-      return answer.status;
-    };
-    // On a busy machine the first ones may be ended before the last one arrives.
-    await until('one more is refused', async () => {
-      connections.push(...(await unread(16, '/dump', 1)));
-      return (await dump()) === 429;
-    });
-    expectError(answer as Answer, 'overloaded');
+    // A whole dump here could take the place of one of the others.
+    await until('all of them have begun', () => connections.every(({ socket }) => socket.readableLength > 0));
+    expectError(await get('/dump', at), 'overloaded');
     expectOk(await get('/health', at));
-    await until('there is room again', async () => (await dump()) === 200);
-    expect(answer?.text.split('\n')).toHaveLength(keys.length + 2);
   } finally {
     for (const connection of connections) connection.close();
   }
+  await until('there is room again', async () => (await get('/dump', at)).status === 200);
 });
 
-test('a node disconnects clients that do not read responses, but not clients that wait for one (failure 70)', async (context) => {
+test('a node disconnects clients that do not read responses, but not clients that wait for one or pause in a dump (failure 70)', async (context) => {
   if (openFiles() === null) return context.skip('the open connections of another process are seen on Linux only');
   const waiting = call(at, { path: '/kv/k10?min_version=1.999&timeout_ms=2500' });
+  const [pausing] = (await unread(1, '/dump', 1)) as [RawConnection];
   const connections = await unread(10, '/kv?limit=1000', 8);
   try {
     await until('they are ended', () => (openFiles('socket') ?? 0) < connections.length);
     expectError(await waiting, 'not_caught_up');
+    pausing.socket.resume();
+    const [, dump] = await pausing.first(2);
+    expect(dump?.text.split('\n')).toHaveLength(keys.length + 2);
   } finally {
-    for (const connection of connections) connection.close();
+    for (const connection of [pausing, ...connections]) connection.close();
   }
 });
