@@ -11,7 +11,7 @@ import { markdownRows } from '../../lib/markdown.ts';
 import { markdownText } from '../../lib/text.ts';
 import type { Format } from '../options/parsers.ts';
 import { type ProgressStyle, runSteps, type ShownStep } from './progress.ts';
-import { type Cell, GAP, layOutTable, type PrintedColumn } from './table.ts';
+import { type Cell, GAP, layOutTable, type PrintedColumn, padTable } from './table.ts';
 import { type ColorMode, heightOf, type Paint, painter, printText, sanitize, wantsColor } from './terminal.ts';
 
 export interface OutputOptions {
@@ -143,7 +143,7 @@ export class Output {
         case 'md':
           return dropLines(withLineFeed(toMarkdown(rows)), isFirst ? 0 : 2);
         case 'table': {
-          const table = layOutTable(columns, items.map(cells), this.paint, widths);
+          const table = padTable(columns, items.map(cells), this.paint, widths);
           widths = table.widths;
           return dropLines(withLineFeed(table.lines.join('\n')), isFirst ? 0 : 1);
         }
@@ -213,7 +213,7 @@ export class Output {
 
   /** Returns a table as text, for `CommandResult.table`. A column whose heading begins with `>` is aligned to the right. */
   table(columns: readonly PrintedColumn[], rows: readonly (readonly Cell[])[]): string {
-    return layOutTable(columns, rows, this.paint).lines.join('\n');
+    return layOutTable(columns, rows, this.paint).join('\n');
   }
 
   /**

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { layOutTable } from '../../../src/cli/output/table.ts';
+import { layOutTable, padTable } from '../../../src/cli/output/table.ts';
 import { painter, sanitize, visibleCell } from '../../../src/cli/output/terminal.ts';
 
 const plain = painter(false);
@@ -18,7 +18,7 @@ test('no text is cut, in any script, and colours do not change the layout', () =
           ['text', 'end'],
           texts.map((text) => [style(text), '|']),
           plain,
-        ).lines.map(sanitize);
+        ).map(sanitize);
       const lines = linesWith((text) => text);
       for (const [row, text] of texts.entries()) expect(lines[row + 1]).toContain(visibleCell(text));
       expect(linesWith((text) => paint('red', text)).map((line) => stripVTControlCharacters(line))).toEqual(lines);
@@ -28,17 +28,46 @@ test('no text is cut, in any script, and colours do not change the layout', () =
 
 test('a value of a megabyte is shown whole', () => {
   const value = '日本'.repeat(170_000);
-  expect(layOutTable(['key', 'value'], [['a', value]], plain).lines).toEqual(['key  value', `a    ${value}`]);
+  expect(layOutTable(['key', 'value'], [['a', value]], plain)).toEqual(['key  value', `a    ${value}`]);
 });
 
 test('the last of thousands of rows widens the columns of the first', () => {
   const rows = [...Array.from({ length: 2_500 }, () => ['a', 1]), ['the longest', 1_000]];
-  const { lines } = layOutTable(['key', '>n'], rows, plain);
+  const lines = layOutTable(['key', '>n'], rows, plain);
   expect(lines).toHaveLength(2_502);
   expect([lines[0], lines[1], lines.at(-1)]).toEqual(['key             n', 'a               1', 'the longest  1000']);
 });
 
 test('a later page keeps the widths of the earlier one', () => {
-  const { widths } = layOutTable(['key', 'n'], [['日本語', 1]], plain);
-  expect(layOutTable(['key', 'n'], [['a', 2]], plain, widths).lines).toEqual(['key     n', 'a       2']);
+  const { widths } = padTable(['key', 'n'], [['日本語', 1]], plain);
+  expect(padTable(['key', 'n'], [['a', 2]], plain, widths).lines).toEqual(['key     n', 'a       2']);
+});
+
+test('padding gives the lines that the library gives', () => {
+  const text = fc.string({ unit: fc.constantFrom(...'a 1é日😀\n'), maxLength: 6 });
+  const cell = fc.oneof(
+    text,
+    fc.integer(),
+    fc.constant(null),
+    text.map((each) => paint('red', each)),
+  );
+  fc.assert(
+    fc.property(fc.array(fc.tuple(cell, cell, cell), { maxLength: 4 }), (rows) => {
+      const columns = ['key', '>n', 'end'];
+      expect(padTable(columns, rows, paint).lines).toEqual(layOutTable(columns, rows, paint));
+    }),
+  );
+});
+
+test('a large value does not widen the other rows of a list', () => {
+  const large = 'v'.repeat(100_000);
+  const { lines } = padTable(
+    ['value', 'version'],
+    [
+      [large, '1.1'],
+      ['a', '1.2'],
+    ],
+    plain,
+  );
+  expect(lines).toEqual(['value  version', `${large}  1.1`, 'a      1.2']);
 });
