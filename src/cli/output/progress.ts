@@ -1,7 +1,7 @@
 /** Shows progress on stderr: a list that changes on a terminal, one line per step elsewhere, and nothing with --quiet. */
 import type { ListrTask } from 'listr2';
 import type { ProgressText } from '../../io/progress.ts';
-import { type Paint, sanitize } from './terminal.ts';
+import { heightOf, type Paint, sanitize } from './terminal.ts';
 
 export interface ShownStep {
   readonly title: string;
@@ -19,11 +19,31 @@ export interface ProgressStyle {
 
 /** Runs the steps one after the other. If one throws, the error is passed on and the others do not run. */
 export async function runSteps(steps: readonly ShownStep[], style: ProgressStyle): Promise<void> {
-  if (style.mode === 'live') return runLive(steps, style);
+  if (style.mode === 'live') {
+    for (let done = 0; done < steps.length; ) {
+      const shown = firstScreenOf(steps.slice(done), style.stderr);
+      await runLive(shown, style);
+      done += shown.length;
+    }
+    return;
+  }
   for (const step of steps) {
     if (style.mode === 'plain') style.stderr.write(sanitize(`${step.title}\n`));
     await step.run({ detail() {}, title() {} });
   }
+}
+
+/**
+ * Returns the first steps, and at least one. A terminal shows only the end of a list that is too high, so a list takes at most half of its
+ * rows. The others are for the details of the running step.
+ */
+function firstScreenOf(steps: readonly ShownStep[], { columns, rows }: NodeJS.WriteStream): readonly ShownStep[] {
+  let height = 0;
+  const end = steps.findIndex(({ title }) => {
+    height += heightOf(`✔ ${title}`, columns);
+    return height > rows / 2;
+  });
+  return end === -1 ? steps : steps.slice(0, Math.max(1, end));
 }
 
 async function runLive(steps: readonly ShownStep[], { paint, stderr }: ProgressStyle): Promise<void> {

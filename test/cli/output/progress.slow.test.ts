@@ -77,6 +77,27 @@ describe('steps', () => {
     expect(onTerminal(`"${NODE}" "${file}"`)).toMatch(/› warning: others write/);
   });
 
+  test('show the running step of a plan that is higher than the terminal', (ctx) => {
+    needs(ctx, 'a terminal of `script -c`');
+    const long = join(home.path, 'long.mjs');
+    writeFileSync(
+      long,
+      `const { Output } = await import(${outputModule});
+      const write = process.stderr.write.bind(process.stderr);
+      let drawn = () => {};
+      process.stderr.write = (text, ...rest) => (drawn(), write(text, ...rest));
+      const run = ({ detail }, number) => new Promise((resolve) => ((drawn = resolve), detail('working on ' + number + '.')));
+      const steps = Array.from({ length: 40 }, (_, i) => ({ title: 'step ' + i, run: async (progress) => i % 20 === 0 && run(progress, i) }));
+      await new Output({ format: 'table', color: 'never', isQuiet: false }, process).steps(steps);`,
+    );
+    const text = onTerminal(`"${NODE}" "${long}"`);
+    for (const number of [0, 20]) {
+      const below = text.slice(text.indexOf(`working on ${number}.`)).split('\u001b')[0] ?? '';
+      expect(below).toMatch(/^working on \d+\.(\r\n.*step \d+){0,12}\s*$/);
+    }
+    expect(text).toContain('✔ step 39');
+  });
+
   test('do not hold back a message or the cursor if the command exits during one', (ctx) => {
     needs(ctx, 'a terminal of `script -c`');
     const exiting = join(home.path, 'exiting.mjs');
