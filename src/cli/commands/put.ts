@@ -6,7 +6,7 @@ import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { host } from '../../io/host/host.ts';
 import { digitsOf } from '../../lib/exact.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
-import { count } from '../../lib/text.ts';
+import { count, jsonStart } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { Context } from '../context.ts';
@@ -73,7 +73,10 @@ async function writeAll(context: Context, options: PutOptions, file: string, key
   if (strange !== undefined) throw usage(`${strange} cannot be used with --from, which takes keys and values from the file`);
   const { putAll } = await import('../write/write-many.ts');
   const written = await putAll(context, options, file);
-  context.out.result({ table: () => `${count(written.keys, 'key')} written in ${formatMs(written.elapsed_ms)}`, json: written });
+  const { keys, elapsed_ms: elapsedMs, first_keys: firstKeys = [] } = written;
+  const names = [...firstKeys.map((name) => jsonStart(name, 40)), ...(keys > firstKeys.length ? ['…'] : [])];
+  const summary = `${count(keys, 'key')} written in ${formatMs(elapsedMs)}`;
+  context.out.result({ table: () => (firstKeys.length === 0 ? summary : `${summary}: ${names.join(', ')}`), json: written });
 }
 
 /** The system's arguments are bytes, and Node replaces invalid UTF-8 by U+FFFD. Throws `usage` for such a text. */

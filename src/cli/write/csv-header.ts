@@ -28,20 +28,37 @@ const COMMENT = /^#[^,;\t|]{0,200}(?::|\w \w)/;
 /** A longer line is data, and parsing it with each delimiter would be slow. */
 const MAX_HEADER_LENGTH = 2 ** 20;
 
-/** Returns the header if the last of the lines has the columns of the key and the value. */
+/** Returns the header if the row that ends with the last of the lines has the columns of the key and the value. */
 export function headerAtEnd(lines: readonly string[], fields: Fields): CsvHeader | null {
-  const text = lines.at(-1) ?? '';
+  const start = startOfLastRow(lines);
+  const text = lines.slice(start).join('\n');
   const delimiter = delimitersOf(lines).find((each) => {
     const columns = cellsOf(text, each).map(columnName);
     return requiredNames(fields).every((name) => columns.includes(columnName(name)));
   });
   if (delimiter === undefined) return null;
-  return { text, delimiter, preamble: lines.slice(0, -1), mayBeComment: COMMENT.test(text) || !text.includes(delimiter) };
+  return { text, delimiter, preamble: lines.slice(0, start), mayBeComment: COMMENT.test(text) || !text.includes(delimiter) };
 }
 
-/** Returns the cells of the first line that is as wide as the line below it, for the message about a missing header. */
+/** A quoted cell may contain line breaks. The first and the last line of such a row have an odd number of quotes. */
+function startOfLastRow(lines: readonly string[]): number {
+  const last = lines.length - 1;
+  const hasOddQuotes = (line = ''): boolean => line.length <= MAX_HEADER_LENGTH && line.split('"').length % 2 === 0;
+  const start = hasOddQuotes(lines[last]) ? lines.slice(0, last).findLastIndex(hasOddQuotes) : -1;
+  if (start === -1) return last;
+  const text = lines.slice(start).join('\n');
+  return delimitersOf(lines).some((delimiter) => cellsOf(text, delimiter).length > 0) ? start : last;
+}
+
+function rowTextsOf(lines: readonly string[]): string[] {
+  if (lines.length === 0) return [];
+  const start = startOfLastRow(lines);
+  return [...rowTextsOf(lines.slice(0, start)), lines.slice(start).join('\n')];
+}
+
+/** Returns the cells of the first row that is as wide as the row below it, for the message about a missing header. */
 export function guessColumns(lines: readonly string[]): string[] | null {
-  const filled = lines.filter((line) => line.trim() !== '' && !COMMENT.test(line));
+  const filled = rowTextsOf(lines).filter((line) => line.trim() !== '' && !COMMENT.test(line));
   for (const [index, line] of filled.entries()) {
     for (const delimiter of delimitersOf(lines)) {
       const cells = cellsOf(line, delimiter);
@@ -95,8 +112,10 @@ function delimitersOf([first = '']: readonly string[]): string[] {
   return [...(DECLARED_DELIMITER.exec(first)?.slice(1) ?? []), ...DELIMITERS];
 }
 
-function cellsOf(line: string, delimiter: string): string[] {
-  return line.length > MAX_HEADER_LENGTH ? [] : (rowsOf(line, { delimiter, ltrim: delimiter.trim() !== '' })?.[0] ?? []);
+/** Returns no cells unless the text is exactly one row. */
+function cellsOf(text: string, delimiter: string): string[] {
+  const rows = text.length > MAX_HEADER_LENGTH ? null : rowsOf(text, { delimiter, ltrim: delimiter.trim() !== '' });
+  return rows?.length === 1 ? rows.flat() : [];
 }
 
 /** Returns null if a quote is never closed. A quote within a cell is text, because a title need not be valid CSV. */

@@ -11,6 +11,7 @@ import { CsvError, parse } from 'csv-parse';
 import { KvctlError } from '../../lib/errors.ts';
 import { Inexact } from '../../lib/exact.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
+import { dumpHeader } from '../../store/api/api.ts';
 import { storedText } from '../../store/api/value.ts';
 import { usage } from '../options/parsers.ts';
 import {
@@ -23,6 +24,7 @@ import {
   parseHeader,
   refuseEntriesAbove,
 } from './csv-header.ts';
+import { type EtcdRange, etcdRange, kvctlList } from './exports.ts';
 import {
   adviseFields,
   describeMissingFields,
@@ -51,6 +53,7 @@ export interface ReadOptions extends FieldOptions {
 /** Limits the memory for finding out that a named field is not unique. */
 const MAX_REMEMBERED_KEYS = 100_000;
 const MAX_NAMED_LINES = 5;
+const MAX_NAMED_KEYS = 5;
 const BASE64 = /^[\w+/-]*={0,2}$/;
 /** Fields that only the exports of other stores have. Their values are base64, but they do not say so. */
 const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
@@ -66,6 +69,7 @@ export class EntryReader {
   #repeatedKey: string | null = null;
   /** The warning about a list of records that was stored as one value. */
   #listRemark: string | null = null;
+  #firstKeys: readonly string[] = [];
   readonly #ignored = new Set<string>();
   #entryCount = 0;
   #tombstoneCount = 0;
@@ -115,6 +119,11 @@ export class EntryReader {
       [this.#emptyCells > 0, `CSV has no null: ${count(this.#emptyCells, 'empty value')} became ""`],
     ];
     return candidates.filter(([holds]) => holds).map(([, text]) => text);
+  }
+
+  /** The first keys if the file is one object of keys and values, as the error of a failed download also is. Otherwise none. */
+  get firstKeys(): readonly string[] {
+    return this.#firstKeys;
   }
 
   /** True if entries had versions, which a write replaces. */
@@ -189,20 +198,22 @@ export class EntryReader {
 
   /** Handles a page of `kvctl list` or of etcd, and the header or a tombstone of a dump. Returns null for any other object. */
   #parseExport(members: Members): Iterable<Entry> | null {
-    const { key, items, next = null, schema_version: _, ...others } = members;
-    if (key !== undefined) {
+    if (members['key'] !== undefined) {
       if (this.#expectedEntries === null || 'value' in members) return null;
       this.#tombstoneCount += 1;
       return [];
     }
-    if (Array.isArray(items) && (items.length === 0 || items.some(isObject))) {
-      if (next !== null) this.#pageField = 'next';
-      this.#ignore(others);
-      return this.#parseRecords(items);
+    const { data: list } = kvctlList.safeParse(members);
+    if (list !== undefined) {
+      if (typeof list.next === 'string') this.#pageField = 'next';
+      if (list.node !== undefined) this.#ignored.add('node');
+      return this.#parseRecords(list.items);
     }
-    if (isObject(members['header']) && 'revision' in members['header']) return this.#parseEtcdRange(members);
-    if (!('digest' in members) || typeof members['count'] !== 'number') return null;
-    this.#expectedEntries = (this.#expectedEntries ?? this.#entryCount) + members['count'];
+    const { data: range } = etcdRange.safeParse(members);
+    if (range !== undefined) return this.#parseEtcdRange(range);
+    const { data: header } = dumpHeader.safeParse(members);
+    if (header === undefined) return null;
+    this.#expectedEntries = (this.#expectedEntries ?? this.#entryCount) + header.count;
     return [];
   }
 
@@ -231,16 +242,15 @@ export class EntryReader {
       const advice = adviseFields(this.#file, this.#fields, Object.keys(record));
       this.#listRemark = `the list ${jsonStart(name, 40)} is stored as one value, and not record by record${advice}`;
     }
+    this.#firstKeys = Object.keys(members).slice(0, MAX_NAMED_KEYS);
     for (const [key, value] of Object.entries(members)) yield this.#parseEntry({ key, value });
   }
 
-  /** Keys and values are base64. etcd omits whatever is empty: the list, a value, and `more`. */
-  *#parseEtcdRange({ header: _header, count: _count, kvs = [], more, ...others }: Members): Generator<Entry> {
-    if (!Array.isArray(kvs)) throw usage(`"kvs": expected a list, got ${jsonStart(kvs, 60)}`);
+  /** Keys and values are base64. */
+  *#parseEtcdRange({ kvs = [], more }: EtcdRange): Generator<Entry> {
     if (more === true) this.#pageField = 'more';
-    if (kvs.length > 0 && kvs.every((pair) => pair?.value === undefined))
+    if (kvs.length > 0 && kvs.every((pair) => pair['value'] === undefined))
       throw usage('no key has a value: export them without `--keys-only`');
-    this.#ignore(others);
     for (const pair of kvs) {
       const { create_revision: _created, mod_revision: _changed, ...members } = { value: '', ...pair } as Members;
       yield this.#parseEntry({ ...members, base64: true }, true);

@@ -36,12 +36,19 @@ const TRANSIENT_ERRORS: readonly ErrorCode[] = ['quorum_not_met', 'request_timeo
 /** The progress is shown again after this many entries. */
 const PROGRESS_ENTRIES = 100;
 
-/** Returns the number of written keys and the time that this took. Throws `usage` for an invalid line, and the errors of writes. */
+export interface ImportOutcome {
+  readonly keys: number;
+  readonly elapsed_ms: number;
+  /** Present if the file was one object of keys and values. */
+  readonly first_keys?: readonly string[];
+}
+
+/** Throws `usage` for an invalid line, and the errors of writes. */
 export async function putAll(
   context: Context,
   options: Pick<WriteCommandOptions, 'quorum' | 'timeout'> & ReadOptions,
   file: string,
-): Promise<{ readonly keys: number; readonly elapsed_ms: number }> {
+): Promise<ImportOutcome> {
   const name = file === '-' ? 'stdin' : file;
   if (file === '-') promptForStdin(context, 'keys');
   const input = file === '-' ? context.stdin : await openStream(file, `to read --from ${file}`);
@@ -72,7 +79,12 @@ export async function putAll(
     if (reader.hadVersions) context.out.note('the versions in the file are not kept: each write gets a new one');
     for (const remark of reader.remarks) context.out.warn(`${name}: ${remark}`);
   });
-  return { keys: writer.written, elapsed_ms: Math.round(performance.now() - startMs) };
+  const { firstKeys } = reader;
+  return {
+    keys: writer.written,
+    elapsed_ms: Math.round(performance.now() - startMs),
+    ...(firstKeys.length > 0 && { first_keys: firstKeys }),
+  };
 }
 
 /** A node rejects a very large value by the size of the request, which is not the limit that the user can change. */

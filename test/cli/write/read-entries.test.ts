@@ -33,7 +33,7 @@ const TWO = [
 const LINES = TWO.map((entry) => `${JSON.stringify(entry)}\n`).join('');
 const ETCD_HEADER = '"header":{"cluster_id":12345678901234567890,"revision":3}';
 const ETCD_PAIR = '{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"eA=="}';
-const DUMP_HEADER = '{"node":"n1","lineage":"l","epoch":1,"head":"1.3","watermark":"1.3","count":2,"digest":"0"}\n';
+const DUMP_HEADER = `{"node":"n1","lineage":"l","epoch":1,"head":"1.3","watermark":"1.3","count":2,"digest":"${'0'.repeat(32)}"}\n`;
 
 test.each<[string, string | Buffer]>([
   ['lines', LINES],
@@ -68,6 +68,10 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   ['{"data":[{"id":1}]}', [[{ id: 1 }]], [/^the list "data" is stored as one value.*--key-field id$/s]],
   ['# key,value\nkey,value\nt,x', ['x'], [/^skipped 1 line/]],
   ['{"key1":"a","key2":"b"}', ['a', 'b'], []],
+  ['key,value,"last\nchanged"\nt,x,5', ['x'], [/^ignored field: "last.nchanged"$/]],
+  ['5" disks\r\n"a\r\n""b""\r\nc";key;"d\r\ne";value\r\n1;t;2;x', ['x'], [/^skipped 1 line/, /^ignored fields/]],
+  ['{"schema_version":1,"node":"n1","items":[{"key":"t","value":1}]}', [1], ['ignored field: "node"']],
+  ['{"items":[],"next":null}', [], []],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
@@ -221,11 +225,23 @@ test.each([
   ['{"k":"a","v":1}', '"k", "v"', 'k --value-field v'],
   ['[{"a":1,"b":2,"id":3}]', '"a", "b", "id"', 'id'],
   ['{"a":1}\n{"a":2}', '"a"', 'a'],
+  ['code,"long\nname"\nFR,France', '"code", "long\\\\nname"', 'code'],
   ['Countries;\nname;code\nFrance;FR', '"name", "code"', 'code --value-field name'],
 ])('the refusal of %j lists its fields, and a command that reads it', async (content, found, options) => {
   await expect(read(content)).rejects.toThrow(new RegExp(`got ${found}\n.*\n  kvctl put --from in --key-field ${options}$`));
   const [keyField = '', valueField] = options.split(' --value-field ');
   expect((await read(content, { keyField, ...(valueField && { valueField }) })).entries).not.toEqual([]);
+});
+
+test.each([
+  { digest: 'daily', count: 0, theme: 'dark' },
+  { items: [], theme: 'dark' },
+  { items: [] },
+  { items: [{ key: 'a', value: 1 }], theme: 'dark' },
+  { header: { revision: 3 } },
+  { header: { revision: 3, cluster_id: 1 }, theme: 'dark' },
+])('%j only resembles an export, and is read as keys with their values', async (members) => {
+  expect((await read(JSON.stringify(members))).entries).toEqual(Object.entries(members));
 });
 
 test('a large object of keys and values may have a key named "key"', async () => {
