@@ -15,12 +15,15 @@ import type { Candidacy } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { DumpHeader, NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { type DigestSource, Digests } from './digests.ts';
 
 const POLL_INTERVAL_MS: Ms = 250;
 const FULL_POLL_INTERVAL_MS: Ms = 1_000;
 const REQUEST_TIMEOUT_MS: Ms = 1_000;
+/** How long a node may be silent while it computes its digest. A database sends a blank line each second while it reads rows. */
+const DIGEST_SILENCE_MS: Ms = 3_000;
 /** For how long the last answer of a running node counts, so that a busy machine does not make nodes come and go. */
 const STATUS_TTL_MS: Ms = 3_000;
 /** How long a node may ask the others before it says whether it could lead. */
@@ -58,6 +61,7 @@ export function nowMs(): Ms {
 export class Observer {
   readonly #options: ObserverOptions;
   #client = new KvClient({ timeoutMs: REQUEST_TIMEOUT_MS });
+  #digestClient = new KvClient({ timeoutMs: DIGEST_SILENCE_MS });
   /** The token and the stopped nodes with which the client was made. */
   #access = '';
   #pollQueue: Promise<void> = Promise.resolve();
@@ -65,7 +69,7 @@ export class Observer {
   /** When everything was asked for; 0 to do so with the next poll. */
   #lastFullPollMs = 0;
   readonly #statuses = new Map<string, ReceivedStatus>();
-  readonly #dumps = new Map<string, DumpHeader>();
+  #digests = new Digests(nowMs);
   #network: NetworkResponse | null = null;
   #leader: ReceivedStatus | null = null;
   /** The leader of a remote cluster if only its followers respond. */
@@ -90,7 +94,7 @@ export class Observer {
       await this.#enqueuePoll();
       await sleep(Math.max(0, begunMs + POLL_INTERVAL_MS - nowMs()), signal);
     }
-    await this.#client.close();
+    await this.#closeClients();
   }
 
   /** Polls everything that an action may have changed, after the poll that is in progress. */
@@ -153,7 +157,7 @@ export class Observer {
     await this.#fetchFailures(running);
     if (leaderUrl === null && this.#reportedLeader === null) this.#fetchCandidacies(running);
     else this.#candidacies = null;
-    await this.#fetchDigests(running);
+    void this.#digests.update(this.#digestSources(running), this.#leader?.node ?? '');
   }
 
   #snapshot(cluster: Cluster): ClusterSnapshot {
@@ -168,7 +172,7 @@ export class Observer {
         process: processState,
         isDisconnected,
         isAnswering,
-        isEqual: this.#isEqual(id),
+        isEqual: this.#digests.isEqual(id, this.#leader?.node ?? ''),
         candidacy: this.#candidacies?.found.get(id) ?? null,
         isBlank: status?.is_blank ?? false,
         watermark: isRecent ? (status?.watermark ?? null) : null,
@@ -207,15 +211,20 @@ export class Observer {
   async #switchClientIfNeeded(cluster: Cluster): Promise<void> {
     const access = JSON.stringify([cluster.token, accessTo(cluster).stoppedUrls]);
     if (access === this.#access) return;
-    await this.#client.close();
+    await this.#closeClients();
     this.#access = access;
     this.#client = new KvClient({ ...accessTo(cluster), timeoutMs: REQUEST_TIMEOUT_MS });
+    this.#digestClient = new KvClient({ ...accessTo(cluster), timeoutMs: DIGEST_SILENCE_MS });
     this.#statuses.clear();
-    this.#dumps.clear();
+    this.#digests = new Digests(nowMs);
     this.#network = null;
     this.#leader = null;
     this.#candidacies = null;
     this.#failed = new Set();
+  }
+
+  async #closeClients(): Promise<void> {
+    await Promise.all([this.#client.close(), this.#digestClient.close()]);
   }
 
   async #fetchStatuses(nodes: readonly InspectedNode[]): Promise<void> {
@@ -241,24 +250,15 @@ export class Observer {
     return leader?.phase === 'open' ? leader : null;
   }
 
-  /** Reads the checksums of all data, but not while writes are on their way: then they differ anyway. */
-  async #fetchDigests(running: readonly InspectedNode[]): Promise<void> {
-    this.#dumps.clear();
-    if (this.#leader === null || this.#leader.replicas.some((replica) => replica.is_up && replica.lag_records !== 0)) return;
-    const read = async ({ id, url }: InspectedNode): Promise<void> => {
-      const header = await this.#client.dumpHeader(url).catch(() => null);
-      if (header !== null) this.#dumps.set(id, header);
-    };
-    await Promise.all(running.map(read));
-  }
-
-  /** Returns whether the node has the leader's data. Null if that is unknown, as for different digests at different log positions. */
-  #isEqual(id: string): boolean | null {
-    const ofNode = this.#dumps.get(id);
-    const ofLeader = this.#dumps.get(this.#leader?.node ?? '');
-    if (ofNode === undefined || ofLeader === undefined) return null;
-    if (ofNode.digest === ofLeader.digest) return true;
-    return ofNode.head === ofLeader.head && ofNode.watermark === ofLeader.watermark ? false : null;
+  /** Returns no nodes while writes are on their way, because the digests then differ anyway. */
+  #digestSources(running: readonly InspectedNode[]): DigestSource[] {
+    const leader = this.#leader;
+    if (leader === null || leader.replicas.some((replica) => replica.is_up && replica.lag_records !== 0)) return [];
+    return running.map(({ id, url, pid }) => {
+      const link = leader.replicas.find(({ node }) => node === id);
+      const position = JSON.stringify([pid, leader.pid, leader.epoch, link?.is_up, link?.link, (link ?? leader).watermark]);
+      return { id, position, read: () => this.#digestClient.dumpHeader(url) };
+    });
   }
 
   /**
