@@ -150,6 +150,15 @@ export function expectedLoadMs(load: LoadOptions, latencyMs: Ms): Ms {
   return Math.min(writesMs, limit + latencyMs);
 }
 
+/** Returns about how many requests the load sends, if one takes `latencyMs`. A ramp counts with its peak. */
+export function expectedRequests(load: LoadOptions, latencyMs: Ms): number {
+  const perMs = isOpenLoop(load)
+    ? (load.rate ?? rampPeak(load)) / 1000
+    : 1 / Math.max(latencyMs / connectionsOf(load, latencyMs), WRITE_COST_MS);
+  const byWrites = (totalWrites(load) ?? Number.POSITIVE_INFINITY) / (1 - load.readShare);
+  return Math.min(byWrites, perMs * (durationOf(load) ?? Number.POSITIVE_INFINITY));
+}
+
 /** Returns a description for people, without a full stop. */
 export function describeLoad(load: LoadOptions): string {
   const { concurrency, rate, executor, durationMs, writes } = load;

@@ -20,6 +20,7 @@ import type { Sample } from '../../store/client/sample.ts';
 import type { LoadOptions } from '../plan/load.ts';
 import { RequestMix } from '../plan/mix.ts';
 import { type Pace, Pacer, type Ramp, rampAt } from '../plan/pacer.ts';
+import type { RequestLimit } from '../plan/request-limit.ts';
 import type { Connect } from './connect.ts';
 
 export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
@@ -33,6 +34,8 @@ export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
   /** The number of writes, to which reads are added; null means that only the duration ends the load. */
   readonly writes: number | null;
   readonly durationMs?: Ms | null;
+  /** Ends a load before its time, so that its samples fit into memory. */
+  readonly limit?: RequestLimit | null;
   /** Requests per second of an open loop, constant or ramping; null for a closed loop. */
   readonly rate?: number | Ramp | null;
   /**
@@ -91,6 +94,7 @@ const DEFAULTS = {
   keyPrefix: '',
   requestQuorum: null,
   durationMs: null,
+  limit: null,
   rate: null,
   inFlight: null,
   isShareFixed: false,
@@ -114,6 +118,8 @@ class Load {
   /** Time spent polling for the next due time while nothing else happened. */
   #busyWaitMs = 0;
   #dropped = 0;
+  #sent = 0;
+  #isAtLimit = false;
 
   constructor(spec: LoadSpec, connect: Connect, hooks: LoadHooks) {
     this.#spec = { ...DEFAULTS, ...spec };
@@ -144,6 +150,7 @@ class Load {
       const longestStallMs = stopStallWatch();
       const elapsedMs = this.#samples.reduce((last, { endMs }) => Math.max(last, endMs), 0);
       const busy = active + idle === 0 ? 0 : Math.max(0, active - this.#busyWaitMs) / (active + idle);
+      if (this.#isAtLimit) this.#spec.limit?.onReached();
       const { offeredMs } = this.#pacer;
       return { samples: this.#samples, busy, longestStallMs, elapsedMs, offeredMs, dropped: this.#dropped, isInterrupted: signal.aborted };
     } finally {
@@ -165,7 +172,7 @@ class Load {
           await sleep(RAMP_STEP_MS, signal);
           continue;
         }
-        const pace = this.#pacer.next(this.#nowMs());
+        const pace = this.#nextPace();
         if (pace.kind !== 'send') {
           isDone = true;
           return;
@@ -202,7 +209,7 @@ class Load {
     for (let burst = 0; !signal.aborted; burst++) {
       // A loop that is behind its rate never waits, so it must let the event loop process responses.
       if (burst % MAX_BURST === MAX_BURST - 1) await immediate();
-      const pace = this.#pacer.next(this.#nowMs());
+      const pace = this.#nextPace();
       if (pace.kind === 'done') break;
       if (pace.kind === 'wait') {
         this.#busyWaitMs += await sleepUntil(performance.now() + pace.ms, signal);
@@ -223,7 +230,15 @@ class Load {
     await Promise.all(inFlight);
   }
 
+  #nextPace(): Pace {
+    if (this.#isAtLimit) return { kind: 'done' };
+    const pace = this.#pacer.next(this.#nowMs());
+    this.#isAtLimit = pace.kind !== 'done' && this.#sent === this.#spec.limit?.requests;
+    return this.#isAtLimit ? { kind: 'done' } : pace;
+  }
+
   async #send(connection: LoadClient, pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
+    this.#sent += 1;
     const request = this.#mix.at(pace.index);
     const response = await (request.op === 'put'
       ? connection.put(request.key, request.valueText, this.#spec.requestQuorum)

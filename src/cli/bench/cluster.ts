@@ -1,5 +1,6 @@
 import { describePlan, planExperiment, planSizes } from '../../bench/plan/command-plans.ts';
 import { type ClusterChoice, type ClusterExperiment, followerCount, rowsOf, storeOfCluster } from '../../bench/plan/plan.ts';
+import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { quorums as quorumsText } from '../../bench/report/format.ts';
 import { composeFileOfKvctl } from '../../cluster/inspect/compose-cluster.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
@@ -55,7 +56,7 @@ async function prepare(context: Context, given: BenchOptions): Promise<ClusterRe
 async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
   const { plan } = experiment;
   if (plan.testbed.kind === 'temporary') warnOfIgnoredVariables(context.out, '--quorums');
-  for (const warning of unreachableWarnings(plan)) context.out.warn(warning);
+  for (const warning of [...unreachableWarnings(plan), ...requestLimitWarnings(plan)]) context.out.warn(warning);
   if (isForecast) {
     context.out.result(showForecast(context.out, plan, [...describePlan(plan, runs), ...afterwards(experiment)], runs));
     return EXIT.ok;

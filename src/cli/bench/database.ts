@@ -1,6 +1,7 @@
 /** `kvctl bench --database`: reads what an existing database is like, reports what a run would do there, and plans it. */
 
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
+import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { describeDatabase, isOneByOne, planDatabase, spaceProblem, subjectsOf } from '../../bench/testbeds/database/plan.ts';
 import { DatabaseTestbed } from '../../bench/testbeds/database/testbed.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
@@ -96,6 +97,7 @@ async function planAndRun(
   // The result of a run begins with the risk.
   const description = [...describeDatabase(isForecast ? found : { ...found, risk: null }, plan), ...afterwards({ out, openReport })];
   const problem = spaceProblem(found, plan);
+  for (const warning of requestLimitWarnings(plan)) context.out.warn(warning);
   if (isForecast) {
     const lines = problem === null ? description : [...description, `problem   ${problem}`];
     context.out.result({ table: () => lines.join('\n'), json: { ...found, expected_ms: plan.expectedMs } });

@@ -113,7 +113,7 @@ export function addBenchOptions(command: Command): void {
     .option('--open', 'open the report in the browser');
   command
     .optionsGroup('Load and limits (not with --durability):')
-    .option('--writes <n>', `writes per quorum (default: ${LAB_LOAD.writes}, or no limit with --duration)`, integer(1))
+    .option('--writes <n>', `writes per quorum (default: ${LAB_LOAD.writes}, or as many as fit into --duration)`, integer(1))
     .option('--duration <duration>', 'duration per quorum, for example 30s', duration)
     .option(
       '--concurrency <n>',

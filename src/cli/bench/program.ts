@@ -1,4 +1,6 @@
 /** `kvctl bench DIRECTORY` and `kvctl bench --leader URL --follower URL`: measures the user's own program. */
+
+import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { assert } from '../../lib/assert.ts';
@@ -58,6 +60,7 @@ async function run(context: Context, request: ProgramRequest): Promise<number> {
   const planned = await planProgram(context, program, request);
   const plan = withLimits(planned.plan, failOn);
   const description = [...describeLab(planned.about, plan), ...afterwards({ out, openReport })];
+  for (const warning of requestLimitWarnings(plan)) context.out.warn(warning);
   if (isForecast) {
     context.out.result({ table: () => description.join('\n'), json: { ...planned.about, expected_ms: plan.expectedMs } });
     return EXIT.ok;

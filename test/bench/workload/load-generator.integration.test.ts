@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { rampAt } from '../../../src/bench/plan/pacer.ts';
 import { toNode } from '../../../src/bench/workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../../src/bench/workload/load-generator.ts';
@@ -57,6 +57,21 @@ test('a closed loop makes exactly the writes that were asked for, no more than i
   expect(new Set(outcome.samples.map((sample) => sample.index)).size).toBe(20);
   expect(outcome.samples.every((sample) => sample.ok && sample.quorum === 3 && sample.phase === 'load')).toBe(true);
   expect(outcome.elapsedMs).toBe(Math.max(...outcome.samples.map((sample) => sample.endMs)));
+});
+
+test.each<[Partial<LoadSpec>, number]>([
+  [{}, 1],
+  [{ readShare: 1 }, 1],
+  [{ rate: 5_000 }, 1],
+  [{ inFlight: { start: 1, stages: [] } }, 1],
+  [{ writes: 30 }, 0],
+])('a load of eight hours with %j ends at its limit of requests', async (more, warnings) => {
+  const node = await peer((_request, response) => answerJson(response, 200, WRITTEN));
+  const limit = { requests: 30, onReached: vi.fn() };
+  const { samples } = await runLoad({ ...CLOSED, writes: null, durationMs: 8 * 3_600_000, limit, ...more }, toNode(node.url), {
+    signal: never,
+  });
+  expect([samples.length, limit.onReached.mock.calls.length]).toEqual([30, warnings]);
 });
 
 test('the same seed makes the same requests, another one others', async () => {

@@ -6,6 +6,7 @@ import { latencyOf, type Sample } from '../../../store/client/sample.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
 import { connectionsOf, durationOf, isOpenLoop, totalWrites } from '../../plan/load.ts';
 import { RequestMix } from '../../plan/mix.ts';
+import { requestLimitOf } from '../../plan/request-limit.ts';
 import { summarise } from '../../stats/statistics.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
 import { withHealthChecks } from './health-checks.ts';
@@ -32,7 +33,9 @@ export function withWrites(context: StepContext, writes: number): StepContext {
 }
 
 /** Yields each write, those of the warm-up first, and sends the next one only when the caller continues. Closes the writer. */
-export async function* writeOneByOne({ plan, step: { load }, run, signal }: StepContext, writer: LoadClient): AsyncGenerator<Sample> {
+export async function* writeOneByOne({ plan, step, run, signal }: StepContext, writer: LoadClient): AsyncGenerator<Sample> {
+  const { load } = step;
+  const limit = requestLimitOf(run, step);
   const mix = new RequestMix({ label: 'q0', keys: load.keys, valueBytes: load.valueBytes, readShare: 0 }, new Prng(plan.seed).fork('load'));
   const stop = () => void writer.close();
   signal.addEventListener('abort', stop);
@@ -44,6 +47,7 @@ export async function* writeOneByOne({ plan, step: { load }, run, signal }: Step
     let consecutiveUnreachable = 0;
     // Negative indexes are the warm-up: first that of the run, then that of this load.
     for (let i = -warmUp; i < (load.writes ?? Number.POSITIVE_INFINITY) && performance.now() - originMs < endMs; i++) {
+      if (i === limit?.requests) return limit.onReached();
       const request = mix.at(Math.max(0, i));
       if (request.op !== 'put') throw new Error('expected a load of writes');
       const response = await writer.put(request.key, request.valueText, null);
@@ -65,10 +69,8 @@ export async function* writeOneByOne({ plan, step: { load }, run, signal }: Step
   }
 }
 
-export function sendLoad(
-  { plan, step: { load, quorum }, run, database, signal: ofRun }: StepContext,
-  connect: () => LoadClient,
-): Promise<LoadOutcome> {
+export function sendLoad({ plan, step, run, database, signal: ofRun }: StepContext, connect: () => LoadClient): Promise<LoadOutcome> {
+  const { load, quorum } = step;
   const spec = { quorum, requestQuorum: quorum, keys: load.keys, valueBytes: load.valueBytes, seed: plan.seed };
   const warmUp = { ...spec, phase: 'warmup', writes: plan.initialWarmUp + load.warmup, connections: load.concurrency } as const;
   const measured = {
@@ -76,6 +78,7 @@ export function sendLoad(
     phase: 'load',
     writes: totalWrites(load),
     durationMs: durationOf(load),
+    limit: requestLimitOf(run, step),
     rate: isOpenLoop(load) ? load.rate : null,
     readShare: load.readShare,
   } as const;

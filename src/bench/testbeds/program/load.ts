@@ -4,6 +4,7 @@ import type { Lab } from '../../../labs/lab.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { StepProgress } from '../../execute/execute-plan.ts';
 import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../../plan/load.ts';
+import type { RequestLimit } from '../../plan/request-limit.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
 import { LabConnection } from './connection.ts';
 import { freshPrefix, type LabWrite } from './writes.ts';
@@ -16,6 +17,7 @@ const COST_MS = 10;
 interface LabLoadOptions {
   readonly quorum: number;
   readonly load: LoadOptions;
+  readonly limit?: RequestLimit | null;
   readonly seed: number;
   readonly signal: AbortSignal;
   readonly progress: (doing: StepProgress) => void;
@@ -29,7 +31,7 @@ export interface SentLoad extends LoadOutcome {
 }
 
 /** Warms the program up, and sends the load. Its keys have names that no other load uses. */
-export async function sendLoad(lab: Lab, { quorum, load, seed, signal, progress }: LabLoadOptions): Promise<SentLoad> {
+export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, signal, progress }: LabLoadOptions): Promise<SentLoad> {
   const prefix = freshPrefix();
   const nameOf = (key: string) => `${prefix}${key}`;
   const writes: LabWrite[] = [];
@@ -57,6 +59,7 @@ export async function sendLoad(lab: Lab, { quorum, load, seed, signal, progress 
     phase: 'load',
     writes: totalWrites(load),
     durationMs: durationOf(load),
+    limit,
     rate: isOpenLoop(load) ? load.rate : null,
     readShare: load.readShare,
     connections: connectionsOf(load, COST_MS),

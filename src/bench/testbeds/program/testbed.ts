@@ -16,6 +16,7 @@ import { summarizeRow } from '../../analysis/summarize-row.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import type { MeasureStep, Step } from '../../plan/plan.ts';
+import { requestLimitOf } from '../../plan/request-limit.ts';
 import { foundMissing } from '../../report/program-differences.ts';
 import { othersBetween, readMachineTimes } from '../cluster/machine-load.ts';
 import { type CauseExperiment, findCause } from './cause-experiment.ts';
@@ -136,7 +137,8 @@ export class LabTestbed implements Testbed {
     const { quorum } = step;
     const others = await measureBackgroundLoad(run.signal);
     const beganMs = run.nowMs();
-    const options = { quorum, load: step.load, seed: this.#options.seed, signal: run.signal, progress: run.progress };
+    const limit = requestLimitOf(run, step);
+    const options = { quorum, load: step.load, limit, seed: this.#options.seed, signal: run.signal, progress: run.progress };
     const { writes, lastFailure, ...outcome } = await sendLoad(this.#lab, options);
     this.#warmUpWrites += outcome.samples.filter(({ phase }) => phase === 'warmup').length;
     const acknowledged = measured(outcome.samples, 'put').filter(({ ok }) => ok);
