@@ -22,7 +22,11 @@ interface RestartFlags {
 export function describe(command: Command): void {
   command
     .argument('[nodes...]', 'names, comma lists, leader, followers or all (default: those that are stopped or have failed)')
-    .option('--wait-timeout <duration>', `timeout for them to become ready (default: ${DEFAULT_WAIT_MS / 1000}s)`, duration)
+    .option(
+      '--wait-timeout <duration>',
+      `timeout for them to become ready (default: ${DEFAULT_WAIT_MS / 1000}s without progress)`,
+      duration,
+    )
     .option('--purge', 'delete their data first; the other nodes send them again')
     .option('--force', 'accept lost data, or damaged data that no other node has')
     .addHelpText('after', examples('kvctl restart n3', 'kvctl restart followers', 'kvctl restart', 'kvctl restart n3 --purge'));

@@ -44,7 +44,11 @@ export function addClusterOptions(command: Command, defaults: Readonly<Record<'f
     .option('--set <variable=value>', 'a setting of the nodes, e.g. BATCH_MAX=1 or LOG_LEVEL=debug; may be repeated', collect)
     .option('--port <port>', `port of n1; the others follow (default: ${defaults.port})`, integer(0))
     .addOption(new Option('--target <kind>', 'where the nodes run: processes, or containers (default: local)').choices(TARGETS))
-    .option('--wait-timeout <duration>', `how long the nodes may take to be ready (default: ${DEFAULT_WAIT_MS / 1000}s)`, duration);
+    .option(
+      '--wait-timeout <duration>',
+      `timeout for the nodes to become ready (default: ${DEFAULT_WAIT_MS / 1000}s without progress)`,
+      duration,
+    );
 }
 
 /** Adds `A=1` to the values of earlier occurrences of the option. */

@@ -10,7 +10,7 @@ export interface LifecycleOptions extends DriverOptions {
 }
 
 export interface LaunchOptions extends LifecycleOptions, Pick<StartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
-  /** How long the nodes may take to become ready once they are started, in ms. Defaults to 30 s. */
+  /** How long the nodes may take to become ready once they are started, in ms. By default, 30 s from the last progress of a catch-up. */
   readonly waitTimeoutMs?: number | undefined;
   /** Extra environment variables of single nodes, for this start only: later restarts do not have them. Only for clusters of processes. */
   readonly environment?: NodeEnvironments | undefined;

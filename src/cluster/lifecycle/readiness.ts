@@ -20,6 +20,7 @@ import { whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
+import { CatchUpWatch } from './catch-up-watch.ts';
 
 export interface ReadinessOptions extends DriverOptions {
   readonly state: ClusterState;
@@ -37,6 +38,8 @@ export interface ReadinessOptions extends DriverOptions {
    */
   readonly stoppedAt: number | null;
   readonly timeoutMs: number;
+  /** True if the timeout begins again whenever a wanted follower makes progress in its catch-up. */
+  readonly extendsOnProgress?: boolean;
 }
 
 const POLL_MS = 25;
@@ -51,7 +54,9 @@ const LAST_LINES = 20;
 
 /** Throws `not_ready` or `port_taken`, with the node, the reason and the end of its log; and `interrupted` if aborted. */
 export async function waitUntilReady(initial: ReadinessOptions): Promise<string> {
-  const deadlineMs = performance.now() + initial.timeoutMs;
+  let deadlineMs = performance.now() + initial.timeoutMs;
+  const catchUps = new CatchUpWatch();
+  let shownStep = '';
   const startedPids = new Map(initial.state.nodes.map(({ id, pid }) => [id, pid]));
   let client = new KvClient({ timeoutMs: STATUS_TIMEOUT_MS });
   let options = initial;
@@ -61,7 +66,6 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     await throwIfEnded(options, startedPids);
     // Another command may have restarted the leader meanwhile, so read its new pid.
     options = withCurrentState(options);
-    const stepBefore = describeStep(snapshot.leader);
     const askedMs = performance.now();
     snapshot = await pollNodes(client, options, snapshot.leader);
     if (snapshot.leader === null && performance.now() - askedMs >= 0.9 * STATUS_TIMEOUT_MS)
@@ -70,8 +74,11 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
       await throwIfEnded(options, startedPids);
       return snapshot.leader.node;
     }
-    const step = describeStep(snapshot.leader);
-    if (step !== stepBefore) options.onStep?.(step);
+    const awaited = snapshot.leader?.replicas.filter(({ node }) => initial.wanted.includes(node)) ?? [];
+    if (catchUps.observe(awaited) && options.extendsOnProgress) deadlineMs = performance.now() + options.timeoutMs;
+    const step = describeStep(snapshot.leader, catchUps);
+    if (step !== shownStep) options.onStep?.(step);
+    shownStep = step;
     if (snapshot.leader === null && (await isLeaderless(options, snapshot.statuses))) {
       await throwIfStillLeaderless(client, options, startedPids);
       // Other commands may have worked until after the deadline, so look once more in any case.
@@ -80,7 +87,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     await throwIfStuck(options, snapshot);
     throwIfOnlyStuckAreMissing(options, snapshot);
     const leftMs = deadlineMs - performance.now();
-    if (leftMs <= 0) throw await timeoutError(options, snapshot);
+    if (leftMs <= 0) throw await timeoutError(options, snapshot, catchUps);
     await sleep(Math.min(POLL_MS, leftMs));
   }
 }
@@ -139,11 +146,15 @@ function describePhase({ phase, waiting_for: waitingFor }: NodeStatus): string {
   return waitingFor === null ? now : `${now}: ${waitingFor}`;
 }
 
-function describeStep(leader: NodeStatus | null): string {
+function describeStep(leader: NodeStatus | null, catchUps: CatchUpWatch): string {
   if (leader === null) return '';
   if (leader.phase !== 'open') return `${leader.node} ${describePhase(leader)}`;
   const streaming = leader.replicas.filter(({ link, is_up }) => link === 'stream' && is_up).length;
-  return `leader ${leader.node} accepts writes, ${streaming} of ${leader.replicas.length} followers have caught up`;
+  const summary = `leader ${leader.node} accepts writes, ${streaming} of ${leader.replicas.length} followers have caught up`;
+  const [slowest] = leader.replicas
+    .filter((replica) => catchUps.describe(replica) !== null)
+    .sort((a, b) => (b.lag_records ?? 0) - (a.lag_records ?? 0));
+  return slowest === undefined ? summary : `${summary}; ${slowest.node} ${catchUps.describe(slowest)}`;
 }
 
 /**
@@ -249,20 +260,31 @@ async function leaderlessError(
   return noLeaderError(options.state, 'not_ready', message, { missing: options.wanted, is_leaderless: true });
 }
 
-async function timeoutError(options: ReadinessOptions, { leader, missing, statuses }: Snapshot): Promise<KvctlError> {
+async function timeoutError(options: ReadinessOptions, snapshot: Snapshot, catchUps: CatchUpWatch): Promise<KvctlError> {
+  const { leader, missing, statuses } = snapshot;
   const silent = options.wanted.find((id) => leader === null && !statuses.some(({ node }) => node === id));
   const first = silent === undefined ? (missing[0] as UnreadyNode) : { id: silent, why: 'it does not answer' };
   const names = missing.map(({ id }) => id).join(', ');
   const seconds = options.timeoutMs / 1000;
-  const why = (await isCutOff(options.state, first.id, leader))
-    ? `it runs, but is cut off from the leader; ${suggest('heal', nameOption(options.state.name))} connects them`
-    : ((await fetchWaitingFor(options.state, first.id)) ?? first.why);
-  return notReadyError(
-    options,
-    first.id,
-    `expected ${names} to be ready within ${seconds} s (--wait-timeout), but ${first.id} is not: ${why}`,
-    null,
-  );
+  const option = nameOption(options.state.name);
+  const expected = `expected ${names} to be ready within ${seconds} s (--wait-timeout), but ${first.id} is not`;
+  if (await isCutOff(options.state, first.id, leader))
+    return notReadyError(
+      options,
+      first.id,
+      `${expected}: it runs, but is cut off from the leader; ${suggest('heal', option)} connects them`,
+      null,
+    );
+  const waitingFor = await fetchWaitingFor(options.state, first.id);
+  const link = leader?.replicas.find(({ node }) => node === first.id);
+  const lack = link === undefined || waitingFor !== null ? null : catchUps.describe(link);
+  if (lack === null) return notReadyError(options, first.id, `${expected}: ${waitingFor ?? first.why}`, null);
+  if (options.extendsOnProgress)
+    return notReadyError(options, first.id, `${expected}: it ${lack}, and its catch-up has made no progress in that time`, null);
+  // The node is healthy, so its log would explain nothing.
+  const { log } = options.state.nodes.find(({ id }) => id === first.id) as NodeState;
+  const message = `${expected}: it ${lack}\nthe catch-up continues: ${suggest('parity --wait 10m', option)} waits for it`;
+  return new KvctlError('not_ready', message, { node: first.id, exit_code: null, log });
 }
 
 /** Returns what the node itself says that it waits for; null if it says nothing. */

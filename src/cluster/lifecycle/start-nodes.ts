@@ -61,8 +61,9 @@ export async function startGateway(
 
 /** Returns the id of the leader. */
 export function untilReady(started: Started, options: LaunchOptions, shared?: ReadinessOptions['shared']): Promise<string> {
-  const { waitTimeoutMs: timeoutMs = DEFAULT_WAIT_MS, signal, onStep } = options;
-  return waitUntilReady({ ...started, shared, timeoutMs, signal, onStep });
+  const { waitTimeoutMs, signal, onStep } = options;
+  const timeout = { timeoutMs: waitTimeoutMs ?? DEFAULT_WAIT_MS, extendsOnProgress: waitTimeoutMs === undefined };
+  return waitUntilReady({ ...started, shared, ...timeout, signal, onStep });
 }
 
 export function recordReady(state: ClusterState, leader: string, paths: ClusterPaths): ClusterState {

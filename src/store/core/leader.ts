@@ -174,10 +174,10 @@ export class Leader implements LinkOwner {
    * Returns how many writes the follower lacks, or null until it has reported its position. Seqs continue across epochs, but a follower
    * in an older epoch may have used the same seqs for writes that it must roll back. Then the result is an estimate, and at least 1.
    */
-  lagRecords({ incarnation, watermark }: Link): number | null {
+  lagRecords({ incarnation, watermark, copiedThrough }: Link): number | null {
     if (incarnation === null) return null;
-    const records = Math.max(0, this.#head.seq - watermark.seq);
-    return watermark.epoch === this.epoch ? records : Math.max(1, records);
+    const hasAll = watermark.epoch === this.epoch && watermark.seq >= this.#head.seq;
+    return hasAll ? 0 : Math.max(1, this.#head.seq - copiedThrough.seq);
   }
 
   /**

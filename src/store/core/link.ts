@@ -119,6 +119,11 @@ export class Link {
     return this.#queue.size;
   }
 
+  /** The follower has every row up to this version. During a catch-up it grows with each page, and the watermark only with the last. */
+  get copiedThrough(): Version {
+    return maxVersion(this.watermark, this.#cursor);
+  }
+
   /** Takes an accepted record. It is sent when `dueAt` has come. */
   admit(record: KvRecord, dueAt: Ms, now: Ms): void {
     if (!this.#queue.admit(record, dueAt, now)) this.#become('catch-up', this.watermark);

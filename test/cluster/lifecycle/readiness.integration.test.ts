@@ -59,6 +59,23 @@ test('what a new leader does is reported until its followers have caught up', as
   ]);
 });
 
+const lacking = (lag: number) => knows({ link: 'catch-up', lag_records: lag });
+
+test('a catch-up is shown, and only a timeout that was not typed waits for it', async () => {
+  // The polls are 25 ms apart, so these take longer than the timeout.
+  const answers = [...Array.from({ length: 100 }, (_, poll) => lacking(1_000 - poll)), {}];
+  const [{ steps }, typed, stalled] = await Promise.all([
+    waitFor(answers, { timeoutMs: 2_000, extendsOnProgress: true }),
+    failureOf(waitFor(answers, { timeoutMs: 2_000 })),
+    failureOf(waitFor([lacking(9), lacking(7), lacking(8)], { timeoutMs: 2_000, extendsOnProgress: true })),
+  ]);
+  expect(steps.at(-1)).toBe('leader n1 accepts writes, 0 of 1 followers have caught up; n2 lacks 901 of 1000 writes');
+  expect(typed.message).toMatch(
+    /n2 is not: it lacks \d+ of 1000 writes\nthe catch-up continues: `kvctl parity -n lab --wait 10m` waits for it$/,
+  );
+  expect(stalled.message).toContain('n2 is not: it lacks 8 of 9 writes, and its catch-up has made no progress in that time; its log');
+});
+
 const CUT = 'n2 is not: it runs, but is cut off from the leader; `kvctl heal -n lab` connects them';
 
 test.each<[string, Partial<NodeStatus>, string[]?, object?]>([

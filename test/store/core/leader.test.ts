@@ -34,6 +34,23 @@ test('a new leader does not know the lag of the old one until that has said what
   expect(lags()).toEqual([0, 0]);
 });
 
+test('the lag of a follower falls with each page of its catch-up', () => {
+  const cluster = bornCluster(2);
+  const [n1, n3] = [cluster.node('n1'), cluster.node('n3')];
+  cluster.crash(n3);
+  cluster.drive(n1, ...Array.from({ length: 600 }, (_, id) => ({ ...WRITE, id, key: `k${id}` })));
+  cluster.settle();
+  cluster.wipe(n3);
+  cluster.start(n3);
+  cluster.advanceTo(cluster.now + 1_000);
+  const lags = new Set<number | null | undefined>();
+  for (let message = cluster.pool[0]; message !== undefined; message = cluster.pool[0]) {
+    cluster.deliver(message);
+    lags.add(n1.replica.leader?.links.map((link) => n1.replica.leader?.lagRecords(link)).at(-1));
+  }
+  expect([...lags].slice(-3)).toEqual([600 - 256, 600 - 512, 0]);
+});
+
 test('a node that leads twice gives no two requests the same order, by which the answers on a replication stream are told apart', () => {
   const orders: number[] = [];
   const cluster = bornCluster(1, (node, effect) => {
