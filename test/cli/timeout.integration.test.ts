@@ -24,7 +24,7 @@ test('a write gets what is left once the leader is found', async () => {
 });
 
 test.for([
-  { errors: ['quorum_not_met', 'not_open'], attempts: 3, exitCode: 0 },
+  { errors: ['unreachable', 'not_open'], attempts: 3, exitCode: 0 },
   { errors: Array(9).fill('quorum_not_met'), attempts: 4, exitCode: 1 },
   { errors: ['storage_failed'], attempts: 1, exitCode: 1 },
 ] as const)('an import makes $attempts attempts after $errors.0', async ({ errors, attempts, exitCode }) => {

@@ -14,7 +14,6 @@ import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BulkWriter } from '../../store/client/bulk-writer.ts';
-import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
@@ -31,6 +30,7 @@ const REPEAT_PAUSES_MS: readonly Ms[] = [500, 1_000, 2_000];
 /** No repetition begins later than this after the first failure, because each one may take a whole timeout. */
 const REPEAT_WITHIN_MS: Ms = 15_000;
 
+/** A short sleep of the machine can cause each of these, and even a failed handshake, which is `unreachable`. */
 const TRANSIENT_ERRORS: readonly ErrorCode[] = ['quorum_not_met', 'request_timeout', 'unreachable', 'not_open', 'deposed'];
 
 /** The progress is shown again after this many entries. */
@@ -92,11 +92,6 @@ function reasonOf(error: KvctlError, { valueText }: Entry): string {
   const [bytes, usual] = [Buffer.byteLength(valueText), NUMBER_SETTINGS.MAX_VALUE_BYTES.default];
   if (error.code !== 'too_large' || bytes <= usual) return error.message;
   return `the value has ${bytes} bytes, more than the cluster accepts (MAX_VALUE_BYTES, ${usual / 2 ** 20} MiB by default)`;
-}
-
-/** Returns true if the write timed out, lost its connection or found too few nodes, as after a short sleep of the machine. */
-function mayBeTransient(error: KvctlError): boolean {
-  return TRANSIENT_ERRORS.includes(error.code) && !isRefusedConnection(error);
 }
 
 /** Where the keys come from. */
@@ -195,7 +190,7 @@ class Writer {
       } catch (error) {
         const pauseMs = REPEAT_PAUSES_MS[repetition];
         deadlineMs ??= performance.now() + REPEAT_WITHIN_MS;
-        if (!(error instanceof KvctlError) || !mayBeTransient(error)) throw error;
+        if (!(error instanceof KvctlError) || !TRANSIENT_ERRORS.includes(error.code)) throw error;
         if (pauseMs === undefined || performance.now() + pauseMs > deadlineMs) throw error;
         await sleep(pauseMs, this.#context.signal);
         if (this.hasFailed || this.#context.signal.aborted) throw error;
