@@ -5,13 +5,13 @@
  * Then it compares the processor time of the commands that people type one after the other with that of a Node that does nothing, each by the
  * median of fifteen runs that take turns. In a checkout these run the build only if it is new: `npm run build` first.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { median } from './cluster.ts';
-import { BIN, kvctl } from './command.ts';
+import { BIN, cpuMs, kvctl } from './command.ts';
 
 const ROUNDS = 5;
 const TURNS = 15;
@@ -41,10 +41,10 @@ try {
     await kvctl(['down', '--purge', '--quiet'], environment);
   }
   await kvctl(['up', '--quiet', '--delay', '0'], environment);
-  for (const args of Object.values(QUICK)) cpuMs([BIN, ...args]);
+  for (const args of Object.values(QUICK)) cpuMs([BIN, ...args], environment);
   for (let turn = 0; turn < TURNS; turn++) {
     cpu['nothing']?.push(cpuMs(['-e', '0']));
-    for (const [name, args] of Object.entries(QUICK)) cpu[name]?.push(cpuMs([BIN, ...args]));
+    for (const [name, args] of Object.entries(QUICK)) cpu[name]?.push(cpuMs([BIN, ...args], environment));
   }
 } finally {
   await kvctl(['down', '--purge', '--quiet'], environment);
@@ -60,22 +60,6 @@ const nothingMs = median(cpu['nothing'] ?? []);
 for (const name of Object.keys(QUICK)) {
   const ms = median(cpu[name] ?? []);
   print(`kvctl ${name}, processor time`, ms, `ms, ${(ms / nothingMs).toFixed(1)} times that of an empty Node`, null);
-}
-
-/** Returns the processor time of a run of Node, in ms. bash measures it, because Node does not tell that of its children, and dash counts in steps of 10 ms. */
-function cpuMs(args: readonly string[]): number {
-  const options = {
-    env: { ...process.env, ...environment, LC_ALL: 'C' },
-    encoding: 'utf8' as const,
-    stdio: ['ignore' as const, 'pipe' as const, 'inherit' as const],
-  };
-  const { stdout } = spawnSync('bash', ['-c', '"$@" >/dev/null || exit; times', 'bash', process.execPath, ...args], options);
-  const [, user = '', system = ''] = /(\S+) (\S+)\s*$/.exec(stdout) ?? [];
-  const ms = [user, system]
-    .map((text) => /^(\d+)m([\d.]+)s$/.exec(text))
-    .reduce((sum, parts) => sum + Number(parts?.[1]) * 60_000 + Number(parts?.[2]) * 1_000, 0);
-  if (Number.isNaN(ms)) throw new Error(`expected the times of ${args.join(' ')}, got ${JSON.stringify(stdout)}`);
-  return ms;
 }
 
 function print(what: string, value: number, unit: string, goal: number | null): void {
