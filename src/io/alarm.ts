@@ -3,13 +3,16 @@
  * would have to turn without sleeping, which takes the processor from whatever is measured. With the thread, a precise wait takes
  * less than half as much processor time (`npm run bench alarm`).
  *
- * The thread takes 20 MB, so a process gets it only when its event loop has turned for a while. All alarms of a process share it.
+ * The thread takes 20 MB, so a process gets it only after a number of precise waits. All alarms of a process share it.
  */
 import { Worker } from 'node:worker_threads';
 import type { Ms } from '../lib/units.ts';
 
-/** How long a process turns its event loop, in total, before it gets the thread. Starting that takes a third as much processor time. */
-const ENOUGH_MS = 200;
+/**
+ * The number of precise waits after which a process gets the thread. Starting it takes as much processor time as turning for 100 waits.
+ * The warm-up of a benchmark must reach this number on any machine, so that the thread does not start during a measurement.
+ */
+export const ENOUGH_WAITS = 100;
 
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 1, maxOldGenerationSizeMb: 16 };
 
@@ -20,9 +23,8 @@ const NEVER = 2n ** 62n;
 const next = new BigInt64Array(new SharedArrayBuffer(8));
 /** Each alarm is a function to call, with its time by `performance.now()`. */
 const alarms = new Map<() => void, Ms>();
-let spunMs = 0;
+let waits = 0;
 let thread: Worker | null = null;
-let isTried = false;
 
 /**
  * Calls `ring` once at this time or a little later. Replaces the time that was set for it before. Returns false, and does
@@ -39,10 +41,10 @@ export function clearAlarm(ring: () => void): void {
   alarms.delete(ring);
 }
 
-/** Notes for how long the event loop has turned only to wait for a precise time. */
-export function noteSpinning(ms: Ms): void {
-  spunMs += ms;
-  if (spunMs >= ENOUGH_MS && !isTried) startThread();
+/** Counts a wait for a precise time. */
+export function notePreciseWait(): void {
+  waits += 1;
+  if (waits === ENOUGH_WAITS) startThread();
 }
 
 function setNext(): void {
@@ -66,7 +68,6 @@ function ringDue(): void {
 
 /** Where no thread can be started, or it ends, the event loop goes on turning. */
 function startThread(): void {
-  isTried = true;
   Atomics.store(next, 0, NEVER);
   const started = newWorker();
   if (started === null) return;

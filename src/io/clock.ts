@@ -9,7 +9,7 @@
  */
 
 import type { Ms } from '../lib/units.ts';
-import { clearAlarm, noteSpinning, setAlarm } from './alarm.ts';
+import { clearAlarm, notePreciseWait, setAlarm } from './alarm.ts';
 import { host } from './host/host.ts';
 
 /** A timer of n ms ends between n - 1 and n + LATE_MS later, because libuv counts whole ms from a time that it has cached. */
@@ -69,6 +69,7 @@ export class Clock {
     if (at === Number.POSITIVE_INFINITY) return;
     this.#at = at;
     this.#isPrecise = isPrecise;
+    if (isPrecise && this.#tickMs === 0) notePreciseWait();
     if (isPrecise) this.#approach(at);
     else this.#sleep(at);
   }
@@ -119,7 +120,6 @@ export class Clock {
         this.#spunMs += turnMs;
         spun.totalMs += Math.min(turnMs, now - spun.until);
         spun.until = now;
-        if (this.#tickMs === 0) noteSpinning(turnMs);
       }
       if (now < at) this.#spin(at);
       else this.#fire();

@@ -1,16 +1,16 @@
 /** The thread that wakes a process, and what a clock does once it is there. As in clock.test.ts, only that no call is early is asserted. */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { clearAlarm, noteSpinning, setAlarm } from '../../src/io/alarm.ts';
+import { clearAlarm, ENOUGH_WAITS, setAlarm } from '../../src/io/alarm.ts';
 import { Clock, sleepUntil } from '../../src/io/clock.ts';
 import { NODE } from '../cli/kvctl.ts';
 import { until } from '../cluster/sandbox.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Has the thread started, as a process that has waited precisely for a while. */
+/** Starts the thread by waits that are over at once, as on a machine that is too busy for an idle turn of the event loop. */
 async function startThread(): Promise<void> {
-  noteSpinning(1_000);
+  for (let wait = 0; wait < ENOUGH_WAITS; wait += 1) await sleepUntil(performance.now(), new AbortController().signal);
   const ring = () => undefined;
   await until('the thread is there', () => setAlarm(ring, performance.now()));
   clearAlarm(ring);
@@ -61,23 +61,22 @@ test('an interrupted caller stops waiting', async () => {
   expect(signal.aborted).toBe(true);
 });
 
-/** Runs a program of its own, with what it needs of alarm.ts and clock.ts. */
+/** Runs a program in a process that has made enough precise waits for the thread. */
 function runProgram(program: string, ...options: string[]) {
   const url = (name: string) => JSON.stringify(new URL(`../../src/io/${name}`, import.meta.url).href);
-  const imports = `import { noteSpinning, setAlarm } from ${url('alarm.ts')}; import { sleepUntil } from ${url('clock.ts')};`;
+  const imports = `import { ENOUGH_WAITS, notePreciseWait, setAlarm } from ${url('alarm.ts')}; import { sleepUntil } from ${url('clock.ts')};
+for (let wait = 0; wait < ENOUGH_WAITS; wait += 1) notePreciseWait();`;
   return spawnSync(NODE, [...options, '--input-type=module', '--eval', `${imports}\n${program}`], { encoding: 'utf8', timeout: 25_000 });
 }
 
 test('a process ends although it has the thread', () => {
-  const program = `noteSpinning(1000);
-const look = () => (setAlarm(() => {}, performance.now()) ? process.stdout.write('there') : setTimeout(look, 5));
+  const program = `const look = () => (setAlarm(() => {}, performance.now()) ? process.stdout.write('there') : setTimeout(look, 5));
 look();`;
   expect(runProgram(program)).toMatchObject({ status: 0, stdout: 'there' });
 });
 
 test('where no thread may be started, the event loop turns instead', () => {
-  const program = `noteSpinning(1000);
-const at = performance.now() + 20.4;
+  const program = `const at = performance.now() + 20.4;
 await sleepUntil(at, new AbortController().signal);
 process.stdout.write(String(performance.now() >= at && !setAlarm(() => {}, at)));`;
   expect(runProgram(program, '--permission', '--allow-fs-read=*')).toMatchObject({ status: 0, stdout: 'true' });

@@ -2,19 +2,17 @@
  * `npm run bench alarm`: what it costs to wake at a precise time, and how late that is, in one process: first as long as the event loop turns for the
  * rest of each wait, and then with the thread that sleeps instead (src/io/alarm.ts).
  */
-import { clearAlarm, noteSpinning, setAlarm } from '../../src/io/alarm.ts';
+import { clearAlarm, ENOUGH_WAITS, setAlarm } from '../../src/io/alarm.ts';
 import { sleepUntil } from '../../src/io/clock.ts';
 import { percentile } from '../../src/lib/quantile.ts';
 
-/** A process gets the thread after its event loop has turned for 200 ms, 0.7 ms in each wait. */
-const WAITS = 200;
+const WAITS = ENOUGH_WAITS - 1;
 /** The longest wait, in ms: about 250 a second. */
 const LONGEST_MS = 8;
 const GOAL = 0.5;
 
 const { signal } = new AbortController();
 const without = await measure('the event loop turns');
-noteSpinning(1_000);
 const ring = () => undefined;
 while (!setAlarm(ring, performance.now())) await sleepUntil(performance.now() + 1, signal);
 clearAlarm(ring);
