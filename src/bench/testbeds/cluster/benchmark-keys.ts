@@ -3,14 +3,11 @@ import { randomBytes } from 'node:crypto';
 import type { AtLeader, ClusterWithLeader } from '../../../cluster/admin/settings-lease.ts';
 import { storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { traitsOf } from '../../../databases/traits.ts';
-import type { Ms } from '../../../lib/units.ts';
 
 /** No other program is expected to use this name. */
 const OWN_PREFIX = 'kvctl_bench_';
 const PAGE = 500;
 const AT_A_TIME = 50;
-/** How long keys are removed, in ms. With hundreds of thousands of them, it would take minutes. */
-const REMOVE_MS: Ms = 20_000;
 
 /** Returns the beginning of the names of one run, because one on another machine may use the cluster at the same time. */
 export function newPrefix(): string {
@@ -20,23 +17,24 @@ export function newPrefix(): string {
 /** Removes the keys that begin with `prefix`, by default those of all runs. Returns a message if some remain. */
 export async function removeBenchmarkKeys(atLeader: AtLeader, prefix: string = OWN_PREFIX): Promise<string[]> {
   try {
-    return await atLeader((target) => removeKeys(target, prefix));
+    await atLeader((target) => removeKeys(target, prefix));
+    return [];
   } catch (error) {
     return [`the keys that begin with ${prefix} were not removed: ${(error as Error).message}`];
   }
 }
 
-async function removeKeys({ cluster, client, leader }: ClusterWithLeader, prefix: string): Promise<string[]> {
-  const deadlineMs = performance.now() + REMOVE_MS;
+/** Passes over the keys once, so it ends even if another run keeps writing. */
+async function removeKeys({ cluster, client, leader }: ClusterWithLeader, prefix: string): Promise<void> {
   // A delete that waits for no follower does not wait for the simulated delays either.
   const options = traitsOf(storeOf(cluster)).canSkipQuorum ? { quorum: 0 } : {};
-  while (performance.now() < deadlineMs) {
-    const { items } = await client.list(leader.url, { prefix, limit: PAGE });
-    if (items.length === 0) return [];
+  let after: string | undefined;
+  do {
+    const { items, next } = await client.list(leader.url, { prefix, after, limit: PAGE });
     for (let from = 0; from < items.length; from += AT_A_TIME) {
       const some = items.slice(from, from + AT_A_TIME);
       await Promise.all(some.map(({ key }) => client.del(leader.url, key, options)));
     }
-  }
-  return [`some keys that begin with ${prefix} remain, because removing all takes too long`];
+    after = next ?? undefined;
+  } while (after !== undefined);
 }
