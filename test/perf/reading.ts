@@ -45,7 +45,7 @@ await withCluster({ followers: 1, quorum: 1, delay: '0', store: 'redis' }, async
     const share = (100 * readings * once.ms) / ms;
     console.log(`dashboard, ${title}: ${readings.toFixed(2)} readings in ${WATCH_SECONDS} s, ${share.toFixed(0)} % of the time`);
   };
-  const dashboard = execaNode(BIN, ['dashboard', '-n', state.name, '--port', `${Number(new URL(leaderUrl).port) + 50}`], {
+  const dashboard = execaNode(BIN, ['dashboard', '-n', state.name, '--quiet'], {
     ipc: false,
     reject: false,
   });
