@@ -28,7 +28,7 @@ steps:
   - parity: { within: 10s }
   # The question is delayed by an hour, so the reply overtakes it. It does not reach n4 before the run ends.
   - network: { delay: 3600000, nodes: n4 }
-  - put: { key: question, value: Which quorum do you use? }
+  - put: { key: question, value: Which quorum? }
   - network: { delay: 5 }
   - put: { key: reply, value: Two of five. }
   - name: reply-arrived

@@ -9,7 +9,7 @@ cluster:
   network: { delay: 20-100 }
 steps:
   - name: crash
-    load: { executor: constant-arrival-rate, rate: 50, duration: 6s, keys: 20 }
+    load: { rate: 50, duration: 6s, keys: 20 }
     during:
       - { at: 1500ms, kill: n6 }
       - { at: 3500ms, restart: n6 }

@@ -11,7 +11,7 @@ steps:
     load: { writes: 40, keys: 5 }
   - quorum: 2
   - name: crash
-    load: { executor: constant-arrival-rate, rate: 50, duration: 800ms, keys: 5 }
+    load: { rate: 50, duration: 800ms, keys: 5 }
     during:
       - { at: 200ms, kill: n4 }
   - restart: n4

@@ -9,6 +9,7 @@ import type { Sample } from '../store/client/sample.ts';
 import { addTradeoffs } from './analysis/add-tradeoffs.ts';
 import type { RunResult } from './analysis/result-schema.ts';
 import { hasFindings } from './analysis/run-verdict.ts';
+import { addTimelines } from './analysis/timeline.ts';
 import { type ExecuteOptions, type ExperimentEvent, executePlan, type PlanOutcome, type Testbed } from './execute/execute-plan.ts';
 import { requireHostSupport } from './execute/host-support.ts';
 import { clusterAfter, type ExperimentPlan } from './plan/plan.ts';
@@ -91,7 +92,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   await observer.onEnd('done');
 
   const { error, remarks, isInterrupted } = outcome;
-  const result = withHeadline(addTradeoffs(outcome.result, samples));
+  const result = withHeadline(addTimelines(addTradeoffs(outcome.result, samples), samples));
   const exitCode = isInterrupted ? EXIT.interrupted : exitCodeOf(result, error);
   // The result is stored before anything is drawn, because drawing may fail.
   await folder.finish(result, isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });

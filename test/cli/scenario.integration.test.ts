@@ -28,7 +28,7 @@ const STEPS = {
   '{ name: crash, load: { executor: constant-arrival-rate, rate: 30, duration: 1s, keys: 3 }, during: [{ at: 200ms, kill: n3 }] }':
     'crash done: 30 of 30 writes acknowledged',
   'parity: now': 'parity done: n3 unreachable',
-  '{ name: late, stale-reads: { writes: 20, keys: 10, after: [0ms, 30ms] } }': 'late done: 20 reads; right after the answer … % were stale',
+  '{ name: late, stale-reads: { writes: 20, keys: 10, after: [0ms, 30ms] } }': 'late done: … of 10 reads after … ms were stale',
   'restart: n3': 'restart done: n3 ready again after … ms',
   'wait: { until: lag_records==0, within: 20s }': 'wait done: after … ms',
   'promote: n2': 'promote done: n2 leads epoch 2 (3 of 3 promised)',
@@ -66,7 +66,7 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
     'partition n1 | n2; pause n3; resume n3; heal all; delay 1; slow-disk n2 by 2 ms; quorum 1 → 2; mend-disk n2; quorum 2 → 1; kill n3; restart n3; promote n2',
   );
   const steps = result.steps.map(
-    ({ step, status, detail }) => `${step} ${status}: ${detail.replace(/\d+(?= ms| %)/, '…').replace(/(?<=^heal all).*/, '')}`,
+    ({ step, status, detail }) => `${step} ${status}: ${detail.replace(/\d+(?= ms| of \d+ reads)/g, '…').replace(/(?<=^heal all).*/, '')}`,
   );
   expect(steps).toEqual(Object.values(STEPS).flat());
   expect(ran.stderr).toContain('starting 3 nodes\nwarm-up: 1 write\nput a=1 at leader\nget a at leader\n');
@@ -101,10 +101,10 @@ test('a sweep without a majority shows which quorums fail, and a later load name
   const words = ['run', file, '--initial-warmup', '0', '--no-report', '--out', join(home.path, 'run')];
   const { stdout, stderr } = await runHere(home, words);
   expect(stderr).toContain('warning: quorum 1 is set without a majority');
-  expect(stdout).toContain('writes succeed at quorum 1 and fail at quorum 2.');
+  expect(stdout).toContain('All 10 writes failed at quorum 2 in "sweep", and in "after" with n3 and n4 down.');
   expect(stdout).toContain('Load "after" ran at quorum 2, which step "sweep" left in force.');
-  expect(stdout).toContain('\ninconclusive: sweep quorum=2: no write succeeded');
-  const [, advised] = /add `expect: (.*)`/.exec(stdout) ?? [];
+  expect(stdout).toContain('\ninconclusive: the scenario does not expect 10 failed writes');
+  const [, advised] = /add\n +expect: (.*)/.exec(stdout) ?? [];
   expect((await runHere(home, ['run', file, '--dry-run', '--set', `expect=${advised}`])).stdout).toContain('sweep quorum=2: failed>0');
 });
 

@@ -15,7 +15,7 @@ type StepKind = keyof typeof STEPS;
 const EXAMPLES: Readonly<Record<StepKind, string>> = {
   load: '{ writes: 50 }',
   sweep: '{ quorum: 1-5 }',
-  'stale-reads': '{ writes: 100, after: [0ms, 1s] }',
+  'stale-reads': '{ writes: 50, quorum: 1-5 }',
   parity: '{ within: 10s }',
   put: '{ key: a, value: 1 }',
   get: '{ key: a, node: n2 }',

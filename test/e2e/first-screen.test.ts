@@ -73,9 +73,12 @@ async function checkedRun(words: readonly string[], scenario?: object): Promise<
   const races = loads.map(raceOf).filter(({ messages }) => messages > 0);
   const sum = (figure: keyof (typeof races)[number]): string => races.reduce((all, race) => all + race[figure], 0).toLocaleString('en-US');
   for (const text of [stdout, markdown]) {
-    const latencies = printedRows(text, 'Latency in ms');
-    expect(Object.keys(latencies[0] ?? {}).join()).toMatch(/mean,median,p95,p99,writes\/s,copies,followers that may be down$/);
-    expectCells(latencies, loads.map(latencyCells));
+    // A load with actions has a table of phases instead, which random-scenarios.test.ts checks.
+    if (!/^(## )?Phases/m.test(text)) {
+      const latencies = printedRows(text, 'Latency in ms');
+      expect(Object.keys(latencies[0] ?? {}).join()).toMatch(/mean,median,p95,p99,writes\/s,copies,followers that may be down$/);
+      expectCells(latencies, loads.map(latencyCells));
+    }
     expectCells(printedRows(text, 'Parity: keys that were out of date at the last acknowledgement'), loads.map(parityCells));
   }
   const [, late = '0'] = /so (\S+) of \S+ messages reached/.exec(markdown) ?? [];

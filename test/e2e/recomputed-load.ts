@@ -95,17 +95,10 @@ export function latencyCells(load: Load): Cells {
   const acknowledged = samples.filter(({ ok }) => ok);
   const latencies = acknowledged.map(({ endMs, intendedMs }) => endMs - intendedMs).sort((a, b) => a - b);
   const percentile = (p: number): number | string => latencies[Math.ceil((p * latencies.length) / 100) - 1] ?? '-';
-  const ends = [0, ...acknowledged.map(({ endMs }) => endMs).sort((a, b) => a - b)];
   const lastResponse = Math.max(...samples.map(({ endMs }) => endMs));
-  // Time in which no client wants to write is not an outage. The first write is due a moment after the load has begun.
-  const wantedFrom = (at: number): number =>
-    Math.max(at, Math.min(...samples.filter(({ endMs }) => endMs > at).map(({ intendedMs }) => intendedMs)));
-  const outage = Math.max(0, ...ends.slice(1).map((end, index) => end - wantedFrom(ends[index] as number)));
-  const openOutage = lastResponse - wantedFrom(Math.max(...ends));
   return {
     quorum: `${quorum}`,
     failed: `${samples.length - acknowledged.length}`,
-    'longest outage': openOutage > outage ? `>${Math.floor(openOutage)}` : outage,
     mean: latencies.length === 0 ? '-' : latencies.reduce((sum, ms) => sum + ms, 0) / latencies.length,
     median: percentile(50),
     p95: percentile(95),

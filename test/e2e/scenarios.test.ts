@@ -51,6 +51,7 @@ const CASES: readonly Case[] = [
   { scenario: 'long-tail', shorter: ['steps.0.load.writes=60'] },
   { scenario: 'flaky-network', shorter: ['steps.0.load.writes=40'] },
   { scenario: 'anomalies', shorter: [] },
+  { scenario: 'lost-writes', shorter: [] },
   { scenario: 'split-brain', shorter: [] },
   // On a busy machine, a short failover timeout also replaces a healthy leader.
   { scenario: 'frozen-leader', shorter: IS_TIMED ? [] : ['cluster.failover=3s'] },

@@ -11,6 +11,7 @@ import { parityRowSchema } from '../../cluster/model/parity-schema.ts';
 import type { Document } from '../../lib/document.ts';
 import { chaosSchema, databaseSchema, durabilitySchema, labSchema, staleReadsSchema } from './kind-schemas.ts';
 import { sweepSchema, type tradeoffsSchema } from './sweep-schema.ts';
+import { timelineSchema } from './timeline-schema.ts';
 
 const number = z.number();
 const maybe = z.number().nullable();
@@ -43,6 +44,8 @@ export const runSchema = z.object({
   answer: z.object({ sentence: z.string(), reason: z.string() }).optional(),
   /** In the order in which they ran. */
   sweeps: z.array(sweepSchema),
+  /** One for each load of a scenario during which something happened. Absent while the run lasts, and in runs of older versions. */
+  timelines: z.array(timelineSchema).optional(),
   stale_reads: z.array(staleReadsSchema),
   /** Null unless it is a durability run. */
   durability: durabilitySchema.nullable(),
@@ -79,6 +82,10 @@ export const runSchema = z.object({
       by: z.string().optional(),
       /** True for a promotion that was allowed to lose acknowledged writes. */
       is_forced: z.boolean().optional(),
+      /** The write quorum that the action set. */
+      quorum: number.optional(),
+      /** When the action was due; absent for a failover, and in runs of older versions. */
+      began_ms: number.optional(),
       /** When it had taken effect. */
       at_ms: number,
       /** When it was undone (a kill by a restart, for example), or the end of the run; null for what has no duration. */
@@ -119,6 +126,9 @@ export type Workload = BenchResult['workload'];
 export type BenchCluster = BenchResult['cluster'];
 export type QuorumTradeoffs = Document<z.infer<typeof tradeoffsSchema>>;
 export type Counterfactual = BenchResult['counterfactual'][number];
+export type Timeline = NonNullable<RunResult['timelines']>[number];
+export type Phase = Timeline['phases'][number];
+export type Outage = Timeline['outages'][number];
 export type StaleReads = RunResult['stale_reads'][number];
 export type StalePoint = StaleReads['points'][number];
 export type StepResult = RunResult['steps'][number];

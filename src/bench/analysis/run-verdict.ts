@@ -6,8 +6,9 @@
  */
 import { count } from '../../lib/text.ts';
 import { reasonsWhere } from './caveats.ts';
-import { METRICS } from './metrics.ts';
-import type { ExpectationResult, QuorumResult, RunResult } from './result-schema.ts';
+import { expectsLatency, isFailureExpected, isLossExpected, unexpectedFailures } from './failed-writes.ts';
+import { loadsOf, lostIn, type MeasuredLoad, totalOf } from './loads.ts';
+import type { ExpectationResult, RunResult } from './result-schema.ts';
 
 /** The `detail` of a step that Ctrl-C ended. */
 export const INTERRUPTED = 'interrupted';
@@ -45,51 +46,24 @@ export function conclude(found: Findings, { isInterrupted, error }: Ending, acce
   const failed = rows.reduce((sum, row) => sum + row.fails + (row.reads?.fails ?? 0), 0);
   if (failed > 0 && !accepted.failures) return { verdict: 'failed', reason: `${count(failed, 'request')} failed` };
   const tooSlow = found.expectations.filter(({ is_inconclusive: isInconclusive }) => isInconclusive);
-  const caveatsOf = (isFailing: boolean): string[] =>
-    rows
-      .filter((row) => !accepted.inconclusive && hasFailedWrites(row, found) === isFailing)
-      .flatMap((row) => rowCaveats(row, found).map((why) => `${row.row}: ${why}`));
+  const failing = accepted.inconclusive ? [] : unexpectedFailures(found);
   const caveats = [
-    ...caveatsOf(true),
+    ...failing.map(
+      ({ name, rows: own }) => `${name}: ${count(totalOf(own, 'fails'), 'write')} failed, and the scenario does not expect that`,
+    ),
     ...tooSlow.map((each) => `this machine may be too slow or too busy: ${describeUnmet(each)}`),
-    ...caveatsOf(false),
+    ...(accepted.inconclusive ? [] : loadsOf(found).flatMap((load) => loadCaveats(load, found))),
     ...otherCaveats(found),
   ];
   return caveats.length > 0 ? { verdict: 'inconclusive', reason: firstOf(caveats) } : { verdict: 'ok', reason: praise(found) };
 }
 
-const LATENCIES = METRICS.flatMap(({ isLatency, names = [] }) => (isLatency ? names : []));
-const ABOUT_LATENCY = new RegExp(`\\b(?:min|${LATENCIES.join('|')})\\b|\\bp\\(`);
-
-/** Returns whether an expectation needs reliable latencies, and settings that do not change. */
-export function isAboutLatency(threshold: string): boolean {
-  return ABOUT_LATENCY.test(threshold);
-}
-
-/** Failed writes during planned faults make the mean unreliable. This matters only if the scenario expects something of the latency. */
-function rowCaveats(result: QuorumResult, found: Findings): readonly string[] {
-  const { reasons } = result;
-  if (hasUnexpectedFailure(result, found)) return ['no write succeeded, and the scenario does not expect that', ...reasons];
-  const failures = hasPlannedFaults(result, found) ? [] : reasonsWhere(result, ({ code }) => code === 'failed_writes');
-  return [...failures, ...reasonsWhere(result, ({ code }) => code !== 'failed_writes')];
-}
-
-function hasPlannedFaults({ row, leaders }: QuorumResult, { expectations }: Pick<RunResult, 'expectations'>): boolean {
-  const own = expectations.filter(({ step }) => step === row);
-  return leaders !== undefined && own.length > 0 && !own.some(({ threshold }) => isAboutLatency(threshold));
-}
-
-/** Returns true if failed writes make the row inconclusive. A verdict names such rows first. */
-export function hasFailedWrites(row: QuorumResult, found: Pick<RunResult, 'expectations'>): boolean {
-  return hasUnexpectedFailure(row, found) || (!hasPlannedFaults(row, found) && row.caveats.some(({ code }) => code === 'failed_writes'));
-}
-
-/** Returns true if every write of a row failed, and no expectation is about that row. */
-export function hasUnexpectedFailure(
-  { row, requests, successes }: QuorumResult,
-  { expectations }: Pick<RunResult, 'expectations'>,
-): boolean {
-  return requests > 0 && successes === 0 && !expectations.some(({ step }) => step === row);
+/** The mean of a load whose failures are its expected result does not matter, unless a threshold needs it. */
+function loadCaveats(load: MeasuredLoad, found: Findings): string[] {
+  const needsMean = !isFailureExpected(load, found) || expectsLatency(load, found);
+  return load.rows.flatMap((row) =>
+    reasonsWhere(row, ({ code }) => (needsMean ? code !== 'failed_writes' : code === 'late_fault')).map((why) => `${row.row}: ${why}`),
+  );
 }
 
 /** Returns false if the run has nothing to draw. */
@@ -113,17 +87,24 @@ export function describeGot(got: ExpectationResult['got']): string {
   return typeof got === 'number' ? `${Number(got.toPrecision(6))}` : got;
 }
 
-function violationsOf({ parity, durability, chaos, sweeps, marks, steps }: Findings): string[] {
-  const wrong = new Set(parity.flatMap(({ rows }) => rows.filter(({ status }) => status === 'mismatch').map(({ node }) => node)));
-  // Quorum 0 and a forced promotion promise nothing. A step lasts until its last action, which can come after its load.
-  const forced = marks.filter((mark) => mark.is_forced).map(({ at_ms: at }) => at);
-  const wasForced = ({ began_ms: began }: QuorumResult): boolean => {
-    const ended = steps.find((step) => (step.ended_ms ?? 0) > began)?.ended_ms ?? Number.POSITIVE_INFINITY;
-    return forced.some((at) => began <= at && at <= ended);
+/** Returns the loads whose lost writes are a violation. Quorum 0 and a forced promotion promise nothing. */
+export function unexpectedLosses(found: Findings): MeasuredLoad[] {
+  const waivers = found.marks.filter((mark) => mark.is_forced || mark.quorum === 0);
+  const isWaived = ({ rows: [{ quorum, began_ms: began }] }: MeasuredLoad): boolean => {
+    // A step lasts until its last action, which can come after its load.
+    const ended = found.steps.find((step) => (step.ended_ms ?? 0) > began)?.ended_ms ?? Number.POSITIVE_INFINITY;
+    return quorum === 0 || waivers.some(({ at_ms: at }) => began <= at && at <= ended);
   };
-  const rows = sweeps.flatMap(({ results }) => results).filter((row) => row.quorum > 0 && (row.lost ?? 0) > 0 && !wasForced(row));
+  return loadsOf(found).filter((load) => (lostIn(load) ?? 0) > 0 && !isWaived(load) && !isLossExpected(load, found));
+}
+
+function violationsOf(found: Findings): string[] {
+  const { parity, durability, chaos } = found;
+  const wrong = new Set(parity.flatMap(({ rows }) => rows.filter(({ status }) => status === 'mismatch').map(({ node }) => node)));
   return [
-    ...rows.map(({ row, lost = 0 }) => `${row}: ${lost} acknowledged ${lost === 1 ? 'write is' : 'writes are'} lost`),
+    ...unexpectedLosses(found).map(
+      (load) => `${load.name}: ${lostIn(load)} acknowledged ${lostIn(load) === 1 ? 'write is' : 'writes are'} lost`,
+    ),
     ...(chaos?.judgement?.verdict === 'violation' ? [`${whatHappened(chaos.judgement)}${causeOf(chaos)}`] : []),
     ...(chaos?.local_reads?.violations ?? []),
     ...(durability?.results ?? []).filter(({ verdict }) => verdict === 'violation').flatMap(({ reasons }) => reasons),

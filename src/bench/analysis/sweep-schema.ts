@@ -219,8 +219,13 @@ export const sweepSchema = z.object({
   schema_version: z.literal(1),
   /** `bench`, or the name of the step of a scenario. */
   name: z.string(),
-  /** `values`: one per row, in the order in which they ran. */
-  sweep: z.object({ parameter: z.enum(PARAMETERS), values: z.array(z.string()) }),
+  sweep: z.object({
+    parameter: z.enum(PARAMETERS),
+    /** One per row, in the order in which they ran. */
+    values: z.array(z.string()),
+    /** The values of the other parameters, if the step sweeps several. */
+    fixed: z.partialRecord(z.enum(PARAMETERS), z.string()).optional(),
+  }),
   leader_url: z.string(),
   seed: number,
   workload: z.object({

@@ -12,18 +12,25 @@ import type { QuorumResult } from './result-schema.ts';
 type Gap = NonNullable<QuorumResult['gap']>;
 
 /**
- * A gap begins when the load begins, or with a success; but if no write waits for its answer then, only when the next one is due. It ends
- * with the next success, or with the last answer to a write. Returns null if no write succeeded: then all that is known is that the
- * load was too short.
+ * Returns null if no write succeeded: then all that is known is that the load was too short.
  * @param writes the measured writes, in any order
  */
 export function longestGap(writes: readonly Sample[]): Gap | null {
+  if (!writes.some(({ ok }) => ok)) return null;
+  let longest: Gap = { ms: 0, at_ms: 0, is_over: true };
+  for (const gap of gapsOf(writes)) if (gap.ms > longest.ms) longest = gap;
+  return longest;
+}
+
+/**
+ * Returns all gaps in their order. A gap begins when the load begins, or with a success; but if no write waits for its response then,
+ * only when the next one is due. It ends with the next success, or with the last response to a write.
+ */
+export function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
   const successes = writes.filter(({ ok }) => ok).map(({ endMs }) => endMs);
-  if (successes.length === 0) return null;
   successes.sort((a, b) => a - b);
   const byDue = writes.toSorted((a, b) => a.intendedMs - b.intendedMs);
   const lastAnswerMs = writes.reduce((last, { endMs }) => Math.max(last, endMs), 0);
-  let longest: Gap = { ms: 0, at_ms: 0, is_over: true };
   let next = 0;
   /** Until when a write waits that is due by now. */
   let waitingUntilMs = 0;
@@ -34,8 +41,6 @@ export function longestGap(writes: readonly Sample[]): Gap | null {
     const fromMs = waitingUntilMs > afterMs ? afterMs : byDue[next]?.intendedMs;
     if (fromMs === undefined) break;
     const successMs = successes[i];
-    const ms = (successMs ?? lastAnswerMs) - fromMs;
-    if (ms > longest.ms) longest = { ms, at_ms: fromMs, is_over: successMs !== undefined };
+    yield { ms: (successMs ?? lastAnswerMs) - fromMs, at_ms: fromMs, is_over: successMs !== undefined };
   }
-  return longest;
 }

@@ -6,16 +6,14 @@
  * `quorum=3`; a row has the name of the step that measured it. The subject of an expectation is such a name, too.
  */
 
-import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
-import type { Pair } from '../../cluster/spec/runtime-settings.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
-import { formatDistribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
 import { reliabilityOf } from '../analysis/caveats.ts';
 import { counterfactual } from '../analysis/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
+import { isAboutLatency } from '../analysis/failed-writes.ts';
 import type {
   BenchCluster,
   BenchResult,
@@ -23,7 +21,6 @@ import type {
   Counterfactual,
   DurabilityResult,
   ExpectationResult,
-  Mark,
   ParityColumn,
   QuorumResult,
   RunResult,
@@ -32,11 +29,12 @@ import type {
   Workload,
 } from '../analysis/result-schema.ts';
 import { overlappingQuorums } from '../analysis/row-reliability.ts';
-import { conclude, type Ending, INTERRUPTED, isAboutLatency } from '../analysis/run-verdict.ts';
+import { conclude, type Ending, INTERRUPTED } from '../analysis/run-verdict.ts';
 import { judge, type Lookup, type Threshold } from '../analysis/threshold.ts';
 import { idealMetrics, isMetWhenFaster, parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../analysis/threshold-metrics.ts';
 import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
+import { Marks } from './marks.ts';
 
 /** The cluster as it was when a row was measured. */
 export interface ClusterFacts extends BenchCluster {
@@ -224,7 +222,7 @@ export class Recorder {
   }
 
   #sweepResult(index: number): BenchResult {
-    const { name, parameter, values, load } = this.#plan.sweeps[index] as ExperimentPlan['sweeps'][number];
+    const { name, parameter, fixed, values, load } = this.#plan.sweeps[index] as ExperimentPlan['sweeps'][number];
     const { rows, parity, counterfactuals, cluster } = this.#sweeps[index] as SweepData;
     const { leaderUrl, ...facts } = cluster ?? this.cluster;
     // A load that was split where its settings changed is a sweep over the start times of its segments, a parameter named `from`.
@@ -234,7 +232,11 @@ export class Recorder {
     return {
       schema_version: 1,
       name,
-      sweep: { parameter, values: isSegmented ? rows.map(({ row }) => row.slice(row.lastIndexOf('=') + 1)) : values },
+      sweep: {
+        parameter,
+        values: isSegmented ? rows.map(({ row }) => row.slice(row.lastIndexOf('=') + 1)) : values,
+        ...(fixed && { fixed }),
+      },
       leader_url: leaderUrl,
       seed: this.#plan.seed,
       workload: workloadOf(load),
@@ -297,97 +299,6 @@ function workloadOf(load: LoadOptions): Workload {
 function mergeParity(earlier: readonly ParityRow[], latest: readonly ParityRow[]): readonly ParityRow[] {
   const mismatches = earlier.filter(({ status }) => status === 'mismatch');
   return [...mismatches, ...latest.filter(({ node }) => !mismatches.some((old) => old.node === node))];
-}
-
-const PARTITION_KINDS: readonly MarkKind[] = ['partition', 'one-way'];
-
-/** An action on nodes, and the links that it cut or healed. */
-interface MarkedAction {
-  readonly kind: MarkKind;
-  readonly text: string;
-  readonly nodes: readonly string[];
-  readonly pairs?: readonly Pair[];
-  /** Absent for a failover, which is no action of the run. */
-  readonly action?: Action;
-}
-
-/** What a report needs to know of an action besides its kind and its nodes. */
-type Operands = Pick<Mark, 'groups' | 'by' | 'is_forced'>;
-
-function operandsOf(action: Action | undefined): Operands {
-  if (action?.kind === 'partition') return { groups: action.groups };
-  if (action?.kind === 'promote' && action.isForced) return { is_forced: true };
-  return action?.kind === 'slow-disk' ? { by: formatDistribution(action.by) } : {};
-}
-
-interface Fault {
-  readonly kind: MarkKind;
-  readonly text: string;
-  readonly operands: Operands;
-  readonly node: string;
-  readonly atMs: Ms;
-  /** The nodes from which a partition still separates this one; empty for other faults. */
-  readonly separatedFrom: Set<string>;
-  untilMs: Ms | null;
-}
-
-/**
- * The actions and faults of a run with their times, for the charts over time. A fault lasts until an
- * action undoes it at the same node, and a partition until the node has all its links back.
- */
-export class Marks {
-  readonly #faults: Fault[] = [];
-  readonly #instantMarks: Mark[] = [];
-
-  /** Records when an action took effect. */
-  add(action: MarkedAction, atMs: Ms): void {
-    const { kind, text, nodes, pairs = [] } = action;
-    const operands = operandsOf(action.action);
-    for (const fault of this.#faults) if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
-    // An action that nothing undoes, such as a promotion, marks an instant and not a period.
-    if (TRAITS[kind].endedBy.length === 0) {
-      this.#instantMarks.push({ kind, text, nodes: [...nodes], ...operands, at_ms: atMs, until_ms: null });
-      return;
-    }
-    for (const node of nodes) {
-      // A node that is down cannot go down again, but a partition can be extended by another one.
-      const isDuplicate =
-        !PARTITION_KINDS.includes(kind) &&
-        this.#faults.some((fault) => fault.node === node && fault.kind === kind && fault.untilMs === null);
-      if (!isDuplicate) this.#faults.push({ kind, text, operands, node, atMs, separatedFrom: peersIn(node, pairs), untilMs: null });
-    }
-  }
-
-  /** Ends all faults, because the cluster was removed. */
-  endAll(atMs: Ms): void {
-    for (const fault of this.#faults) fault.untilMs ??= atMs;
-  }
-
-  /**
-   * Returns all marks in the order in which they began. Faults that still last end at `nowMs`. Nodes whose faults began and ended
-   * together share a mark.
-   */
-  list(nowMs: Ms): Mark[] {
-    const merged = new Map<string, Mark>();
-    for (const { kind, text, operands, node, atMs, untilMs } of this.#faults) {
-      const key = `${kind} ${text} ${atMs} ${untilMs}`;
-      const nodes = [...(merged.get(key)?.nodes ?? []), node];
-      merged.set(key, { kind, text, nodes, ...operands, at_ms: atMs, until_ms: untilMs ?? nowMs });
-    }
-    return [...merged.values(), ...this.#instantMarks].sort((a, b) => a.at_ms - b.at_ms);
-  }
-}
-
-/** Applies an action to a fault, and returns whether the fault has ended by it. */
-function applyRecovery(fault: Fault, { kind, nodes, pairs = [] }: MarkedAction): boolean {
-  if (!TRAITS[fault.kind].endedBy.includes(kind)) return false;
-  if (!PARTITION_KINDS.includes(fault.kind)) return nodes.includes(fault.node);
-  for (const partner of peersIn(fault.node, pairs)) fault.separatedFrom.delete(partner);
-  return fault.separatedFrom.size === 0;
-}
-
-function peersIn(node: string, pairs: readonly Pair[]): Set<string> {
-  return new Set(pairs.filter((pair) => pair.includes(node)).map(([a, b]) => (a === node ? b : a)));
 }
 
 function sweepIndex({ step: stepName, sweep: index }: MeasureStep): number {

@@ -49,10 +49,14 @@ export type TestbedChoice =
   /** A user's program. `isStarted` is true if kvctl starts it from its Compose file, and false if its servers run already. */
   | { readonly kind: 'program'; readonly name: string; readonly isStarted: boolean };
 
+export type SweptValues = Readonly<Partial<Record<Parameter, string>>>;
+
 /** One table of the results. Its rows differ in one parameter. */
 export interface SweepPlan {
   readonly name: string;
   readonly parameter: Parameter;
+  /** The values of the other parameters of the same step, which all rows of this table have. */
+  readonly fixed?: SweptValues;
   /** The store or database with which the first row is measured. */
   readonly store: MeasuredStore;
   readonly values: readonly string[];
@@ -81,6 +85,8 @@ export interface ExperimentPlan {
   readonly sweeps: readonly SweepPlan[];
   readonly steps: readonly Step[];
   readonly expectations: readonly Expectation[];
+  /** Parts of a scenario that will not do what they say, each with its place in the file. */
+  readonly warnings?: readonly string[];
   /** Whether failed requests and inconclusive rows are tolerated in the verdict of the run. */
   readonly accepted: Accepted;
   /** Estimated duration of the whole run, including the start and the removal of its cluster. */
@@ -185,6 +191,11 @@ export interface ActStep extends StepBase {
   readonly expected?: 'ok' | 'refused';
 }
 
+/** Returns the cluster to the condition in which the load of the previous row began. */
+export interface UndoStep extends StepBase {
+  readonly kind: 'undo';
+}
+
 export interface ParityStep extends StepBase {
   readonly kind: 'parity';
   /** How long the replicas may take to become equal. Null compares them once, and then a follower may lag. */
@@ -270,7 +281,17 @@ export interface ChaosStep extends StepBase {
   readonly judgeTimeoutMs: Ms;
 }
 
-export type Step = MeasureStep | StaleStep | ActStep | ParityStep | DataStep | WaitStep | RebuildStep | DurabilityStep | ChaosStep;
+export type Step =
+  | MeasureStep
+  | StaleStep
+  | ActStep
+  | UndoStep
+  | ParityStep
+  | DataStep
+  | WaitStep
+  | RebuildStep
+  | DurabilityStep
+  | ChaosStep;
 
 /** A condition that the results of a run have to meet. */
 export interface Expectation {

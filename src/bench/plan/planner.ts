@@ -2,7 +2,7 @@
  * Collects the steps of a plan, checks them against the cluster, and estimates how long each takes.
  *
  * Mistakes in nodes, quorums and delays are refused here, before anything starts. The estimates use the delays, quorums and faults that the
- * plan itself sets. A step that cannot work because of an earlier fault fails when it runs.
+ * plan itself sets. An action that cannot apply in the predicted condition gets a warning.
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
@@ -18,6 +18,7 @@ import { formatMs, type Ms } from '../../lib/units.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import type { Parameter } from '../analysis/result-schema.ts';
 import { expectedKth, quantileKth } from '../stats/order-statistic.ts';
+import { type Condition, whyInapplicable } from './condition.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
 import {
   type ActStep,
@@ -28,6 +29,7 @@ import {
   type RebuildStep,
   type Step,
   type SweepPlan,
+  type SweptValues,
   storeOfCluster,
   type TimedAction,
 } from './plan.ts';
@@ -48,6 +50,7 @@ type PlannedRow = Pick<MeasureStep, 'step' | 'value' | 'label' | 'load' | 'isSpl
 interface Sweep {
   readonly name: string;
   readonly parameter: Parameter;
+  readonly fixed?: SweptValues;
   readonly rows: readonly PlannedRow[];
   /** True if the cluster is measured as it is, because the only value is in force already. */
   readonly isInForce?: boolean;
@@ -67,7 +70,13 @@ export class Planner {
   /** The settings after all steps so far. */
   #settings: Settings = settingsWith(0, new Map());
   /** The nodes that are down or paused after all steps so far, or that the leader of a running cluster does not reach. */
-  readonly #unavailable = new Map<string, 'down' | 'paused'>();
+  #unavailable = new Map<string, 'down' | 'paused'>();
+  #hasFailover = false;
+  /** False after a fault that may have caused an automatic failover. */
+  #isLeaderKnown = true;
+  /** The prediction for the moment at which the load of the last row began. */
+  #rowStart: { readonly condition: Condition; readonly isLeaderKnown: boolean } | null = null;
+  readonly #warnings: string[] = [];
   #store: MeasuredStore;
   /** The number of steps that only prepare the first cluster; null if that cluster must be started as it is. */
   #setupSteps: number | null = null;
@@ -80,7 +89,7 @@ export class Planner {
     this.#delay = delay;
     this.#initialDelays = cluster.kind === 'temporary' ? specDelays(cluster.spec) : { all: null, perNode: cluster.view.delays };
     this.#store = storeOfCluster(cluster);
-    if (cluster.kind === 'temporary') this.#resetCluster(cluster.spec.followers, cluster.spec.quorum);
+    if (cluster.kind === 'temporary') this.#resetCluster(cluster.spec.followers, cluster.spec.quorum, specFailoverMs(cluster.spec));
     else {
       const { leader, nodes } = cluster.view;
       const ids = nodes.map(({ id }) => id);
@@ -101,6 +110,16 @@ export class Planner {
     return this.#settings.quorum;
   }
 
+  /** The predicted condition when the next step begins. */
+  get condition(): Condition {
+    return { settings: this.#settings, leader: this.#leader, unavailable: new Map(this.#unavailable) };
+  }
+
+  /** Returns the warnings about the steps that were added since the last call. */
+  takeWarnings(): string[] {
+    return [...new Set(this.#warnings.splice(0))];
+  }
+
   /** The quorums that a benchmark measures by default: 1 to N, or from 0 if there is no follower or the store cannot wait for all. */
   get defaultQuorums(): readonly number[] {
     const { length } = this.followers;
@@ -110,14 +129,14 @@ export class Planner {
   }
 
   /** Adds a table, with a step for each row that sets its value and measures it. */
-  sweep({ name, parameter, rows, isInForce = false, prepare }: Sweep): Result<null> {
+  sweep({ name, parameter, fixed, rows, isInForce = false, prepare }: Sweep): Result<null> {
     const { load } = rows[0] as PlannedRow;
     const sweepIndex = this.#sweeps.length;
-    this.#sweeps.push({ name, parameter, store: this.#store, values: rows.map(({ value }) => value), load });
+    this.#sweeps.push({ name, parameter, ...(fixed && { fixed }), store: this.#store, values: rows.map(({ value }) => value), load });
     for (const row of rows) {
       const during = prepare?.(row) ?? ok([]);
       if (!during.ok) return during;
-      const set = isInForce ? ok(NO_CHANGE) : parseSetting(parameter, row.value);
+      const set = isInForce ? ok(NO_CHANGE) : parseSettings({ ...fixed, [parameter]: row.value });
       if (!set.ok) return set;
       const added = this.#addRow({ sweep: sweepIndex, ...row, set: set.value, during: during.value });
       if (!added.ok) return added;
@@ -147,7 +166,12 @@ export class Planner {
     const warmUpMs = (load.warmup / load.concurrency) * latencyMs;
     const untilLastActionMs = Math.max(loadMs, ...during.map(({ atMs }) => atMs));
     const expectedMs = ROW_OVERHEAD_MS + warmUpMs + untilLastActionMs + settlingMs;
-    for (const { action } of during) this.#apply(action);
+    this.#rowStart = { condition: this.condition, isLeaderKnown: this.#isLeaderKnown };
+    for (const { atMs, action } of during) {
+      this.#warnIfInapplicable(action, ` at ${formatMs(atMs)}`);
+      this.#warnIfLate({ atMs, action }, load);
+      this.#apply(action);
+    }
     const writes = totalWrites(load);
     const title = `${label}: ${writes === null ? formatMs(durationOf(load) ?? loadMs) : count(writes, 'write')}`;
     return this.add({ kind: 'measure', ...identity, label, set, load, during, ...prediction, title, expectedMs });
@@ -157,7 +181,10 @@ export class Planner {
   act(step: string, action: Action, expected?: ActStep['expected']): Result<Step> {
     const checked = this.check(action);
     if (!checked.ok) return checked;
-    if (expected !== 'refused') this.#apply(action);
+    if (expected !== 'refused') {
+      this.#warnIfInapplicable(action, '');
+      this.#apply(action);
+    }
     return this.add({
       kind: action.kind,
       step,
@@ -166,6 +193,18 @@ export class Planner {
       title: describeAction(action),
       expectedMs: action.kind === 'restart' ? RESTART_MS : ACTION_MS,
     });
+  }
+
+  /** Adds a step that undoes what happened during the load of the last row. */
+  undo(step: string): Result<Step> {
+    if (this.#rowStart === null) throw new Error(`${step} follows no row`);
+    const { condition, isLeaderKnown } = this.#rowStart;
+    const hasRestart = [...this.#unavailable].some(([id, state]) => state === 'down' && !condition.unavailable.has(id));
+    this.#settings = condition.settings;
+    this.#leader = condition.leader;
+    this.#unavailable = new Map(condition.unavailable);
+    this.#isLeaderKnown = isLeaderKnown;
+    return this.add({ kind: 'undo', step, title: 'undo the actions of the previous row', expectedMs: hasRestart ? RESTART_MS : ACTION_MS });
   }
 
   /** Says that the steps so far only prepare the cluster. If the next one replaces it, the run begins with the replacement. */
@@ -183,9 +222,10 @@ export class Planner {
         `expected delays of nodes among ${ids.join(', ')}, got one of ${unknown}, which a cluster of ${followers} followers lacks`,
       );
     }
-    this.#resetCluster(followers, quorum);
-    this.#store = store;
     const first = this.#cluster;
+    const { failoverMs = first.kind === 'temporary' ? specFailoverMs(first.spec) : 0 } = { ...this.#plannedFailover, ...replacement };
+    this.#resetCluster(followers, quorum, failoverMs);
+    this.#store = store;
     const isUnused = this.#steps.length === this.#setupSteps;
     this.#setupSteps = null;
     // Later clusters inherit the settings of the first one, which a database cannot have.
@@ -283,10 +323,30 @@ export class Planner {
     return { testbed: this.#cluster, seed, delay: this.#delay, sweeps: this.#sweeps, steps: this.#steps, expectedMs };
   }
 
-  #resetCluster(followers: number, quorum: number): void {
+  #resetCluster(followers: number, quorum: number, failoverMs: Ms): void {
     this.#settings = settingsWith(quorum, delaysByNode(this.#initialDelays, nodeIds(followers)));
     this.#leader = 'n1';
     this.#unavailable.clear();
+    this.#hasFailover = failoverMs > 0;
+    this.#isLeaderKnown = true;
+  }
+
+  #warnIfInapplicable(action: Action, when: string): void {
+    if (!this.#isLeaderKnown) return;
+    const why = whyInapplicable(this.condition, action, 'nodes' in action ? this.#idsOf(action.nodes) : []);
+    if (why !== null) this.#warnings.push(`"${describeAction(action)}"${when} cannot apply, because ${why} at that time`);
+  }
+
+  /** What ends a fault may come after the load. */
+  #warnIfLate({ atMs, action }: TimedAction, load: LoadOptions): void {
+    const endMs = durationOf(load);
+    if (endMs !== null && atMs > endMs && TRAITS[action.kind].endedBy.length > 0)
+      this.#warnings.push(`"${describeAction(action)}" at ${formatMs(atMs)} comes after the load, which ends at ${formatMs(endMs)}`);
+  }
+
+  #idsOf(selector: string): readonly string[] {
+    const selected = this.select(selector);
+    return selected.ok ? selected.value : [];
   }
 
   #network(): NonNullable<MeasureStep['network']> {
@@ -316,10 +376,7 @@ export class Planner {
 
   /** Records what the action changes, for the checks and the estimates of later steps. */
   #apply(action: Action): void {
-    const select = (selector: string): readonly string[] => {
-      const selected = this.select(selector);
-      return selected.ok ? selected.value : [];
-    };
+    const select = (selector: string): readonly string[] => this.#idsOf(selector);
     this.#settings = applyAction(this.#settings, action, select);
     for (const id of 'nodes' in action ? select(action.nodes) : []) {
       const fault = this.#unavailable.get(id);
@@ -328,17 +385,17 @@ export class Planner {
       if (action.kind === 'restart' || (action.kind === 'resume' && fault === 'paused')) this.#unavailable.delete(id);
     }
     if (action.kind === 'promote') this.#leader = select(action.nodes)[0] ?? this.#leader;
+    const isLeaderCutOff = this.followers.some((id) => this.#settings.cut.get(`${this.#leader} ${id}`));
+    if (this.#hasFailover && (this.#unavailable.has(this.#leader) || isLeaderCutOff)) this.#isLeaderKnown = false;
   }
 }
 
 const NO_CHANGE: MeasureStep['set'] = { quorum: null, network: null };
 
-/** Parses a swept value of a scenario. Other parameters than these three change the load, or replace the cluster. */
-function parseSetting(parameter: Parameter, value: string): Result<MeasureStep['set']> {
-  const network = { nodes: 'followers', delay: null, loss: null };
-  if (parameter === 'quorum') return ok({ ...NO_CHANGE, quorum: Number(value) });
-  if (parameter === 'loss') return ok({ ...NO_CHANGE, network: { ...network, loss: Number(value) } });
-  if (parameter !== 'delay') return ok(NO_CHANGE);
-  const delay = parseDelays(value);
-  return delay.ok ? ok({ ...NO_CHANGE, network: { ...network, delay: delay.value } }) : delay;
+/** Parses the swept values of a row. Other parameters than these three change the load, or replace the cluster. */
+function parseSettings({ quorum, delay, loss }: SweptValues): Result<MeasureStep['set']> {
+  const delays = delay === undefined ? ok(null) : parseDelays(delay);
+  if (!delays.ok) return delays;
+  const network = { nodes: 'followers', delay: delays.value, loss: loss === undefined ? null : Number(loss) };
+  return ok({ quorum: quorum === undefined ? null : Number(quorum), network: (delay ?? loss) === undefined ? null : network });
 }

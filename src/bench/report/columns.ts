@@ -159,14 +159,14 @@ const COLUMNS: readonly Column[] = [
     value: of((row) => row.replication_ms?.p95 ?? null),
     isThin: isThin('replication_ms.p95'),
   },
-  { heading: 'copies', ...COUNT, tables: ['latency', 'forecast'], priority: 'low', isShown: showsProtection, value: copiesOf },
+  { heading: 'copies', ...COUNT, tables: ['latency', 'forecast'], priority: 'low', isShown: hasProtectionColumns, value: copiesOf },
   {
     heading: 'followers that may be down',
     ...COUNT,
     wrapAt: 14,
     tables: ['latency', 'forecast'],
     priority: 'low',
-    isShown: showsProtection,
+    isShown: hasProtectionColumns,
     value: ({ row, tradeoff }) => (row === undefined ? tradeoff?.may_be_away : toleratedOutagesIn(row))?.toString() ?? null,
   },
   {
@@ -212,7 +212,7 @@ function hasKnownRules(facts: TableFacts): boolean {
   return facts.hasKnownRules;
 }
 
-function showsProtection(facts: TableFacts): boolean {
+export function hasProtectionColumns(facts: TableFacts): boolean {
   return facts.showsProtection && !hasNewLeader(facts);
 }
 

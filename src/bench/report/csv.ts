@@ -3,7 +3,7 @@
  * are joined by `_`. Figures are not rounded here.
  */
 import { METRICS, rowOfReads } from '../analysis/metrics.ts';
-import type { BenchResult, QuorumResult, RunResult } from '../analysis/result-schema.ts';
+import type { BenchResult, Parameter, QuorumResult, RunResult } from '../analysis/result-schema.ts';
 import type { RawRequest } from './input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
 
@@ -34,7 +34,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     ...of('parity', parityRows(result)),
     ...of(
       'mark',
-      result.marks.map(({ groups, by, is_forced, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') })),
+      result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') })),
     ),
     ...of('step', stepRows(result)),
   ];
@@ -131,9 +131,10 @@ export function flatRows(result: BenchResult): readonly FlatRow[] {
 }
 
 function writesOf(result: BenchResult, row: SweptRow): FlatRow {
-  const { parameter } = result.sweep;
+  const { parameter, fixed } = result.sweep;
+  const swept = Object.entries({ ...fixed, [parameter]: row.value }).filter(([name]) => name !== 'quorum');
   return {
-    ...(parameter === 'quorum' ? {} : { [PARAMETERS[parameter].noun.replaceAll(' ', '_')]: row.value }),
+    ...Object.fromEntries(swept.map(([name, value]) => [PARAMETERS[name as Parameter].noun.replaceAll(' ', '_'), value])),
     ...Object.fromEntries(METRICS.flatMap(({ csv, value }) => (csv === undefined ? [] : [[csv, value(row)]]))),
     ...moreOf(result, row.quorum),
   };

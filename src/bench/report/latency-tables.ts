@@ -8,8 +8,8 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import { rowOfReads } from '../analysis/metrics.ts';
-import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
-import { columnsOf, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
+import type { BenchResult, Mark, Parameter, QuorumResult } from '../analysis/result-schema.ts';
+import { columnsOf, hasProtectionColumns, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
@@ -24,19 +24,35 @@ export interface LatencyOptions {
   readonly showsProtection?: boolean;
   /** True if the run has other sweeps, so that the title names this one. */
   readonly isNamed?: boolean;
-  /** Says what the quorum means; one table of a run has it. */
-  readonly legend?: string | null;
+  /** The first notes below the table. */
+  readonly legend?: readonly string[];
 }
 
 /** Returns the first table of a sweep, with its rows in the order in which they ran. */
 export function latencyTable(sweep: BenchResult, options: LatencyOptions = {}): TitledTable {
-  const facts = factsOf(sweep);
-  const notes = [
-    ...[explainRowLocks(facts), explainFailures(facts)].filter((note) => note !== null),
-    ...explainCaveats(facts).map((note) => `${CAVEAT_MARK} ${note}`),
-  ];
   const title = `Latency${options.isNamed ? ` of ${sweep.name}` : ''} in ms: ${describeWorkload(sweep)}`;
-  return { title, table: buildLatencyTable([sweep], labelColumns(sweep), options, notes) };
+  return { title, table: buildLatencyTable([sweep], labelColumns(sweep), options, loadNotes([sweep])) };
+}
+
+/** Returns the rows of several sweeps in one table, which begins with these columns. */
+export function labelledTable(
+  sweeps: readonly BenchResult[],
+  labels: readonly ColumnDefinition<Load>[],
+  options: LatencyOptions,
+): TitledTable {
+  const workloads = new Set(sweeps.map((sweep) => workloadText(sweep).join(', ')));
+  const isSame = new Set([...workloads].map((text) => text.replace(/ per (?:quorum|row)/, ''))).size === 1;
+  const title = `Latency in ms${isSame ? `: ${[...workloads][0]}` : ''}`;
+  return { title, table: buildLatencyTable(sweeps, labels, options, loadNotes(sweeps)) };
+}
+
+/** Explains row locks, failed writes and unreliable means. */
+export function loadNotes(sweeps: readonly BenchResult[]): string[] {
+  const all = sweeps.map(factsOf);
+  const [only, other] = all;
+  const caveats = only !== undefined && other === undefined ? explainCaveats(only) : explainCaveatsOfSweeps(all);
+  const remarks = [...new Set(all.map(explainRowLocks)), explainFailures({ rows: all.flatMap(({ rows }) => rows) })];
+  return [...remarks.filter((note) => note !== null), ...caveats.map((note) => `${CAVEAT_MARK} ${note}`)];
 }
 
 /** Returns the loads of several sweeps in one table, in which each row has its whole name, like `one-down quorum=3`. */
@@ -54,19 +70,20 @@ function buildLatencyTable(
 ): Table {
   const facts = tableFacts(sweeps, options);
   const rows = sweeps.flatMap(({ results }) => results);
-  const notes = [...(options.legend == null ? [] : [options.legend]), ...faultNotes(rows, facts), ...remarks, ...smallSampleNote(rows)];
+  const notes = [...(options.legend ?? []), ...faultNotes(rows, facts), ...remarks, ...smallSampleNote(rows)];
   return tableOf([...labels, ...columnsOf('latency', facts).map(withoutMs)], facts.loads, notes);
 }
 
 /** Explains the cells that a fault has changed. */
-function faultNotes(rows: readonly QuorumResult[], { showsProtection, isDisturbed }: TableFacts): string[] {
+function faultNotes(rows: readonly QuorumResult[], facts: TableFacts): string[] {
+  const { isDisturbed } = facts;
+  const showsProtection = hasProtectionColumns(facts);
   const notes: string[] = [];
   if (showsProtection && rows.some((row) => row.parity_at_last_ack.unreachable > 0))
     notes.push('Unreachable followers are already subtracted from those that may be down.');
   if (showsProtection && rows.some((row) => row.cut_off !== undefined))
     notes.push('Partitioned followers are already subtracted from those that may be down.');
-  if (isDisturbed && rows.some(({ gap }) => gap?.is_over === false))
-    notes.push(`${OPEN_MARK} no write succeeded from then until the load ended`);
+  if (isDisturbed && rows.some(({ gap }) => gap?.is_over === false)) notes.push(`${OPEN_MARK} the row ended before a write succeeded`);
   return notes;
 }
 
@@ -138,12 +155,18 @@ function withoutMs(column: ColumnDefinition<Load>): ColumnDefinition<Load> {
 function describeWorkload(sweep: BenchResult): string {
   const { parameter } = sweep.sweep;
   const quorum = parameter === 'quorum' ? null : commonQuorum(sweep);
+  return [...workloadText(sweep), ...(quorum === null ? [] : [`${PARAMETERS.quorum.noun} ${quorum}`])].join(', ');
+}
+
+/** Leaves out what the step sweeps. */
+function workloadText(sweep: BenchResult): string[] {
+  const isSwept = (...names: readonly Parameter[]): boolean =>
+    names.some((name) => name === sweep.sweep.parameter || sweep.sweep.fixed?.[name]);
   return [
-    ...(parameter === 'writes' ? [] : [amountText(sweep)]),
-    ...(parameter === 'rate' || parameter === 'concurrency' ? [] : [paceText(sweep.workload)]),
-    ...(parameter === 'keys' ? [] : [`on ${count(sweep.workload.keys, 'key')}`]),
-    ...(quorum === null ? [] : [`${PARAMETERS.quorum.noun} ${quorum}`]),
-  ].join(', ');
+    ...(isSwept('writes') ? [] : [amountText(sweep)]),
+    ...(isSwept('rate', 'concurrency') ? [] : [paceText(sweep.workload)]),
+    ...(isSwept('keys') ? [] : [`on ${count(sweep.workload.keys, 'key')}`]),
+  ];
 }
 
 /** A table keeps this note as long as one of its cells is marked. */

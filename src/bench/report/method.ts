@@ -16,8 +16,8 @@ export function clusterMethod(result: RunResult): Terms {
   };
 }
 
-export function scenarioTerms({ sweeps, stale_reads: stale }: RunResult): Terms {
-  return { ...(stale.length === 0 ? {} : STALE), ...(sweeps.length === 0 ? {} : OUTAGE), ...TIME_TERMS };
+export function scenarioTerms({ timelines = [], stale_reads: stale }: RunResult): Terms {
+  return { ...(stale.length === 0 ? {} : STALE), ...(timelines.length === 0 ? {} : OUTAGE), ...TIME_TERMS };
 }
 
 /** Runs of older versions did not record their warm-up. */
@@ -76,6 +76,11 @@ const EXPECTATION: Terms = {
   Expectation: 'a value and a limit from the scenario file. An expectation about a value that was not measured is not met.',
 };
 const OUTAGE: Terms = {
+  Phase:
+    'the time from the beginning of an action, or a change of leader, to the next one. A request counts in the phase in which it was due.',
+  Outage:
+    'a time in which writes were due and none succeeded. It counts if a write failed in it, or if an action fell into it and it lasted at least ' +
+    '500 ms and twice the slowest write before the first action. The report names the actions around an outage, and not its cause.',
   'Longest outage':
     'longest time without a successful write, from the beginning of a load to its last response. ' +
     'Times without a scheduled write do not count. It is gap_ms in summary.csv, and gap in expectations.',

@@ -5,6 +5,7 @@
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
+import { totalOf } from '../analysis/loads.ts';
 import { followersOf } from '../analysis/metrics.ts';
 import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../analysis/result-schema.ts';
 import { INTERRUPTED } from '../analysis/run-verdict.ts';
@@ -27,8 +28,16 @@ interface LoadParity {
   readonly isInterrupted: boolean;
 }
 
-/** Returns null if the run has no load, or no follower. */
-export function parityTable(result: RunResult): TitledTable | null {
+/** With more followers, a column for each does not fit a screen. */
+const MAX_FOLLOWER_COLUMNS = 10;
+const MAX_NAMED_FOLLOWERS = 3;
+
+export function hasManyFollowers({ sweeps }: RunResult): boolean {
+  return sweeps.some(({ results }) => results.some((row) => followersOf(row) > MAX_FOLLOWER_COLUMNS));
+}
+
+/** Returns null if the run has no load, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
+export function parityTable(result: RunResult, isByFollower: boolean = !hasManyFollowers(result)): TitledTable | null {
   const sweeps = result.sweeps.filter(({ results }) => results.length > 0);
   const loads = sweeps.flatMap((sweep) => loadsOf(result, sweep, sweeps.length === 1));
   const [sweep] = sweeps;
@@ -44,7 +53,7 @@ export function parityTable(result: RunResult): TitledTable | null {
   );
   const columns: readonly ColumnDefinition<LoadParity>[] = [
     { ...(isSweep ? sweptHeading(sweep) : { heading: 'load' }), value: ({ name }) => name },
-    ...followers,
+    ...(isByFollower ? followers : summaryColumns(loads)),
     { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText },
     ...(hasMixedMethods ? [READ_AFTER_COLUMN] : []),
     { heading: 'all in sync after', wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText },
@@ -144,7 +153,7 @@ function loadsOf({ parity, steps }: RunResult, sweep: BenchResult, isOnlySweep: 
     const rowsAt = (moment: ParityColumn['moment']) => parity.find((each) => each.step === step && each.moment === moment)?.rows ?? [];
     return {
       name: isOnlySweep && !isSplit ? row.value : step,
-      row,
+      row: isSplit ? { ...row, successes: totalOf(rows, 'successes') } : row,
       atLastAck: rowsAt('last ack'),
       final: rowsAt('settled'),
       isInterrupted: steps.some((each) => each.step === step && each.detail === INTERRUPTED),
@@ -165,6 +174,31 @@ function followerColumns<Row>(
     value: (row) => cell(row, node),
     isBad: (row) => last(row).some((each) => each.node === node && !hasCaughtUp(each)),
   }));
+}
+
+/** Has the fewest and the most keys that a follower lacked, and names the followers that did not catch up. */
+function summaryColumns(loads: readonly LoadParity[]): ColumnDefinition<LoadParity>[] {
+  const keysColumn = (heading: string, pick: (...values: number[]) => number): ColumnDefinition<LoadParity> => ({
+    heading,
+    isNumber: true,
+    value: (load) => {
+      const keys = load.atLastAck.flatMap((row) => (row.status === 'unreachable' || row.status === 'unknown' ? [] : [keysOf(row)]));
+      return hasAck(load) && keys.length > 0 ? `${pick(...keys) || IN_SYNC}` : null;
+    },
+  });
+  const behind = ({ final }: LoadParity): string[] => final.flatMap((row) => (hasCaughtUp(row) ? [] : [row.node]));
+  const atTheEnd: ColumnDefinition<LoadParity> = {
+    heading: 'not in sync in the end',
+    wrapAt: 11,
+    value: (load) => (behind(load).length > MAX_NAMED_FOLLOWERS ? `${behind(load).length} followers` : behind(load).join(' ') || null),
+    isBad: (load) => behind(load).length > 0,
+  };
+  const columns = [keysColumn('best follower', Math.min), keysColumn('worst follower', Math.max)];
+  return loads.some((load) => behind(load).length > 0) ? [...columns, atTheEnd] : columns;
+}
+
+function keysOf({ missing, stale, extra, corrupt }: ParityRow): number {
+  return missing + stale + extra + corrupt;
 }
 
 function hasAck({ row }: LoadParity): boolean {
@@ -191,7 +225,7 @@ function loadCell(load: LoadParity, node: string): string | null {
 /** Returns null for a node that was not compared, such as the leader. */
 function stateText(row: ParityRow | undefined): string | null {
   if (row === undefined) return null;
-  const keys = row.missing + row.stale + row.extra + row.corrupt;
+  const keys = keysOf(row);
   switch (row.status) {
     case 'match':
       return IN_SYNC;
@@ -276,10 +310,11 @@ function accuracyNotes(loads: readonly LoadParity[], isByPosition: boolean): str
 /** Explains why quorum k does not leave k followers in sync. A stream of a database has no gaps, and constant delays have one order. */
 function spreadNotes(loads: readonly LoadParity[], isByPosition: boolean): string[] {
   if (isByPosition) return [];
-  const varied = loads.filter(({ row }) => typeof row.waited_for !== 'string');
+  // Under actions, a change of the quorum or a fault can leave fewer in sync.
+  const varied = loads.filter(({ row }) => typeof row.waited_for !== 'string' && (row.leaders === undefined || row.model_ms !== null));
   const hasFewer = (load: LoadParity): boolean => {
     const { match, lag, unknown = 0 } = load.row.parity_at_last_ack;
-    return hasAck(load) && isExact(load) && lag > 0 && match + unknown < load.row.quorum;
+    return hasAck(load) && isExact(load) && lag > 0 && match + unknown < load.row.quorum && load.row.quorum < followersOf(load.row);
   };
   const row = varied.find(hasFewer)?.row;
   if (row === undefined) return [];

@@ -10,10 +10,10 @@ export const QUORUM_COLUMN: ColumnDefinition<Load> = {
   value: ({ row, tradeoff }) => `${(row ?? tradeoff)?.quorum}`,
 };
 
-/** Says what a quorum waits for, and what happens to a write without it. Null for a program, whose rules are unknown. */
-export function quorumLegend({ cluster: { store } }: BenchResult): string | null {
+/** Says what a quorum waits for, and what happens to a write without it. Nothing for a program, whose rules are unknown. */
+export function quorumLegend({ cluster: { store } }: BenchResult): string[] {
   const { hasKnownRules, withoutQuorum } = traitsOf(store);
-  return hasKnownRules ? QUORUM_LEGENDS[withoutQuorum] : null;
+  return hasKnownRules ? [QUORUM_LEGENDS[withoutQuorum]] : [];
 }
 
 const QUORUM_LEGENDS = {

@@ -2,7 +2,7 @@
 import { capitalised } from '../../lib/text.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 import { classify } from './classify.ts';
-import type { Headline, Line, ReportDocument, Section } from './document.ts';
+import { type Headline, type Line, type ReportDocument, type Section, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
 import { benchReport } from './kinds/bench.ts';
@@ -13,11 +13,14 @@ import { enginesReport } from './kinds/engines.ts';
 import type { ReportKind } from './kinds/kind.ts';
 import { programReport } from './kinds/program.ts';
 import { scenarioReport } from './kinds/scenario.ts';
+import { hasManyFollowers, parityTable } from './parity-table.ts';
 
 export function documentOf(input: ReportInput): ReportDocument {
   const { result, environment, startedAt, command } = input;
   const { headline, body } = reportOf(result);
   const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = body(input);
+  const byFollower = hasManyFollowers(result) ? titledBlocks(parityTable(result, true)).map((block) => ({ ...block, isWhole: true })) : [];
+  const details: readonly Section[] = [...sections, { title: 'Parity of each follower', level: 'detail', blocks: byFollower }];
   const common: readonly Section[] = [
     { title: 'How it was measured', level: 'reference', blocks: [{ kind: 'terms', terms: method }] },
     {
@@ -37,7 +40,7 @@ export function documentOf(input: ReportInput): ReportDocument {
     advice,
     verdict: verdict === null || headlineAt === 'verdict' ? verdict : withoutLabelOf(headline, verdict),
     circumstances: [...circumstances, startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC')],
-    sections: [...sections.filter(({ blocks }) => blocks.length > 0), ...common],
+    sections: [...details.filter(({ blocks }) => blocks.length > 0), ...common],
   };
 }
 

@@ -12,8 +12,8 @@ import type {
   StepResult,
 } from '../analysis/result-schema.ts';
 import { marksInOrder } from './charts/time-marks.ts';
-import { figure, measuredText } from './format.ts';
-import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+import { figure, measuredText, short } from './format.ts';
+import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
 export function expectationsTable({ expectations }: RunResult): Table {
   const columns: readonly ColumnDefinition<ExpectationResult>[] = [
@@ -42,6 +42,26 @@ export function stepsTable({ steps }: RunResult): Table {
   return tableOf(columns, steps);
 }
 
+/** Beside loads, only these steps have a response that is a result. */
+const RESPONDING_KINDS: readonly string[] = ['put', 'get', 'del', 'wait', 'restart'];
+/** The table of all steps has the whole title. */
+const MAX_TITLE = 44;
+
+/** Returns the steps that began, with their responses; null if there is none. Unless `isComplete`, it has only requests and waits. */
+export function responsesTable({ steps }: RunResult, { isComplete }: { readonly isComplete: boolean }): TitledTable | null {
+  const shown = steps.filter(
+    ({ kind, status, detail }) => status !== 'skipped' && (isComplete || (RESPONDING_KINDS.includes(kind) && detail !== '')),
+  );
+  const responseOf = ({ title, detail }: StepResult): string =>
+    detail.startsWith(title) ? detail.slice(title.length).replace(/^: /, '') : detail;
+  const columns: readonly ColumnDefinition<StepResult>[] = [
+    { heading: 'step', value: ({ step }) => step },
+    { heading: 'what', value: ({ title }) => short(title, MAX_TITLE) },
+    { heading: 'response', isBrief: true, value: (step) => responseOf(step) || null, isBad: ({ status }) => status === 'failed' },
+  ];
+  return shown.length === 0 ? null : { title: 'Steps and their responses', table: tableOf(columns, shown) };
+}
+
 function seconds(atMs: number | null): string | null {
   return atMs === null ? null : (atMs / 1000).toFixed(2);
 }
@@ -61,25 +81,6 @@ export function marksTable({ marks }: RunResult): Table {
     { heading: 'nodes', priority: 'high', value: (row) => row.nodes.join(' ') || null },
   ];
   return tableOf(columns, rows);
-}
-
-/** Returns the share of stale reads of several steps beside each other, with the predicted share, by the time after the ack. */
-export function staleMatrix(all: readonly StaleReads[]): Table {
-  const times = [...new Set(all.flatMap(({ points }) => points.map((point) => point.after_ms)))].sort((a, b) => a - b);
-  const columns: readonly ColumnDefinition<number>[] = [
-    { heading: 'after the ack', unit: 'ms', isNumber: true, value: (ms) => `${Number(ms.toPrecision(6))}` },
-    ...all.flatMap(({ name, points }, i): ColumnDefinition<number>[] => {
-      const share = (of: 'share' | 'model') => (ms: number) => {
-        const value = points.find((point) => point.after_ms === ms)?.[of] ?? null;
-        return value === null ? null : figure(value * 100);
-      };
-      return [
-        { heading: name, unit: '%', isNumber: true, priority: i === 0 ? 'essential' : 'high', value: share('share') },
-        { heading: 'model', unit: '%', isNumber: true, priority: i === 0 ? 'essential' : 'high', value: share('model') },
-      ];
-    }),
-  ];
-  return tableOf(columns, times);
 }
 
 export function staleTable({ points }: StaleReads): Table {

@@ -76,8 +76,15 @@ export function rowsInAxisOrder(result: BenchResult): readonly SweptRow[] {
 /** Names rows in a sentence, like `quorums 1 to 3 and 5`, `delay 0-10 and 0-100 ms` or `1 and 3 followers`. */
 export function nameRows(parameter: Parameter, rows: readonly SweptRow[]): string {
   if (parameter === 'quorum' && rows.every((row) => typeof row.x === 'number')) return quorums(rows.map((row) => row.quorum));
+  return nameValues(
+    parameter,
+    rows.map((row) => row.value),
+  );
+}
+
+export function nameValues(parameter: Parameter, texts: readonly string[]): string {
   const { noun, unit, isCount } = PARAMETERS[parameter];
-  const values = list(rows.map((row) => row.value));
+  const values = list(texts);
   if (isCount) return `${values} ${values === '1' ? noun.replace(/s$/, '') : noun}`;
   return `${parameter === 'quorum' ? 'quorum' : noun} ${values}${unit === '' ? '' : ` ${unit}`}`;
 }

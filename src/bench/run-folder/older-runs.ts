@@ -27,6 +27,8 @@ function caveatOf(text: string): Caveat {
 
 function withOperands(mark: Mark): Mark {
   const { kind, text } = mark;
+  const [, quorum] = /^quorum (?:\d+ → )?(\d+)/.exec(text) ?? [];
+  if (quorum !== undefined) return { quorum: Number(quorum), ...mark };
   if (kind === 'partition') return { groups: text.replace(/^partition /, '').split(' | '), ...mark };
   return kind === 'slow-disk' ? { by: (text.split(' by ').at(-1) ?? '').replace(/ ms$/, ''), ...mark } : mark;
 }

@@ -14,6 +14,7 @@ import { addTradeoffs } from '../analysis/add-tradeoffs.ts';
 import { type DurabilityTrial, trialSchema } from '../analysis/durability.ts';
 import { runSchema } from '../analysis/result-schema.ts';
 import { hasFindings } from '../analysis/run-verdict.ts';
+import { addTimelines } from '../analysis/timeline.ts';
 import type { ReportInput } from '../report/input.ts';
 import { withHeadline } from '../report/report.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
@@ -95,8 +96,8 @@ export async function readRun(dir: string): Promise<SavedRun> {
     throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
   const checked = checkDocument(dir, RUN_FILES.summary, summary, runSchema);
   const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
-  // A run of an older version, or one that was killed, has no stored tradeoffs and headline, so they are computed here.
-  const result = withHeadline(addTradeoffs(withCodes(checked), samples));
+  // A run of an older version, or one that was killed, has no stored tradeoffs, timelines and headline, so they are computed here.
+  const result = withHeadline(addTimelines(addTradeoffs(withCodes(checked), samples), samples));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);

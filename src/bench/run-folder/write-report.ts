@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { followersOf } from '../analysis/metrics.ts';
+import { withQuorumsInForce } from '../analysis/quorum-in-force.ts';
 import type { QuorumResult, RunResult } from '../analysis/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
 import { chartPrefix, mainChartName } from '../report/charts/sweep.ts';
@@ -95,7 +96,10 @@ async function paint(
  */
 export function rawInput(result: RunResult, samples: Samples): Pick<ReportInput, 'requests' | 'distributions'> {
   const rows = result.sweeps.flatMap(({ results }) => results);
-  const requests = rows.flatMap(({ row, began_ms: beganMs }) => requestsOf(row, beganMs, samples.get(row) ?? []));
+  // The samples of older versions name the quorum with which their load began.
+  const requests = rows.flatMap(({ row, began_ms: beganMs }) =>
+    requestsOf(row, beganMs, withQuorumsInForce(samples.get(row) ?? [], beganMs, result.marks)),
+  );
   const ofChaos = result.chaos === null ? [] : requestsOf('chaos', result.chaos.began_ms, samples.get('chaos') ?? []);
   return {
     requests: [...requests, ...ofChaos],

@@ -35,7 +35,7 @@ export function meantField(given: string, allowed: readonly string[]): string | 
 const STEP_EXAMPLES: Readonly<Record<(typeof STEP_KINDS)[number], string>> = {
   load: '{ writes: 100 }',
   sweep: '{ quorum: 1-3 }',
-  'stale-reads': '{ writes: 100, after: [0ms, 50ms] }',
+  'stale-reads': '{ writes: 50, quorum: 1-3 }',
   parity: '{ within: 10s }',
   put: '{ key: a, value: 1 }',
   get: '{ key: a, expect: { value: 1 } }',

@@ -5,7 +5,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { exampleAt, meantField } from './hints.ts';
 import { withUsualSpelling } from './normalize.ts';
 import { readSource } from './overrides.ts';
-import { ACTION_KINDS, type Scenario, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from './schema.ts';
+import { ACTION_KINDS, type Scenario, STEP_KINDS, STEPS, scenarioSchema } from './schema.ts';
 
 export interface LoadedScenario {
   readonly scenario: Scenario;
@@ -13,6 +13,8 @@ export interface LoadedScenario {
   readonly warnings: readonly string[];
   /** Returns a place in the file for error messages, for example `steps.2.kill (line 31)`. */
   where(path: Path): string;
+  /** Returns the fields of the mapping at this place, in the order of the file. */
+  fieldsAt(path: Path): readonly string[];
 }
 
 /** The largest number of mistakes that are reported at once. */
@@ -48,7 +50,7 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
       .map(
         ({ path, source: text, value }) => `${where(path)}: ${text} is read as the number ${value}; write "${text}" to keep it as a text`,
       );
-    return ok({ scenario, warnings, where });
+    return ok({ scenario, warnings, where, fieldsAt: (path) => Object.keys(valueAt(source.value.data, path) ?? {}) });
   }
   mistakes.sort((a, b) => source.value.offsetOf(a.path) - source.value.offsetOf(b.path) || 0);
   const told = mistakes.slice(0, MAX_MISTAKES).map(({ path, message }) => `${where(path)}: ${message}`);
@@ -115,7 +117,7 @@ function unknownField(path: Path, key: string, holder: unknown, allowed: readonl
   return mistake(isStep(path) && key === 'expect' ? `${fields}. Thresholds are at the top level${exampleAt([key])}` : fields);
 }
 
-/** Returns the mistake of a step, an action or a sweep whose kind has another name, or lacks its value; null if it is not recognised. */
+/** Returns the mistake of a step or an action whose kind has another name, or lacks its value; null if it is not recognised. */
 function renamedMember(path: Path, got: unknown, members: readonly string[]): Mistake | null {
   if (typeof got === 'string') {
     const meant = meantField(got.split(' ')[0] ?? '', members);
@@ -153,7 +155,6 @@ function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: un
 function decidingMembers(path: Path): readonly string[] | null {
   if (isStep(path)) return STEP_KINDS;
   if (path[0] !== 'steps') return null;
-  if (path.length === 3 && path[2] === 'sweep') return SWEEP_PARAMETERS;
   return path.length === 4 && path[2] === 'during' ? ACTION_KINDS : null;
 }
 

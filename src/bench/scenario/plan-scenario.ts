@@ -7,21 +7,23 @@
  * name of the result (`latency quorum=3`), made of the name of its step (`latency`) and the swept value (`quorum=3`).
  */
 
+import type { Action } from '../../cluster/model/action.ts';
 import { type ClusterSpec, DEFAULT_QUORUM } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import type { Path } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { count, visible } from '../../lib/text.ts';
+import { count, list, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { parseThreshold } from '../analysis/threshold.ts';
 import { WAIT_METRICS } from '../analysis/threshold-metrics.ts';
 import { withoutUnits } from '../analysis/threshold-units.ts';
-import { type ClusterExperiment, changesSettings, type MeasureStep, partName, type RebuildStep, type TimedAction } from '../plan/plan.ts';
+import { type Condition, kindsBetween } from '../plan/condition.ts';
+import { type ClusterExperiment, changesSettings, type MeasureStep, partName, type SweptValues, type TimedAction } from '../plan/plan.ts';
 import { Planner } from '../plan/planner.ts';
 import type { LoadedScenario } from './loader.ts';
 import { freeName, stepNames } from './overrides.ts';
-import { ACTION_KINDS, type ActionKind, type Scenario, SWEEP_PARAMETERS, type SweepParameter } from './schema.ts';
+import { ACTION_KINDS, type ActionKind, MAX_STEPS, type Scenario, type SweepParameter } from './schema.ts';
 import {
   ALL_ROWS,
   actionOf,
@@ -34,7 +36,7 @@ import {
   type SpecOptions,
   specOf,
   sweepValues,
-  withParameter,
+  withParameters,
 } from './translate.ts';
 
 type StepConfig = Scenario['steps'][number];
@@ -50,34 +52,42 @@ const COMPARISON_MS = 50;
 const REQUEST_MS = 10;
 
 /** Returns the plan of a scenario. Fails with a message that names the place in the file. */
-export function planScenario({ scenario, where }: LoadedScenario, options: SpecOptions): Result<ClusterExperiment> {
+export function planScenario(file: LoadedScenario, options: SpecOptions): Result<ClusterExperiment> {
   try {
-    return ok(new ScenarioPlanner(scenario, options).plan());
+    return ok(new ScenarioPlanner(file, options).plan());
   } catch (error) {
-    if (error instanceof ScenarioMistake) return fail(`${where(error.path)}: ${error.message}`);
+    if (error instanceof ScenarioMistake) return fail(`${file.where(error.path)}: ${error.message}`);
     throw error;
   }
 }
 
-/** The properties in which a replacement cluster can differ from the previous one. */
-type ClusterShape = Pick<RebuildStep, 'followers' | 'store' | 'failoverMs'>;
+/** These cannot be changed in a running cluster, so each value gets a new one. */
+const CLUSTER_PARAMETERS: readonly SweepParameter[] = ['followers', 'store', 'failover'];
 
 class ScenarioPlanner {
+  readonly #file: LoadedScenario;
   readonly #scenario: Scenario;
   readonly #spec: ClusterSpec;
   readonly #planner: Planner;
   readonly #stepNames: readonly string[];
   readonly #usedNames: Set<string>;
   readonly #expectationTargets: ExpectationTarget[] = [];
+  readonly #warnings: string[] = [];
   #store: StoreName;
+  /** The condition in which the present cluster began, and the steps whose actions have changed it since. */
+  #initial: Condition;
+  #actionSteps: { readonly name: string; readonly kind: Action['kind'] }[] = [];
   /** Names the step that has set the quorum in force; empty for the first quorum of a cluster. */
   #inherited: Pick<MeasureStep, 'quorumFrom'> = {};
 
-  constructor(scenario: Scenario, options: SpecOptions) {
+  constructor(file: LoadedScenario, options: SpecOptions) {
+    const { scenario } = file;
+    this.#file = file;
     this.#scenario = scenario;
     this.#spec = specOf(scenario, options);
     this.#store = this.#spec.store;
     this.#planner = new Planner({ kind: 'temporary', spec: this.#spec }, null);
+    this.#initial = this.#planner.condition;
     // The schema ensures that every entry is a step and so has a name.
     this.#stepNames = stepNames(scenario.steps).map((name) => name ?? '');
     this.#usedNames = new Set(this.#stepNames);
@@ -89,6 +99,7 @@ class ScenarioPlanner {
     this.#planner.endSetup();
     this.#scenario.steps.forEach((step, index) => {
       this.#planStep(step, this.#stepNames[index] as string, ['steps', index]);
+      for (const warning of this.#planner.takeWarnings()) this.#warn(['steps', index], warning);
       if (setsQuorum(step)) this.#inherited = { quorumFrom: this.#stepNames[index] as string };
     });
     const bound = bindExpectations(this.#scenario.expect ?? {}, this.#expectationTargets);
@@ -100,6 +111,7 @@ class ScenarioPlanner {
       why: this.#scenario.description.trim(),
       ...(this.#scenario.shows === undefined ? {} : { shows: this.#scenario.shows.trim() }),
       expectations: bound.expectations,
+      ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
       accepted: {
         failures: true,
         inconclusive: this.#scenario.accept_inconclusive,
@@ -124,6 +136,7 @@ class ScenarioPlanner {
     if (loss === 0) return;
     const change = { nodes: 'followers', delay: null, loss };
     this.#requireOk(path, this.#planner.act(freeName('network', this.#usedNames), { kind: 'network', change }));
+    this.#initial = this.#planner.condition;
   }
 
   #planStep(step: StepConfig, name: string, path: Path): void {
@@ -134,6 +147,7 @@ class ScenarioPlanner {
     if (isActionKind(kind)) {
       const action = actionOf(step as Partial<Record<ActionKind, unknown>>, kind);
       const expected = 'promote' in step && typeof step.promote === 'object' ? step.promote.expect : undefined;
+      this.#actionSteps.push({ name, kind });
       return this.#requireOk(memberPath, this.#planner.act(name, action, expected));
     }
     if ('stale-reads' in step) this.#planStaleReads(step['stale-reads'], name, memberPath);
@@ -164,73 +178,112 @@ class ScenarioPlanner {
       prepare: () => ok(during),
     } as const;
     this.#requireOk(path, this.#planner.sweep(sweep));
-    this.#expectationTargets.push({ subject: name, step: name, kind: 'row', valueSelector: null });
+    this.#expectationTargets.push({ subject: name, step: name, kind: 'row', valueSelectors: [] });
     if (!isSplit) return;
     for (const fromMs of new Set([0, ...changes.map(({ atMs }) => atMs)])) {
       const subject = partName(name, fromMs);
-      this.#expectationTargets.push({ subject, step: subject, kind: 'part', valueSelector: subject.slice(name.length + 1) });
+      this.#expectationTargets.push({ subject, step: subject, kind: 'part', valueSelectors: [subject.slice(name.length + 1)] });
     }
   }
 
+  /** The last parameter changes from row to row. Each combination of the others gets a table. */
   #planSweep(step: Extract<StepConfig, { sweep: unknown }>, name: string, path: Path): void {
-    const parameter = SWEEP_PARAMETERS.find((each) => each in step.sweep) as SweepParameter;
-    const memberPath: Path = [...path, 'sweep', parameter];
-    const values = sweepValues(parameter, (step.sweep as Record<string, string | number | (string | number)[]>)[parameter] ?? []);
-    if (!values.ok) throw new ScenarioMistake(memberPath, values.message);
-    const rows = values.value.map((value) => ({
-      step: `${name} ${parameter}=${value}`,
-      value,
-      ...(!['quorum', 'followers', 'store', 'failover'].includes(parameter) && this.#inherited),
-      label: `${parameter.replace('_', ' ')} ${value}`,
-      load: loadOf(withParameter(step.load, parameter, value), [...path, 'load']),
-    }));
-    // The number of followers, the store and the failover timeout cannot be changed in a running cluster, so each value gets a new one.
-    const prepare = (row: (typeof rows)[number]) => {
-      const followers = parameter === 'followers' ? Number(row.value) : this.#planner.followers.length;
-      const store = parameter === 'store' ? (row.value as StoreName) : this.#store;
-      const what = parameter === 'followers' ? `of ${count(followers, 'follower')}` : `with store ${store}`;
-      const rebuildStep = `${row.step} cluster`;
-      if (parameter === 'failover')
-        this.#replaceCluster(rebuildStep, `with failover ${row.value}`, { followers, store, failoverMs: msOf(row.value) }, memberPath);
-      if (parameter === 'followers' || parameter === 'store') this.#replaceCluster(rebuildStep, what, { followers, store }, memberPath);
-      return ok(this.#timedActions(step.during, path));
-    };
-    this.#requireOk(memberPath, this.#planner.sweep({ name, parameter, rows, prepare }));
-    for (const { step: subject, value } of rows)
-      this.#expectationTargets.push({ subject, step: name, kind: 'row', valueSelector: `${parameter}=${value}` });
+    const sweepPath: Path = [...path, 'sweep'];
+    const parameters = this.#file.fieldsAt(sweepPath) as SweepParameter[];
+    const parameter = parameters.at(-1) as SweepParameter;
+    const memberPath: Path = [...sweepPath, parameter];
+    const lists = parameters.map((each) => this.#valuesOf(each, step.sweep[each] ?? [], [...sweepPath, each]));
+    const size = lists.reduce((product, { length }) => product * length, 1);
+    if (size > MAX_STEPS) throw new ScenarioMistake(sweepPath, `expected at most ${MAX_STEPS} combinations, got ${size}`);
+    const keepsQuorum = !parameters.some((each) => each === 'quorum' || CLUSTER_PARAMETERS.includes(each));
+    let previous: SweptValues | null = null;
+    for (const fixed of combinations(parameters.slice(0, -1), lists)) {
+      const table = [name, ...selectorsOf(fixed)].join(' ');
+      const rows = (lists.at(-1) ?? []).map((value) => {
+        const values = { ...fixed, [parameter]: value };
+        const label = Object.entries(values).map(([each, text]) => `${each.replace('_', ' ')} ${text}`);
+        const load = loadOf(withParameters(step.load, values), [...path, 'load']);
+        const subject = `${table} ${parameter}=${value}`;
+        this.#expectationTargets.push({ subject, step: name, kind: 'row', valueSelectors: selectorsOf(values) });
+        return { step: subject, value, ...(keepsQuorum && this.#inherited), label: label.join(', '), load };
+      });
+      const prepare = (row: (typeof rows)[number]) => {
+        const values: SweptValues = { ...fixed, [parameter]: row.value };
+        if (CLUSTER_PARAMETERS.some((each) => values[each] !== previous?.[each]))
+          this.#replaceCluster(`${row.step} cluster`, values, memberPath);
+        else if (previous !== null && step.during !== undefined) this.#requireOk(path, this.#planner.undo(`${row.step} undo`));
+        previous = values;
+        return ok(this.#timedActions(step.during, path));
+      };
+      this.#requireOk(memberPath, this.#planner.sweep({ name: table, parameter, ...(parameters.length > 1 && { fixed }), rows, prepare }));
+    }
   }
 
-  #replaceCluster(step: string, what: string, shape: ClusterShape, path: Path): void {
-    const { followers, store, ...changed } = shape;
+  #valuesOf(parameter: SweepParameter, given: Parameters<typeof sweepValues>[1], path: Path): string[] {
+    const values = sweepValues(parameter, given);
+    if (!values.ok) throw new ScenarioMistake(path, values.message);
+    return values.value;
+  }
+
+  #replaceCluster(step: string, values: SweptValues, path: Path): void {
+    const followers = Number(values.followers ?? this.#planner.followers.length);
+    const store = (values.store ?? this.#store) as StoreName;
+    this.#warnOfDiscardedSteps(path);
     this.#store = store;
     this.#inherited = {};
     // The quorum comes from the file and not from the previous cluster, which may have had too few followers for it.
-    const wanted = Math.min(this.#scenario.cluster.quorum ?? DEFAULT_QUORUM, quorumLimit(store, followers).most);
-    const quorum = traitsOf(store).onlyQuorum?.(followers) ?? wanted;
     const configuredQuorum = this.#scenario.cluster.quorum;
-    const loweredNote =
-      configuredQuorum === undefined || configuredQuorum <= quorum ? '' : `, quorum ${quorum} instead of ${configuredQuorum}`;
-    this.#requireOk(
-      path,
-      this.#planner.rebuild({ step, title: `another cluster, ${what}${loweredNote}`, followers, store, quorum, ...changed }),
-    );
+    const wanted = Math.min(configuredQuorum ?? DEFAULT_QUORUM, quorumLimit(store, followers).most);
+    const quorum = traitsOf(store).onlyQuorum?.(followers) ?? wanted;
+    const title = [
+      'another cluster',
+      values.followers !== undefined && `of ${count(followers, 'follower')}`,
+      values.store !== undefined && `with store ${store}`,
+      values.failover !== undefined && `with failover ${values.failover}`,
+      (configuredQuorum ?? 0) > quorum && `quorum ${quorum} instead of ${configuredQuorum}`,
+    ];
+    const failover = values.failover === undefined ? {} : { failoverMs: msOf(values.failover) };
+    this.#requireOk(path, this.#planner.rebuild({ step, title: title.filter(Boolean).join(', '), followers, store, quorum, ...failover }));
+    this.#initial = this.#planner.condition;
     this.#setLoss(path);
   }
 
-  #planStaleReads(config: ConfigOf<'stale-reads'>, step: string, path: Path): void {
-    const { writes, keys = STALE_KEYS, nodes = 'followers', quorum = null } = config;
-    const afterMs = config.after.map(msOf).sort((a, b) => a - b);
+  #warnOfDiscardedSteps(path: Path): void {
+    const inForce = kindsBetween(this.#initial, this.#planner.condition);
+    const names = this.#actionSteps.flatMap(({ name, kind }) => (inForce.has(kind) ? [`"${name}"`] : []));
+    this.#actionSteps = [];
+    if (names.length === 0) return;
+    const steps = `${names.length === 1 ? 'step' : 'steps'} ${list(names)}`;
+    this.#warn(
+      path,
+      `this sweep starts new clusters, which discard the effect of ${steps}; put settings into \`cluster\`, and faults into \`during\``,
+    );
+  }
+
+  #warn(path: Path, text: string): void {
+    this.#warnings.push(`${this.#file.where(path)}: ${text}`);
+  }
+
+  /** A single quorum is not part of the names of its results. */
+  #planStaleReads(config: ConfigOf<'stale-reads'>, name: string, path: Path): void {
+    const { writes, keys = STALE_KEYS, nodes = 'followers', after = ['0ms'] } = config;
+    const afterMs = after.map(msOf).sort((a, b) => a - b);
     const duplicateMs = afterMs.find((ms, index) => afterMs[index - 1] === ms);
     if (duplicateMs !== undefined) throw new ScenarioMistake([...path, 'after'], `expected every time once, got ${duplicateMs}ms twice`);
-    const title = `${writes} writes, each read at a follower ${afterMs.join(', ')} ms after its answer`;
-    const writesPerWriter = writes / Math.min(STALE_WRITERS, keys, writes);
-    const msPerWrite = this.#planner.latencyMs(quorum ?? this.#planner.quorum) + Math.max(...afterMs);
-    const expectedMs = writesPerWriter * msPerWrite;
     this.#requireOk(path, this.#planner.selectFollowers(nodes));
-    if (quorum !== null) this.#requireOk(path, this.#planner.checkQuorum(quorum));
-    this.#requireOk(path, this.#planner.add({ kind: 'stale-reads', step, title, writes, keys, nodes, afterMs, quorum, expectedMs }));
-    for (const ms of afterMs)
-      this.#expectationTargets.push({ subject: `${step} after=${ms}ms`, step, kind: 'stale', valueSelector: `after=${ms}ms` });
+    const quorums = config.quorum === undefined ? [null] : this.#valuesOf('quorum', config.quorum, [...path, 'quorum']).map(Number);
+    const isSwept = config.quorum !== undefined && typeof config.quorum !== 'number';
+    for (const quorum of quorums) {
+      if (quorum !== null) this.#requireOk(path, this.#planner.checkQuorum(quorum));
+      const selectors = isSwept ? [`quorum=${quorum}`] : [];
+      const step = [name, ...selectors].join(' ');
+      const title = `${writes} writes${isSwept ? ` at quorum ${quorum}` : ''}, each read at a follower ${afterMs.join(', ')} ms after its answer`;
+      const writesPerWriter = writes / Math.min(STALE_WRITERS, keys, writes);
+      const expectedMs = writesPerWriter * (this.#planner.latencyMs(quorum ?? this.#planner.quorum) + Math.max(...afterMs));
+      this.#requireOk(path, this.#planner.add({ kind: 'stale-reads', step, title, writes, keys, nodes, afterMs, quorum, expectedMs }));
+      for (const time of afterMs.map((ms) => `after=${ms}ms`))
+        this.#expectationTargets.push({ subject: `${step} ${time}`, step: name, kind: 'stale', valueSelectors: [...selectors, time] });
+    }
   }
 
   #planParity(config: ConfigOf<'parity'>, step: string, path: Path): void {
@@ -238,7 +291,7 @@ class ScenarioPlanner {
     const title = withinMs === null ? 'compare the replicas' : `wait up to ${formatMs(withinMs)} for the replicas`;
     const expectedMs = withinMs === null ? COMPARISON_MS : Math.min(withinMs, this.#planner.settlingMs());
     this.#requireOk(path, this.#planner.add({ kind: 'parity', step, title, withinMs, expectedMs }));
-    this.#expectationTargets.push({ subject: step, step, kind: 'parity', valueSelector: null });
+    this.#expectationTargets.push({ subject: step, step, kind: 'parity', valueSelectors: [] });
   }
 
   #planWait(config: ConfigOf<'wait'>, step: string, path: Path): void {
@@ -299,6 +352,18 @@ class ScenarioPlanner {
   #requireOk(path: Path, result: Result<unknown>): void {
     if (!result.ok) throw new ScenarioMistake(path, result.message);
   }
+}
+
+/** Returns each combination of the values of these parameters. `lists` has the values in the order of the parameters. */
+function combinations(parameters: readonly SweepParameter[], lists: readonly (readonly string[])[]): SweptValues[] {
+  return parameters.reduce<SweptValues[]>(
+    (known, parameter, index) => known.flatMap((values) => (lists[index] ?? []).map((value) => ({ ...values, [parameter]: value }))),
+    [{}],
+  );
+}
+
+function selectorsOf(values: SweptValues): string[] {
+  return Object.entries(values).map(([parameter, value]) => `${parameter}=${value}`);
 }
 
 function setsQuorum(step: StepConfig): boolean {

@@ -18,7 +18,7 @@ import { EXECUTORS, MAX_CLOSED_LOOP_REQUESTS, MAX_RATE, MAX_VALUE_BYTES } from '
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
 /** Far more steps than a scenario needs, but few enough to plan them quickly. */
-const MAX_STEPS = 1_000;
+export const MAX_STEPS = 1_000;
 const MAX_ENTRIES = 100;
 /** The largest number of requests in a row, each of which needs memory for its sample, and also of keys. */
 export const MAX_REQUESTS = 1_000_000;
@@ -180,9 +180,13 @@ export const SWEPT_VALUES = { quorum, delay, loss: share, followers, store, fail
 export type SweepParameter = keyof typeof SWEPT_VALUES;
 export const SWEEP_PARAMETERS = Object.keys(SWEPT_VALUES) as SweepParameter[];
 export const SWEPT_LOAD = Object.keys(LOAD_PARAMETERS) as (keyof typeof LOAD_PARAMETERS)[];
-const sweep = anyOf(SWEEP_PARAMETERS.map((parameter) => z.strictObject({ [parameter]: values }))).describe(
-  'Runs `load` for each value of one parameter, given as a range or a list.',
-);
+const sweep = z
+  .strictObject(Object.fromEntries(SWEEP_PARAMETERS.map((parameter) => [parameter, values.optional()])))
+  .refine((given) => Object.keys(given).length > 0, {
+    message: `expected one of ${SWEEP_PARAMETERS.join(', ')}`,
+    when: ({ issues }) => issues.length === 0,
+  })
+  .describe('Runs `load` for each value of a parameter, given as a range or a list. Several parameters run each combination.');
 
 const key = z
   .string()
@@ -221,8 +225,16 @@ const staleReads = z.strictObject({
   writes: count.describe('The number of writes.'),
   keys: count.optional().describe('The number of keys (default 50).'),
   nodes: nodes.optional().describe('The followers that are read in turn (default: all).'),
-  after: z.array(duration).min(1).max(MAX_ENTRIES).describe('A list of times from the acknowledgement to a read.'),
-  quorum: quorum.optional(),
+  after: z
+    .array(duration)
+    .min(1)
+    .max(MAX_ENTRIES)
+    .optional()
+    .describe('A list of times from the acknowledgement to a read (default [0ms]).'),
+  quorum: z
+    .union([quorum, z.string(), z.array(value).min(1).max(MAX_ENTRIES)])
+    .optional()
+    .describe('The write quorum of these writes. A range or a list, such as 1-5, gives a row for each quorum.'),
 });
 
 const wait = z.union([

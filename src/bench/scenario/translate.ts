@@ -17,7 +17,7 @@ import { PARITY_METRICS, ROW_METRICS, STALE_METRICS } from '../analysis/threshol
 import { withoutUnits } from '../analysis/threshold-units.ts';
 import { parseQuorums } from '../plan/command-plans.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
-import type { DataExpectation, Expectation } from '../plan/plan.ts';
+import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts';
 import { storeNamed } from './normalize.ts';
 import type { ScenarioPromotion } from './schema.ts';
 import {
@@ -212,9 +212,9 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
   return new Set(normalized).size < normalized.length ? fail(`expected every value once, got ${values.join(', ')}`) : ok(normalized);
 }
 
-/** Returns the load with the swept value, if the parameter belongs to the load. */
-export function withParameter(load: ScenarioLoad, parameter: SweepParameter, value: string): ScenarioLoad {
-  return SWEPT_LOAD.some((field) => field === parameter) ? { ...load, [parameter]: Number(value) } : load;
+/** Returns the load with those of the swept values that belong to a load. */
+export function withParameters(load: ScenarioLoad, values: SweptValues): ScenarioLoad {
+  return { ...load, ...Object.fromEntries(SWEPT_LOAD.flatMap((field) => (field in values ? [[field, Number(values[field])]] : []))) };
 }
 
 /** Expands numbers and ranges like `1,3-5`, or splits another comma list; null if the text is neither. */
@@ -237,8 +237,8 @@ export interface ExpectationTarget {
   readonly step: string;
   /** `part` is the period between two changes of the settings during a load. */
   readonly kind: 'row' | 'part' | 'stale' | 'parity';
-  /** The value that distinguishes it within its step, for example `quorum=3` or `after=50ms`; null if the step has only one result. */
-  readonly valueSelector: string | null;
+  /** The values that distinguish it within its step, for example `quorum=3` and `after=50ms`; none if the step has only one result. */
+  readonly valueSelectors: readonly string[];
 }
 
 export const ALL_ROWS = 'all';
@@ -256,7 +256,7 @@ const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
 
 /**
  * Connects the thresholds of a scenario with the results that they are about. A selector is `all` (every row), the name of a step, a
- * value of a sweep (`quorum=3`), or a step and a value (`three-down quorum=3`). A selector that matches nothing is a mistake, because its
+ * value of a sweep (`quorum=3`), or several of these (`three-down quorum=3`). A selector that matches nothing is a mistake, because its
  * thresholds would never be judged.
  */
 export function bindExpectations(expect: Readonly<Record<string, readonly string[]>>, targets: readonly ExpectationTarget[]): BindResult {
@@ -266,7 +266,7 @@ export function bindExpectations(expect: Readonly<Record<string, readonly string
     const matching = targets.filter((subject) => matches(selector.trim(), subject));
     if (matching.length === 0) {
       const all = targets.some(({ kind }) => kind === 'row') ? [ALL_ROWS] : [];
-      const names = targets.flatMap(({ step, valueSelector }) => (valueSelector === null ? [step] : [step, valueSelector]));
+      const names = targets.flatMap(({ step, valueSelectors }) => [step, ...valueSelectors]);
       const selectors = names.length === 0 ? ['no expectation of steps that find no figures'] : new Set([...all, ...names]);
       return { ok: false, path: ['expect', selector], message: `expected ${[...selectors].join(', ')}, got ${JSON.stringify(selector)}` };
     }
@@ -285,6 +285,8 @@ export function bindExpectations(expect: Readonly<Record<string, readonly string
   return { ok: true, expectations };
 }
 
-function matches(selector: string, { subject, step, kind, valueSelector }: ExpectationTarget): boolean {
-  return selector === subject || selector === step || selector === valueSelector || (selector === ALL_ROWS && kind === 'row');
+function matches(selector: string, { subject, step, kind, valueSelectors }: ExpectationTarget): boolean {
+  if (selector === subject || (selector === ALL_ROWS && kind === 'row')) return true;
+  // A value may contain spaces, but no space before `name=`.
+  return selector.split(/ (?=[a-z_]+=)/).every((word) => word === step || valueSelectors.includes(word));
 }

@@ -1,6 +1,7 @@
 /** `kvctl run SCENARIO`: runs a scenario file and judges its expectations. */
 import { type Command, Option } from 'commander';
 import type { ClusterExperiment } from '../../bench/plan/plan.ts';
+import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { inFile, readScenario, type ScenarioFile } from '../../bench/scenario/files.ts';
 import { planScenario } from '../../bench/scenario/plan-scenario.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
@@ -69,7 +70,8 @@ export async function run(context: Context, options: RunOptions, nameOrPath: str
   const { out } = context;
   const file = await readScenario(nameOrPath, options.set, context.signal);
   const plan = withInitialWarmUp(planOf(file, options), options.initialWarmup);
-  for (const warning of file.warnings) out.warn(inFile(file.file, warning));
+  for (const warning of [...file.warnings, ...(plan.warnings ?? [])]) out.warn(inFile(file.file, warning));
+  for (const warning of requestLimitWarnings(plan)) out.warn(warning);
   const { waitTimeout, out: folder, report, open: openReport } = options;
   if (openReport && report === false) throw usage('expected --open or --no-report, got both');
   const how = { waitTimeout, out: folder, report, openReport };

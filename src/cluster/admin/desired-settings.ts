@@ -30,6 +30,10 @@ export class DesiredSettings {
     this.#settings = settings;
   }
 
+  get current(): Settings {
+    return this.#settings;
+  }
+
   get quorum(): number {
     return this.#settings.quorum;
   }

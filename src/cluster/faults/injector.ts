@@ -98,6 +98,10 @@ export class FaultInjector {
     return this.unableToFollow.has(id);
   }
 
+  isPaused(id: string): boolean {
+    return this.#unresponsive.get(id) === 'signalled';
+  }
+
   /** The diverged nodes that can be restarted now, because no other fault affects them. */
   get restartableDiverged(): readonly string[] {
     const { leader } = this.#cluster;

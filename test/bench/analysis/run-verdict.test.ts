@@ -98,8 +98,24 @@ test('writes that fail during a planned fault matter for expectations about the 
   // Without a fault, or without an expectation, the failed writes are a doubt.
   for (const told of [verdictOf({ reasons, caveats, leaders: undefined }, 'lost==0'), verdictOf({ reasons, caveats })])
     expect(told).toMatch(/^inconclusive: /);
-  const none = 'inconclusive: quorum=3: no write succeeded, and the scenario does not expect that';
-  expect([verdictOf({ successes: 0 }), verdictOf({ successes: 0 }, 'ok==0')]).toEqual([none, 'ok: the expectation is met']);
+  const none = 'inconclusive: quorum=3: 100 writes failed, and the scenario does not expect that';
+  expect([verdictOf({ successes: 0, fails: 100 }), verdictOf({ successes: 0, fails: 100 }, 'ok==0')]).toEqual([
+    none,
+    'ok: the expectation is met',
+  ]);
+});
+
+test('failed and lost writes that a threshold expects are a result, whatever became of the mean', () => {
+  const { reasons, caveats } = makeBenchRun({ quorums: [3], failShare: () => 0.2, busy: { generator: 0.9 } }).result.sweeps[0]!.results[0]!;
+  const verdictOf = (change: object, ...thresholds: string[]): string => {
+    const expectations = thresholds.map((threshold) => ({ step: 'quorum=3', threshold, got: 2, is_met: true }));
+    const found = withRow({ reasons, caveats, fails: 20, ...change }, expectations);
+    return conclude(found, DONE, { failures: true, inconclusive: false }).verdict;
+  };
+  expect([verdictOf({}, 'failed>0'), verdictOf({ lost: 2 }, 'lost>0')]).toEqual(['ok', 'ok']);
+  expect([verdictOf({}, 'reads_failed==0'), verdictOf({ lost: 2 }, 'failed>0')]).toEqual(['inconclusive', 'violation']);
+  // A threshold about the latency needs a load generator that kept up.
+  expect(verdictOf({}, 'failed>0', 'mean<900')).toBe('inconclusive');
 });
 
 test.each([

@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 import { z } from 'zod';
-import { Marks } from '../../../src/bench/execute/recorder.ts';
+import { Marks } from '../../../src/bench/execute/marks.ts';
 import type { Pair } from '../../../src/cluster/spec/runtime-settings.ts';
 import { command, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';

@@ -1,7 +1,7 @@
 /** Generates random runs, and holds every general sentence of their reports against their raw data. audit.ts has the checks. */
 
 import { expect, test } from 'vitest';
-import type { Mark, QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { Mark } from '../../../src/bench/analysis/result-schema.ts';
 import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
@@ -11,7 +11,7 @@ import type { Lab } from './bench-fixture.ts';
 import { titleText } from './chart-checks.ts';
 import { type MadeRun, makeBenchRun, makeRun, quorumSweep } from './run-fixture.ts';
 
-const RUNS = 200;
+const RUNS = 160;
 
 type DrawnLab = Lab & { readonly followers: number; readonly quorums: readonly number[] };
 
@@ -43,7 +43,6 @@ function drawLab(prng: Prng): DrawnLab {
 
 interface Drawn {
   readonly run: MadeRun;
-  readonly failover?: Experiment['failover'];
 }
 
 function drawBenchmark(lab: DrawnLab): Drawn {
@@ -72,26 +71,7 @@ function drawScenario(lab: DrawnLab, prng: Prng): Drawn {
   return { run: makeRun({ sweeps: [quorumSweep({ ...lab, values: quorums.map(String) })], marks, expectations }) };
 }
 
-/** The leader and some followers are killed during each load. Writes continue at once if enough nodes are left, unless no node takes over. */
-function drawFailover({ followers, quorums, store }: DrawnLab, prng: Prng): Drawn {
-  const killed = Array.from({ length: 1 + prng.int(followers) }, (_, i) => `n${i + 1}`);
-  const left = followers + 1 - killed.length;
-  const isAutomatic = prng.next() < 0.8;
-  const hasSuccessor = (quorum: number): boolean =>
-    isAutomatic && left + quorum > followers && (store !== undefined || 2 * left > followers + 1);
-  const override = ({ quorum, began_ms: beganMs }: QuorumResult): Partial<QuorumResult> => ({
-    gap: { ms: 1000, at_ms: beganMs + 10, is_over: true },
-    leaders: hasSuccessor(quorum) ? ['n1', `n${followers + 1}`] : ['n1'],
-  });
-  const sweep = quorumSweep({ followers, writes: 20, values: quorums.map(String), override, ...(store === undefined ? {} : { store }) });
-  const { results } = makeRun({ sweeps: [sweep] }).result.sweeps[0]!;
-  const marks = results.map(
-    ({ began_ms: at }): Mark => ({ kind: 'kill', text: 'kill', nodes: killed, at_ms: at + 11, until_ms: at + 1000 }),
-  );
-  return { run: makeRun({ sweeps: [sweep], marks, expectations: [] }), failover: { killed, hasSuccessor } };
-}
-
-function experimentOf(lab: DrawnLab, { run: { samples, trace }, failover }: Drawn): Experiment {
+function experimentOf(lab: DrawnLab, { run: { samples, trace } }: Drawn): Experiment {
   const loads = [...Map.groupBy(samples, ({ row }) => row)].map(([row, own]): SeenLoad => {
     const traced = trace.filter((write) => write.row === row);
     const writes = own.map(({ key, ok, intendedMs, endMs }, index) => {
@@ -102,7 +82,7 @@ function experimentOf(lab: DrawnLab, { run: { samples, trace }, failover }: Draw
     return { quorum: own[0]!.quorum, writes, inSync };
   });
   const hasFault = lab.down !== undefined || lab.slowDisks !== undefined;
-  return { followers: lab.followers, needsMajority: lab.store === undefined, loads, hasFault, ...(failover && { failover }) };
+  return { followers: lab.followers, needsMajority: lab.store === undefined, loads, hasFault };
 }
 
 /** Returns the headline, the advice, the texts, the notes of the tables and the titles of the charts. */
@@ -120,9 +100,8 @@ function paragraphsOf({ input }: MadeRun): string[] {
   ];
 }
 
-/** Runs whose sentences chance seldom produces: equal latencies under a fault, and a latency that falls at one step. */
+/** A run whose sentence chance seldom produces: a latency that falls at one step. */
 const RARE: readonly (readonly [DrawnLab, typeof drawScenario])[] = [
-  ...Array(3).fill([{ followers: 3, quorums: [1, 2], delay: '50', down: ['n4'] }, drawScenario]),
   [{ followers: 4, quorums: [1, 2, 3, 4], delay: '500-900', waitsFor: (quorum) => (quorum === 3 ? 1 : quorum) }, drawBenchmark],
 ];
 
@@ -130,7 +109,7 @@ test(`no sentence about ${RUNS} random runs contradicts their data, and every ki
   const prng = new Prng(48);
   const confirmed = new Set<string>();
   const failures: string[] = [];
-  const kinds = [drawBenchmark, drawScenario, drawBenchmark, drawScenario, drawFailover];
+  const kinds = [drawBenchmark, drawScenario];
   const random = Array.from({ length: RUNS }, (_, index) => [drawLab(prng), kinds[index % kinds.length]!] as const);
   for (const [lab, draw] of [...random, ...RARE]) {
     const drawn = draw(lab, prng);
@@ -156,7 +135,7 @@ test.each([
   'Recommended: quorum 2, the fastest that survives any 3 failed nodes, if a follower is promoted when the leader fails.',
   'Recommended: quorum 3, as fast as quorum 2; both survive any 2 failed nodes, if a follower is promoted when the leader fails.',
   'At quorum 2, a write usually waits for n6.',
-  'With n4 down, writes succeed at quorums 1 and 2 and fail at quorum 3.',
+  'All 100 writes failed at quorum 3 with n4 down.',
   'With n4 down, a write takes 51.7 ms at every quorum.',
   'In the end all 4 matched the leader.',
   'In the end all 5 matched: followers get every write, and ignore older versions.',

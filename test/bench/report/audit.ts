@@ -28,8 +28,6 @@ export interface Experiment {
   /** True if a new leader needs a majority of the nodes. */
   readonly needsMajority: boolean;
   readonly loads: readonly SeenLoad[];
-  /** The nodes that were killed during each load, the leader first, and whether another node then became the leader. */
-  readonly failover?: { readonly killed: readonly string[]; readonly hasSuccessor: (quorum: number) => boolean };
   /** True if a node was down, or its disk slow, during all loads. */
   readonly hasFault: boolean;
 }
@@ -64,7 +62,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     (_, experiment) => range(0, experiment.followers).every((quorum) => tolerated(experiment, quorum) === 0),
   ],
   conclusion: [
-    String.raw`(?:Inconclusive: t|T)he mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.`,
+    String.raw`(?:Inconclusive: t|T|(?:Inconclusive: w|W)ith .*, t)he mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.`,
     ([from, low, to, high], experiment) =>
       isTime(from, meanOf(loadAt(experiment, Number(low)))) && isTime(to, meanOf(loadAt(experiment, Number(high)))),
   ],
@@ -81,25 +79,11 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     },
   ],
   noSuccess: [String.raw`No write succeeded at any quorum\.`, (_, experiment) => measured(experiment).length === 0],
-  limits: [
-    String.raw`With .*, writes succeed at (${QUORUMS}) and fail at (${QUORUMS})\.`,
-    ([passed, failed], experiment) =>
-      numbersIn(passed).every((k) => successes(loadAt(experiment, k)).length > 0) &&
-      numbersIn(failed).every((k) => successes(loadAt(experiment, k)).length === 0),
-  ],
-  sameLatency: [String.raw`With .*, a write takes (${RANGE}) at every quorum\.`, ([times], { loads }) => isRange(times, loads.map(meanOf))],
-  latencies: [
-    String.raw`With .*, a write takes (${TIME} at quorum \d+.*)\.`,
-    ([list = ''], experiment) =>
-      [...list.matchAll(new RegExp(`(${TIME}) at quorum (\\d+)`, 'g'))].every(([, time, k]) =>
-        isTime(time, meanOf(loadAt(experiment, Number(k)))),
-      ),
-  ],
-  allSucceeded: [
-    String.raw`(?:With|In the load with) .*, all (\d+) writes succeeded at quorum (\d+), in (${TIME}) on average\.`,
-    ([writes, k, time], experiment) => {
-      const load = loadAt(experiment, Number(k));
-      return load.writes.length === Number(writes) && load.writes.every(({ isOk }) => isOk) && isTime(time, meanOf(load));
+  allFailed: [
+    String.raw`All (\d+) writes failed(?: at (${QUORUMS}))?(?: with .*)?\.`,
+    ([all, quorums], experiment) => {
+      const loads = quorums === undefined ? experiment.loads : numbersIn(quorums).map((k) => loadAt(experiment, k));
+      return loads.flatMap(({ writes }) => writes).length === Number(all) && loads.every((load) => successes(load).length === 0);
     },
   ],
   replication: [
@@ -180,32 +164,6 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
       return means.slice(1).some((mean, index) => mean < (means[index] as number) === (direction === 'rises'));
     },
   ],
-  tooFewResponses: [
-    String.raw`Quorum (\d+): no write succeeded until .*, because an acknowledged write may be on .*, so a new leader must hear from (\d+) of (\d+), and (\d+) were left\.`,
-    ([k, needed, of, left], experiment) =>
-      Number(of) === experiment.followers &&
-      Number(left) === leftAfterFailover(experiment) &&
-      // The followers that respond and those that have the write must overlap.
-      Number(needed) + Number(k) === experiment.followers + 1 &&
-      Number(left) < Number(needed),
-  ],
-  noMajority: [
-    String.raw`Quorum \d+: no write succeeded until .*, because a failover needs a majority, (\d+) of (\d+) nodes, and (\d+) were left\.`,
-    ([majority, nodes, left], experiment) =>
-      experiment.needsMajority &&
-      Number(nodes) === experiment.followers + 1 &&
-      isMajority(Number(majority), experiment.followers) &&
-      Number(left) === leftAfterFailover(experiment) &&
-      !isMajority(Number(left), experiment.followers),
-  ],
-  tooFewFollowers: [
-    String.raw`Quorum (\d+): no write succeeded until .*, because .* needed (\d+) followers? for a write and had (\d+)\.`,
-    ([k, needed, had], experiment) => k === needed && Number(had) === leftAfterFailover(experiment) - 1 && Number(had) < Number(k),
-  ],
-  noSuccessor: [
-    String.raw`When the leader.* failed, writes continued .*at (${QUORUMS}) only when it was back after ${RANGE}, because no other node took over.*\.`,
-    ([quorums], { failover }) => failover !== undefined && numbersIn(quorums).every((k) => !failover.hasSuccessor(k)),
-  ],
 };
 
 export const CLAIM_NAMES = Object.keys(CLAIMS);
@@ -262,10 +220,6 @@ function lateMessages(loads: readonly SeenLoad[]): number {
 
 function isMajority(nodes: number, followers: number): boolean {
   return 2 * nodes > followers + 1;
-}
-
-function leftAfterFailover({ followers, failover }: Experiment): number {
-  return followers + 1 - (failover?.killed.length ?? 0);
 }
 
 function loadAt({ loads }: Experiment, quorum: number): SeenLoad {

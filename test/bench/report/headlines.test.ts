@@ -1,6 +1,6 @@
 /**
  * Every sentence that the report of a scenario can begin with, with data that make it true, and with data just beside them for which it begins otherwise.
- * golden/sentences/headlines.txt has those of benchmarks.
+ * scenario.test.ts has those about failures, and golden/sentences/headlines.txt those of benchmarks.
  */
 import { expect, test } from 'vitest';
 import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
@@ -20,10 +20,9 @@ const steps = [stepOf('a', 'put', 0, 1)];
 const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: RunResult])[] = [
   [/^Violation: n2 had other data than the leader\.$/, violation(), { ...violation(), verdict: 'ok' }],
   [/^\d\d % of the reads at a follower miss the write right after its ack/, run({ sweeps: [], staleReads: [makeStale().stale] }), run({})],
-  [/^Writes took \d+ ms at first and took \d+ ms after "quorum 3 → 1"\.$/, changed('quorum'), changed('kill')],
   [/^The load had ended 900 ms before "kill n4", so it does not show the effect: use a longer load\.$/, late(900), run({})],
   [
-    /^In the load with "kill n6", all 100 writes succeeded at quorum 3, in \d+ ms on average\.$/,
+    /^No write failed, and the mean latency was \d+ ms at the start and \d+ ms after "kill n6"\.$/,
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 1e8, until_ms: 1e9 }] }),
   ],
@@ -40,21 +39,8 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ expectations: [met] }),
   ],
   [/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
-  [
-    /^In the load with "kill n6"/,
-    run({ sweeps: [singleLoad('a'), quorumSweep()], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
-    run({ sweeps: [singleLoad('a'), quorumSweep()] }),
-  ],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
-
-/** Something happened during a load, which got a row for the time before and after it. */
-function changed(kind: string): RunResult {
-  const each = (from: string) => ({ quorums: [from === '0s' ? 3 : 1] });
-  const result = run({ sweeps: [quorumSweep({ name: 'a', parameter: 'from', values: ['0s', '3s'], each })] });
-  const at = (result.sweeps[0]?.results[1]?.began_ms ?? 0) - 1;
-  return { ...result, marks: [{ kind, text: 'quorum 3 → 1', nodes: ['n1'], at_ms: at, until_ms: null }] };
-}
 
 function late(ms: number): RunResult {
   const reliability = reliabilityOf([{ code: 'late_fault', action: 'kill n4', late_ms: ms }]);
@@ -68,16 +54,6 @@ function violation(): RunResult {
 test.each(TABLE)('%s', (sentence, isTrue, isFalse) => {
   expect(headlineOf(isTrue).text).toMatch(sentence);
   expect(headlineOf(isFalse).text).not.toMatch(sentence);
-});
-
-test('the headline names an action once, even if it was repeated during the load', () => {
-  const marks = [
-    { kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 },
-    { kind: 'restart', text: 'restart n6', nodes: ['n6'], at_ms: 500, until_ms: null },
-    { kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 600, until_ms: 700 },
-  ];
-  const { text } = headlineOf(run({ sweeps: [singleLoad('a')], marks }));
-  expect(text).toMatch(/^In the load with "kill n6" and "restart n6", all 100 writes succeeded /);
 });
 
 test.each<[StoreName, number, number]>([

@@ -143,6 +143,7 @@ test('a chart of each kind', async () => {
   const inputs = [
     makeRun({ sweeps: [quorumSweep({ ...lab, name: 'a' })], marks, staleReads: [makeStale({ afterMs: [0, 200] }).stale] }).input,
     makeRun({ sweeps: [quorumSweep({ ...lab, name: 'calm' }), gap] }).input,
+    makeRun({ sweeps: [], staleReads: [1, 3].map((quorum) => makeStale({ name: `at-${quorum}`, quorum, afterMs: [0] }).stale) }).input,
     makeRun({ sweeps: [quorumSweep({ ...lab, name: 'kvctl' }), quorumSweep({ ...lab, name: 'Redis', store: 'redis' })] }).input,
     makeDurabilityDocument({ quorums: [0, 1, 5] }).input,
   ];

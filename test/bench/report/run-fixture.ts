@@ -10,6 +10,7 @@ import type {
   StepResult,
 } from '../../../src/bench/analysis/result-schema.ts';
 import { type StaleRead, stalePoints } from '../../../src/bench/analysis/stale-reads.ts';
+import { addTimelines } from '../../../src/bench/analysis/timeline.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
 import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
@@ -86,7 +87,7 @@ export function makeRun(story: Story = {}): MadeRun {
     return sweep;
   });
   const sweeps = made.map(({ result }) => result);
-  const result: RunResult = {
+  const recorded: RunResult = {
     ...NOTHING,
     scenario: story.scenario ?? 'lab-2',
     why: story.why ?? 'Repeats the course lab: what each write quorum costs.',
@@ -100,6 +101,7 @@ export function makeRun(story: Story = {}): MadeRun {
   };
   const samples = made.flatMap((each) => each.samples);
   const byRow = Map.groupBy(samples, (sample) => sample.row);
+  const result = addTimelines(recorded, byRow);
   const input = { result, ...rawInput(result, byRow), ...CIRCUMSTANCES, command: 'kvctl run lab-2 --seed 1' };
   return { result, samples, trace: made.flatMap((each) => each.trace), input };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { requestRows, runRecords, runRows } from '../../../src/bench/report/csv.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
-import { concludeSweep, explainDetails, explainStale, explainSteps } from '../../../src/bench/report/explain/run.ts';
+import { explainDetails, explainStale, explainSteps } from '../../../src/bench/report/explain/run.ts';
 import { reportFiles, reportHtml } from '../../../src/bench/report/files.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
@@ -24,8 +24,9 @@ describe.each(Object.entries(RUNS))('%s', (_, story) => {
     expect(requestRows(input.requests)).toHaveLength(input.requests.length);
     expect(runRecords(result).filter(({ kind }) => kind === 'mark')).toHaveLength(result.marks.length);
     const sentences = [
+      headlineOf(result).text,
       ...explainSteps(result),
-      ...result.sweeps.flatMap((sweep) => [...concludeSweep(result, sweep), ...explainDetails(sweep)]),
+      ...result.sweeps.flatMap((sweep) => explainDetails(sweep)),
       ...result.stale_reads.flatMap(explainStale),
     ];
     for (const text of sentences) expect(text).toMatch(/^\P{Ll}.*[.]$/u);

@@ -122,6 +122,14 @@ test('the whole result of a sweep of five quorums is in view at 80 × 24, above 
   expect(lines.at(-4)).toMatch(/^The mean latency rises from [\d.]+ ms at quorum 1 to \d+ ms at quorum 5\.$/);
 });
 
+test('the parity of 31 followers is one table at 80 columns, and --wide shows each follower', () => {
+  const { result } = makeBenchRun({ followers: 31, quorums: [1, 31], down: ['n7'], ...SMALL });
+  const text = printed(result, 'table', 80);
+  expect(text).toMatch(/^ +1 +\d+ +\d+ +n7 +0 of 31 /m);
+  expect(text).not.toContain('n32');
+  expect(printed(result, 'table', 80, { isWide: true })).toContain('n32');
+});
+
 /** Returns a sweep of five quorums with these changes of its rows, by their index. */
 function benchWith(results: object): RunResult {
   return changed(makeBenchRun({ delay: '0-400' }).result, { verdict: 'inconclusive', sweeps: { 0: { results } } });

@@ -15,6 +15,8 @@ const LOGARITHMIC_FROM = 20;
 const FULL = 0.9;
 /** Distance between the labels of two categories, in px. */
 const LABEL_GAP = 6;
+/** Room for the label of a quorum of two digits, in px. */
+const QUORUM_LABEL_PX = 26;
 /** Font size of an axis' title, and how far it may reach beyond the plot, in px. */
 const TITLE_SIZE = 11.5;
 const TITLE_BEYOND = 120;
@@ -39,32 +41,56 @@ export function sweptAxis({ rows, result }: Swept, width: number): Readonly<Reco
       axis: { ...labels, title },
     };
   }
-  return numberAxis(values, title, parameter === 'quorum' ? { least: 0.3, format: 'd' } : { least: 0, format: ',~f' });
+  return parameter === 'quorum' ? quorumAxis(values, width) : numberAxis(values, title);
 }
 
-function numberAxis(numbers: readonly number[], title: string | string[], { least, format }: { least: number; format: string }) {
-  const values = [...new Set(numbers)].sort((a, b) => a - b);
+/** The axis is linear, so that the model of uniform delays is a straight line. */
+export function quorumAxis(quorums: readonly number[], width: number): Readonly<Record<string, unknown>> {
+  const values = ascending(quorums);
+  const title = fitted(PARAMETERS.quorum.axis, width + TITLE_BEYOND, TITLE_SIZE);
+  return linearAxis(values, 0.3, { values: withRoom(values, width), format: 'd', title });
+}
+
+function numberAxis(numbers: readonly number[], title: string | string[]): Readonly<Record<string, unknown>> {
+  const values = ascending(numbers);
   const [low, high] = [values[0] ?? 0, values.at(-1) ?? 0];
-  const axis = { values, format, title };
-  if (low > 0 && values.length > 2 && high / low >= LOGARITHMIC_FROM) {
-    const margin = (high / low) ** 0.06;
-    return { field: 'x', type: 'quantitative', scale: { type: 'log', domain: [low / margin, high * margin], nice: false }, axis };
-  }
-  const margin = Math.max(least, (high - low) * 0.06) || Math.abs(high) / 2 || 0.5;
+  const axis = { values, format: ',~f', title };
+  if (low <= 0 || values.length < 3 || high / low < LOGARITHMIC_FROM) return linearAxis(values, 0, axis);
+  const margin = (high / low) ** 0.06;
+  return { field: 'x', type: 'quantitative', scale: { type: 'log', domain: [low / margin, high * margin], nice: false }, axis };
+}
+
+function linearAxis(values: readonly number[], leastMargin: number, axis: object): Readonly<Record<string, unknown>> {
+  const [low, high] = [values[0] ?? 0, values.at(-1) ?? 0];
+  const margin = Math.max(leastMargin, (high - low) * 0.06) || Math.abs(high) / 2 || 0.5;
   return { field: 'x', type: 'quantitative', scale: { domain: [low - margin, high + margin], nice: false, zero: false }, axis };
+}
+
+function ascending(numbers: readonly number[]): number[] {
+  return [...new Set(numbers)].sort((a, b) => a - b);
+}
+
+/** Returns those of the ascending quorums whose labels have room on a linear axis. */
+function withRoom(quorums: readonly number[], width: number): number[] {
+  const leastStep = (QUORUM_LABEL_PX * ((quorums.at(-1) ?? 0) - (quorums[0] ?? 0))) / width;
+  const shown: number[] = [];
+  for (const quorum of quorums) if (quorum - (shown.at(-1) ?? Number.NEGATIVE_INFINITY) >= leastStep) shown.push(quorum);
+  return shown;
 }
 
 /** Returns an axis with a band for each value, for bar charts. */
 export function sweptBands({ rows, result }: Swept, width: number): Readonly<Record<string, unknown>> {
   const { parameter } = result.sweep;
   const domain = rows.map((row) => row.x);
+  const shown = parameter === 'quorum' ? withRoom(ascending(rows.map(({ quorum }) => quorum)), width) : domain;
+  const labels = shown.length < domain.length ? { labelAngle: 0, values: shown } : categoryLabels(width, domain.length);
   const title = parameter === 'quorum' ? 'write quorum k' : fitted(PARAMETERS[parameter].axis, width, TITLE_SIZE);
   return {
     field: 'x',
     type: 'ordinal',
     sort: null,
     scale: { domain, padding: 0 },
-    axis: { ...categoryLabels(width, domain.length), title },
+    axis: { ...labels, title },
   };
 }
 

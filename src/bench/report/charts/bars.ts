@@ -4,10 +4,14 @@ import { figure, ms } from '../format.ts';
 import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
 import { type Facts, NEARLY_EQUAL } from '../sweep-analysis.ts';
 import { barWidth, fromZeroWithFigures, sweptBands } from './axes.ts';
-import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from './chart.ts';
+import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE, widthOf } from './chart.ts';
 
 /** Narrower bars have no room for words, in px with the gap beside them. */
 const MIN_WORDED_BAR = 66;
+/** So few bars always have their figures, because their heights keep these apart. */
+const ALWAYS_LABELLED = 6;
+const FONT_SIZE = 11.5;
+const TEXT_GAP = 2;
 
 export function throughput(facts: Facts): Panel {
   const textOf = (row: SweptRow): string => (isUntimed(row) ? '-' : figure(row.writes_per_s));
@@ -26,12 +30,12 @@ export function throughput(facts: Facts): Panel {
  */
 export function gaps(facts: Facts): Panel {
   const bars = facts.rows.flatMap(({ x, gap }) => {
-    if (gap == null) return [];
+    if (gap == null) return [{ x, height: 0, text: '× all failed', color: COLORS.bad }];
     const [sign, color] = gap.is_over ? ['', COLORS.measured] : ['> ', COLORS.bad];
     return [{ x, height: gap.ms / 1000, text: `${sign}${ms(gap.ms)}`, color }];
   });
   return {
-    title: gapFinding(facts),
+    title: 'Longest time without a successful write',
     subtitle: [workloadText(facts.result)],
     alt: altOf('Longest time without a successful write', facts, ({ gap }) =>
       gap == null ? 'no write succeeded' : `${gap.is_over ? '' : 'more than '}${ms(gap.ms)}`,
@@ -47,7 +51,7 @@ interface Bar {
   readonly color: string;
 }
 
-/** Draws one bar per row, with its text above it. */
+/** Draws one bar per row, with its text above it if there is room. */
 export function barChart(facts: Facts, width: number, bars: readonly Bar[], title: string): ChartSpec {
   const heights = bars.map(({ height }) => height);
   return {
@@ -55,16 +59,14 @@ export function barChart(facts: Facts, width: number, bars: readonly Bar[], titl
     encoding: { x: sweptBands(facts, width), y: fromZeroWithFigures(heights, title, 'height').encoding, color: COLOR },
     layer: [
       { mark: { type: 'bar', ...barWidth(facts.rows, 0.55, width) } },
-      { mark: { type: 'text', baseline: 'bottom', dy: -4, fontWeight: 'bold' }, encoding: TEXT },
+      ...(haveRoom(bars, facts, width) ? [{ mark: { type: 'text', baseline: 'bottom', dy: -4, fontWeight: 'bold' }, encoding: TEXT }] : []),
     ],
   };
 }
 
-function gapFinding({ rows, name }: Facts): string {
-  const over = rows.filter(({ gap }) => gap?.is_over === true);
-  if (over.length === 0) return 'After the change of leader no write succeeded';
-  const within = ms(Math.max(...over.map(({ gap }) => gap?.ms ?? 0)));
-  return `Writes went on within ${within}${over.length === rows.length ? '' : ` at ${name(over)}`}`;
+/** Returns false if the texts of neighbouring bars would overlap. The axis then shows their values. */
+function haveRoom(texts: readonly { readonly text: string }[], { rows }: Facts, width: number): boolean {
+  return rows.length <= ALWAYS_LABELLED || texts.every(({ text }) => widthOf(text, FONT_SIZE) + TEXT_GAP <= width / rows.length);
 }
 
 export function parityAtLastAck(facts: Facts): Panel {
@@ -95,7 +97,7 @@ export function parityAtLastAck(facts: Facts): Panel {
       return stackedBars(facts, width, segmentsOf(hasWords), {
         scale: { domain: [0, Math.max(1, facts.followers)] },
         axis: {
-          title: `followers${hasWords ? '' : ': in sync (blue), behind (amber)'}`,
+          title: `followers${hasWords ? '' : ': in sync (below), behind (above)'}`,
           format: 'd',
           tickMinStep: 1,
           tickCount: 5,
@@ -133,7 +135,12 @@ function stackedBars(facts: Facts, width: number, segments: readonly Segment[], 
         encoding: { y: { field: 'from', type: 'quantitative', ...y }, y2: { field: 'to' }, color: COLOR },
       },
       {
-        data: { values: segments.map((segment) => ({ ...segment, from: (segment.from + segment.to) / 2 })) },
+        data: {
+          values: (haveRoom(segments, facts, width) ? segments : []).map((segment) => ({
+            ...segment,
+            from: (segment.from + segment.to) / 2,
+          })),
+        },
         mark: { type: 'text', baseline: 'middle', fontWeight: 'bold' },
         encoding: {
           y: { field: 'from', type: 'quantitative', ...y },

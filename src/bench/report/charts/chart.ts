@@ -54,8 +54,12 @@ export const COLORS = {
   grid: '#E6E6E6',
 } as const;
 
-/** Colours of lines that are compared, in the order in which their loads ran. */
-export const LINE_COLORS = [COLORS.measured, '#E69F00', COLORS.kept, '#CC79A7'] as const;
+const LINE_COLORS = [COLORS.measured, '#E69F00', COLORS.kept, '#CC79A7', '#56B4E9', COLORS.text, '#8A6D00'] as const;
+
+/** Returns the colour of one of the lines that are compared. The colours repeat, because each line also has its name. */
+export function lineColor(index: number): string {
+  return LINE_COLORS[index % LINE_COLORS.length] as string;
+}
 
 export const SIZE = { width: 600, height: 320 } as const;
 

@@ -6,7 +6,7 @@ import { ms } from '../format.ts';
 import { workloadText } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { fromZero, sweptAxis } from './axes.ts';
-import { type Chart, COLORS, chart, LINE_COLORS } from './chart.ts';
+import { type Chart, COLORS, chart, lineColor } from './chart.ts';
 import { endLabels, lines, type Series } from './series.ts';
 
 /** Returns null without sweeps. */
@@ -16,7 +16,7 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
   if (first === undefined) return null;
   const series: Series[] = facts.map(({ measured, result: { name } }, index) => ({
     label: name,
-    color: LINE_COLORS[index % LINE_COLORS.length] as string,
+    color: lineColor(index),
     style: 'strong',
     points: measured.map(({ x, avg_latency_ms }) => ({ x, ms: avg_latency_ms })),
   }));

@@ -21,6 +21,8 @@ const FOOT = 16;
 const GAP = 3;
 /** Smallest height of a row, in px, that has room for its mean. */
 const MIN_ROW_WITH_MEAN = 36;
+/** Height of a row's label, in px. Lower rows do not all get one. */
+const LABEL_HEIGHT = 14;
 
 interface Bin {
   readonly from: number;
@@ -118,7 +120,8 @@ function draw(rows: readonly DistributionRow[], [width, height]: readonly [width
   const outline = rows.flatMap((row, i) =>
     outlineOf(row).map(({ at, share }) => ({ ms: at, base: baseOf(i) + heightOf(i, share), row: i })),
   );
-  const labels = rows.map((row, i) => ({ ms: 0, base: baseOf(i), text: row.label }));
+  const labelEvery = Math.ceil((LABEL_HEIGHT * rows.length) / height);
+  const labels = rows.flatMap((row, i) => (i % labelEvery === 0 ? [{ ms: 0, base: baseOf(i), text: row.label }] : []));
   const means = rows.map((row, i) => ({ ms: Math.min(row.mean, top), base: baseOf(i), text: hasMeans ? figure(row.mean) : '' }));
   const beyond = rows.flatMap((row, i) =>
     row.beyond === 0 ? [] : [{ ms: top, base: baseOf(i), text: `${count(row.beyond, 'write')} beyond` }],

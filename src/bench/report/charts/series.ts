@@ -66,13 +66,17 @@ interface Plot {
   readonly places: readonly Point['x'][];
   /** Formats the value at the end of a line; by default as a number with three digits. */
   readonly figureOf?: (value: number) => string;
+  /** Stands between the name and the figure; by default a space. */
+  readonly separator?: string;
 }
 
 /** Puts the name of each series beside its last point. A series that ends before the others gets no name. */
-export function endLabels(all: readonly Series[], { top, height, places, figureOf = figure }: Plot): ChartSpec[] {
+export function endLabels(all: readonly Series[], { top, height, places, figureOf = figure, separator = ' ' }: Plot): ChartSpec[] {
   const ends = all.flatMap(({ points, label, ...line }) => {
     const end = points.at(-1);
-    return end === undefined ? [] : [{ ...line, ...end, label: `${label} ${end.isOpen ? '>' : ''}${figureOf(end.ms)}${end.mark ?? ''}` }];
+    return end === undefined
+      ? []
+      : [{ ...line, ...end, label: `${label}${separator}${end.isOpen ? '>' : ''}${figureOf(end.ms)}${end.mark ?? ''}` }];
   });
   const right = places.findLast((place) => ends.some((end) => end.x === place));
   return namesBeside(

@@ -1,20 +1,98 @@
-/** The chart of stale reads: the share of reads at a follower that miss a write, by the time since the write was acknowledged. */
+/** The charts of stale reads: the share of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum. */
 import type { StalePoint, StaleReads } from '../../analysis/result-schema.ts';
-import { figure, ms, percent } from '../format.ts';
-import { roundUp } from './axes.ts';
-import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, UPRIGHT_TITLE } from './chart.ts';
-import { endLabels, intervalBars, lines, type Series } from './series.ts';
+import { figure, ms, percent, short } from '../format.ts';
+import { quorumAxis, roundUp } from './axes.ts';
+import { type Chart, type ChartSpec, COLORS, chart, lineColor, onAxis, type Panel, UPRIGHT_TITLE } from './chart.ts';
+import { endLabels, intervalBars, lines, namesBeside, type Series } from './series.ts';
 
 /** If the last time is at least this many times the first one, the axis is logarithmic. */
 const LOGARITHMIC_FROM = 25;
 /** Smallest distance between two labels of the axis, in px. */
 const TICK_GAP = 34;
+const LEGEND = 'shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes';
 
 /** Returns null if no read was answered. */
 export function staleReadsChart(name: string, reads: StaleReads): Chart | null {
   const points = answered(reads);
   if (points.length === 0) return null;
   return chart(name, panelOf(reads, points));
+}
+
+interface LabelledReads {
+  readonly reads: StaleReads;
+  readonly label: string;
+}
+
+const MAX_LABEL = 32;
+
+/** Returns a line for each step, by the time after the acknowledgement; null if no read was answered. */
+export function staleLinesChart(steps: readonly LabelledReads[], cluster: string): Chart | null {
+  const points = steps.flatMap(({ reads }) => answered(reads));
+  const series = steps.map(({ reads, label }, index): Series => {
+    const own = answered(reads).map(({ after_ms: x, share }) => ({ x, ms: share }));
+    return { label: short(label, MAX_LABEL), color: lineColor(index), style: 'strong', points: own };
+  });
+  if (points.length === 0) return null;
+  const title = 'Stale reads by the time after the acknowledgement';
+  const top = topOf(points);
+  return chart('stale-reads', {
+    title,
+    subtitle: [cluster],
+    alt: altOf(title, series, ms),
+    // The lines differ at their beginning, and meet at zero. So their names stand there.
+    draw: (width, height) => ({
+      encoding: { x: timeAxis(points, width), y: shareAxis(top) },
+      layer: [...lines(series), ...namesAbove(series, top, height)],
+    }),
+  });
+}
+
+function namesAbove(series: readonly Series[], top: number, height: number): ChartSpec[] {
+  const firsts = series.flatMap(({ points: [first], ...line }) =>
+    first === undefined ? [] : [{ ...line, ...first, ms: first.ms + 0.04 * top }],
+  );
+  return namesBeside(firsts, { top, height }, 8);
+}
+
+/** Returns the shares of steps with one time, by their quorums. Steps with the same label share a line. Null if no read was answered. */
+export function staleByQuorumChart(steps: readonly LabelledReads[], cluster: string): Chart | null {
+  const points = steps.flatMap(({ reads, label }) => answered(reads).map((point) => ({ ...point, x: reads.quorum, label })));
+  if (points.length === 0) return null;
+  points.sort((a, b) => a.x - b.x);
+  const measured = [...Map.groupBy(points, ({ label }) => label)].map(([label, own], index): Series => {
+    const shares = own.map(({ x, share }) => ({ x, ms: share }));
+    return { label: short(label, MAX_LABEL) || 'measured', color: lineColor(index), style: 'strong', points: shares };
+  });
+  const isOne = measured.length === 1;
+  const predicted = points.flatMap(({ x, model }) => (model === null || !isOne ? [] : [{ x, ms: model }]));
+  const series: Series[] = [{ label: 'model', color: COLORS.model, style: 'dashed', points: predicted }, ...measured];
+  const intervals = points.flatMap(({ x, ci95 }) => (ci95 === null || !isOne ? [] : [{ x, ms: ci95[0], high: ci95[1] }]));
+  const title = `Stale reads ${points[0]?.after_ms ?? 0} ms after the acknowledgement, by write quorum`;
+  const [top, places] = [topOf(points), points.map(({ x }) => x)];
+  return chart('stale-reads', {
+    title,
+    subtitle: [cluster, ...(isOne ? [LEGEND] : [])],
+    alt: altOf(title, measured, (quorum) => `quorum ${quorum}`),
+    draw: (width, height) => ({
+      encoding: { x: quorumAxis(places, width), y: shareAxis(top) },
+      layer: [intervalBars(intervals), ...lines(series), ...endLabels(series, { top, height, places, figureOf: percent, separator: ': ' })],
+    }),
+  });
+}
+
+function altOf(title: string, series: readonly Series[], place: (x: number) => string): string {
+  const said = series.map(
+    ({ label, points }) => `${label}: ${points.map((point) => `${percent(point.ms)} at ${place(Number(point.x))}`).join(', ')}`,
+  );
+  return `${title}. ${said.join('; ')}.`;
+}
+
+function topOf(points: readonly AnsweredPoint[]): number {
+  return Math.min(1, roundUp(Math.max(...points.flatMap((point) => [point.share, point.ci95?.[1] ?? 0, point.model ?? 0]))));
+}
+
+function shareAxis(top: number): ChartSpec {
+  return onAxis('ms', [0, top], { title: 'share of reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
 }
 
 /** Returns the title of the chart, which is also the first sentence of the section. */
@@ -46,10 +124,7 @@ function panelOf(reads: StaleReads, points: readonly AnsweredPoint[]): Panel {
   );
   return {
     title: staleFinding(reads),
-    subtitle: [
-      `quorum ${reads.quorum} of ${reads.followers} followers · delay ${reads.delay} ms`,
-      'shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes',
-    ],
+    subtitle: [`quorum ${reads.quorum} of ${reads.followers} followers · delay ${reads.delay} ms`, LEGEND],
     alt: `Share of reads at a follower that did not see the acknowledged write, by the time after its ack. ${said.join('; ')}.`,
     draw: (width, height) => draw(points, width, height),
   };
@@ -57,7 +132,7 @@ function panelOf(reads: StaleReads, points: readonly AnsweredPoint[]): Panel {
 
 function draw(points: readonly AnsweredPoint[], width: number, height: number): ChartSpec {
   const intervals = points.flatMap(({ sent_ms, ci95 }) => (ci95 === null ? [] : [{ x: sent_ms, ms: ci95[0], high: ci95[1] }]));
-  const top = Math.min(1, roundUp(Math.max(...points.flatMap((point) => [point.share, point.ci95?.[1] ?? 0, point.model ?? 0]))));
+  const top = topOf(points);
   const series: Series[] = [
     { label: 'measured', color: COLORS.measured, style: 'strong', points: points.map((point) => ({ x: point.sent_ms, ms: point.share })) },
     {
@@ -70,7 +145,7 @@ function draw(points: readonly AnsweredPoint[], width: number, height: number): 
   return {
     encoding: {
       x: timeAxis(points, width),
-      y: onAxis('ms', [0, top], { title: 'share of reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE }),
+      y: shareAxis(top),
     },
     layer: [
       intervalBars(intervals),

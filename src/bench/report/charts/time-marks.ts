@@ -80,7 +80,7 @@ function loadsOf({ sweeps, steps }: RunResult): readonly Load[] {
     rowsInRunOrder(sweep).map((row) => ({
       fromMs: row.began_ms,
       toMs: row.ended_ms,
-      label: sweep.results.length === 1 && sweep.sweep.values.length === 1 ? sweep.name : nameRows(sweep.sweep.parameter, [row]),
+      label: sweep.sweep.parameter === 'from' || sweep.sweep.values.length === 1 ? sweep.name : nameRows(sweep.sweep.parameter, [row]),
     })),
   );
   const others = steps.flatMap((step) => {

@@ -5,22 +5,37 @@ import { ms, msRange } from '../format.ts';
 import { type Facts, type MeasuredRow, NEARLY_EQUAL, type SweepStep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 
+interface Wording {
+  /** Begins the first sentence, like `with n4 down`; may be empty. */
+  readonly context: string;
+  /** The advice if the run is too short to show a change. */
+  readonly moreWrites: string;
+  /** False if another sentence has the number of failed writes. */
+  readonly countsFailures: boolean;
+}
+
+const OF_BENCH: Wording = { context: '', moreWrites: 'increase --writes', countsFailures: true };
+
 /** Returns how the latency changes, and then what limits that statement: failed writes and exceptions. */
-export function explainConclusion(facts: Facts): readonly [string, ...string[]] {
+export function explainConclusion(
+  facts: Facts,
+  { context, moreWrites, countsFailures }: Wording = OF_BENCH,
+): readonly [string, ...string[]] {
   const { rows, measured, isUnreliable } = facts;
   const [fails, requests] = [rows.reduce((sum, row) => sum + row.fails, 0), rows.reduce((sum, row) => sum + row.requests, 0)];
+  const text = `${context === '' ? '' : `${context}, `}${conclusion(facts, moreWrites)}`;
   return [
-    isUnreliable ? `Inconclusive: ${conclusion(facts)}` : capitalised(conclusion(facts)),
-    ...(fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(requests, 'write')} failed.`]),
+    isUnreliable ? `Inconclusive: ${text}` : capitalised(text),
+    ...(!countsFailures || fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(requests, 'write')} failed.`]),
     ...exceptionText(facts),
     ...quorumText(facts),
   ];
 }
 
 /** Says if the rows of another sweep have different quorums, as with fewer followers than the quorum asks for. */
-function quorumText({ measured, isQuorumSweep, result, name }: Facts): string[] {
+function quorumText({ measured, isQuorumSweep, name }: Facts): string[] {
   const groups = [...Map.groupBy(measured, ({ quorum }) => quorum)];
-  if (isQuorumSweep || result.sweep.parameter === 'from' || groups.length < 2) return [];
+  if (isQuorumSweep || groups.length < 2) return [];
   return [`The write quorum is not the same: ${list(groups.map(([quorum, rows]) => `${quorum} with ${name(rows)}`))}.`];
 }
 
@@ -33,7 +48,7 @@ function exceptionText({ exception, name }: Facts): string[] {
 }
 
 /** Returns the conclusion, which begins with a small letter. It names no cause, because a mean does not show one. */
-function conclusion(facts: Facts): string {
+function conclusion(facts: Facts, moreWrites: string): string {
   const { ends, isQuorumSweep, compared, trend, noiseMs, name } = facts;
   const [only] = compared;
   if (facts.rows.length > 0 && facts.rows.every(({ requests }) => requests === 0)) return 'no write was made.';
@@ -52,7 +67,7 @@ function conclusion(facts: Facts): string {
         : `the mean latency is the same within the noise${expectation(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}.`;
     default: {
       // An unreliable row has its own advice.
-      const advice = facts.rows.some(({ caveats }) => caveats.length > 0) ? '' : ': increase --writes';
+      const advice = facts.rows.some(({ caveats }) => caveats.length > 0) ? '' : `: ${moreWrites}`;
       return `this run does not show whether the mean latency changes ${span}${advice}.`;
     }
   }

@@ -20,7 +20,7 @@ const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
  * Explains failed writes, with the error code of requests.csv. Null if none failed, and for runs of versions that did not count
  * the reasons.
  */
-export function explainFailures({ rows }: Facts): string | null {
+export function explainFailures({ rows }: Pick<Facts, 'rows'>): string | null {
   const counts = new Map<string, number>();
   for (const { errors = {} } of rows)
     for (const [code, failed] of Object.entries(errors)) counts.set(code, (counts.get(code) ?? 0) + failed);
@@ -40,7 +40,8 @@ function missingFollowers(rows: Facts['rows']): string | null {
     .filter(({ errors }) => errors?.['quorum_not_met'])
     .map((row) => {
       const { unreachable } = row.parity_at_last_ack;
-      const isCause = unreachable > 0 && followersOf(row) - unreachable < row.quorum;
+      // The followers were counted after the load, so the number holds only if nothing happened during it.
+      const isCause = row.leaders === undefined && unreachable > 0 && followersOf(row) - unreachable < row.quorum;
       return isCause ? `${unreachable} of ${count(followersOf(row), 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable` : null;
     });
   return new Set(texts).size === 1 ? (texts[0] ?? null) : null;

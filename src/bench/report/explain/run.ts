@@ -8,8 +8,7 @@ import { staleFinding } from '../charts/stale-reads.ts';
 import { ms, percent } from '../format.ts';
 import { type Facts, factsOf } from '../sweep-analysis.ts';
 import { explainSurprises } from './engine.ts';
-import { explainFailover } from './failover.ts';
-import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from './latency.ts';
+import { explainQuorumZero, explainReplication, explainRise } from './latency.ts';
 import { explainBelowFloor, explainLoss, explainOverhead } from './model.ts';
 
 /** Longest list in a sentence. The tables have all entries. */
@@ -69,12 +68,6 @@ function explainStaleModel({ points }: StaleReads): string | null {
         `is ${distance}, and outside of its 95 % interval ${list(outside.map(({ point }) => ms(point.after_ms)))} after the ack.`;
 }
 
-/** Returns the conclusion of a sweep, with its limits. If the leader was away, it says when writes continued instead of their latency. */
-export function concludeSweep({ marks }: RunResult, sweep: BenchResult): readonly [string, ...string[]] {
-  const facts = factsOf(sweep);
-  return explainFailover(facts, marks) ?? explainConclusion(facts);
-}
-
 /** Returns why the latencies of a sweep are as they are. kvctl knows that only of the nodes that it has started. */
 export function explainLatency(sweep: BenchResult): readonly string[] {
   return sentences(sweep, [explainRise, explainOverhead]);
@@ -88,9 +81,4 @@ export function explainDetails(sweep: BenchResult): readonly string[] {
 function sentences(sweep: BenchResult, rules: readonly ((facts: Facts) => string | null)[]): string[] {
   const facts = factsOf(sweep);
   return rules.flatMap((rule) => rule(facts) ?? []);
-}
-
-/** Returns the first sweep of the quorum with more than one row. */
-export function mainSweep({ sweeps }: RunResult): BenchResult | undefined {
-  return sweeps.find((sweep) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
 }

@@ -2,13 +2,15 @@
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
+import { explainConclusion } from '../explain/latency.ts';
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
-import { concludeSweep, explainDetails } from '../explain/run.ts';
+import { explainDetails } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
 import { workloadParts } from '../sweep.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import { clusterCircumstances, clusterText, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { loadVerdict, mainChart, measuredSweeps, raceSection, readsBlocks, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
@@ -16,7 +18,7 @@ import { settingBlocks } from './settings.ts';
 
 export function benchReport(result: RunResult): ReportKind {
   const [sweep] = measuredSweeps(result);
-  const sentences = sweep === undefined ? [] : [...concludeSweep(result, sweep), ...explainSlowFollower(sweep.answer)];
+  const sentences = sweep === undefined ? [] : [...explainConclusion(factsOf(sweep)), ...explainSlowFollower(sweep.answer)];
   return { headline: headlineFrom(sentences), body: (input) => ({ ...frameOf(result), ...(sweep && measurementsOf(input, sweep)) }) };
 }
 
@@ -54,7 +56,7 @@ function measurementsOf(
     sections: [
       { title: 'Setting', level: 'detail', blocks: showsProtection ? settingBlocks(answer) : [] },
       raceSection(result, { isExplained: true }),
-      sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown }),
+      sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [shown] }),
       ...failover.map(({ title, table }): Section => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
       expectationSection(result),
     ],

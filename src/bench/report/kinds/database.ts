@@ -12,12 +12,14 @@ import {
   estimatedQuorums,
   explainDatabase,
 } from '../existing-database.ts';
-import { concludeSweep, explainDetails } from '../explain/run.ts';
+import { explainConclusion } from '../explain/latency.ts';
+import { explainDetails } from '../explain/run.ts';
 import { quorums } from '../format.ts';
 import type { ReportInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { warmUpTerms } from '../method.ts';
 import { workloadParts } from '../sweep.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { loadVerdict, mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
 import { candidateBlocks, changeSection } from './settings.ts';
@@ -30,7 +32,7 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
   const headline =
     sweep === undefined
       ? headlineFrom([database.outage, database.risk].filter((alarm) => alarm !== undefined))
-      : databaseHeadline(database, sweep, advice, concludeSweep(result, sweep));
+      : databaseHeadline(database, sweep, advice, explainConclusion(factsOf(sweep)));
   return { headline, body: (input) => bodyOf(input, database, advice) };
 }
 
@@ -72,7 +74,7 @@ function bodyOf(input: ReportInput, database: DatabaseResult, advice: Advice | u
     circumstances: [...result.sweeps.flatMap(workloadParts), `seed ${result.seed}`],
     sections: [
       ...(advice === undefined ? [] : [changeSection(advice, store)]),
-      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title, sentences: explainDetails(sweep), shown })]),
+      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title, sentences: explainDetails(sweep), shown: [shown] })]),
       expectationSection(result),
     ],
     method: { ...databaseMethod(database, result.sweeps[0]?.cluster), ...warmUpTerms(result) },
@@ -81,7 +83,7 @@ function bodyOf(input: ReportInput, database: DatabaseResult, advice: Advice | u
 
 function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[] {
   const marking = estimated.length === 0 ? '' : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts.`;
-  const { title, table } = latencyTable(sweep, { showsProtection: false, legend: sweep.answer === undefined ? null : LEGEND + marking });
+  const { title, table } = latencyTable(sweep, { showsProtection: false, legend: sweep.answer === undefined ? [] : [LEGEND + marking] });
   const mean = table.columns.findIndex(({ heading }) => heading === 'mean');
   const rows = table.rows.map((row) => (estimated.includes(Number(row[0])) ? row.with(mean, `${ESTIMATE_MARK}${row[mean]}`) : row));
   return titledBlocks({ title, table: { ...table, rows } });

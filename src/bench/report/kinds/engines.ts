@@ -36,7 +36,7 @@ function bodyOf(input: ReportInput, names: readonly string[]): ReportBody {
     circumstances: clusterCircumstances(result),
     sections: [
       { title: 'Percentiles and throughput', level: 'detail', blocks: compared.length > 0 ? titledBlocks(loadsTable(measured)) : [] },
-      ...measured.map((sweep) => sweepSection(input, sweep, { title: sweep.name, sentences: explainDetails(sweep), shown: null })),
+      ...measured.map((sweep) => sweepSection(input, sweep, { title: sweep.name, sentences: explainDetails(sweep), shown: [] })),
       raceSection(result),
       expectationSection(result),
     ],

@@ -53,10 +53,14 @@ const UNCOUNTED_LOSS: Line = {
 /** Returns one line for each threshold that is met, and one for each row that misses one. */
 export function expectationBlocks(result: RunResult): Block[] {
   const missed = new Set(missedExpectations(result));
+  const isSingleStep = (name: string): boolean => result.steps.some(({ step, kind }) => step === name && kind !== 'measure');
   const lines = [...Map.groupBy(result.expectations, ({ threshold }) => threshold)].flatMap(([threshold, own]): Line[] => {
     const met = own.filter(({ is_met: isMet }) => isMet);
     const [only] = met;
-    const subject = met.length === 1 ? `${only?.step}: got ${describeGot(only?.got ?? null)}` : count(met.length, 'row');
+    const subject =
+      met.length === 1
+        ? `${only?.step}: got ${describeGot(only?.got ?? null)}`
+        : count(met.length, met.every(({ step }) => isSingleStep(step)) ? 'step' : 'row');
     return [
       ...(met.length === 0 ? [] : [{ text: `✓ ${threshold} (${subject})`, tone: 'good' } as const]),
       ...own

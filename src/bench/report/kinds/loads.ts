@@ -1,7 +1,8 @@
 /** The parts of a report that every run with loads has: its charts, the parity table, the details of each sweep, and its verdict. */
 import { count } from '../../../lib/text.ts';
+import { unexpectedFailures } from '../../analysis/failed-writes.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
-import { hasFailedWrites, unmetOf } from '../../analysis/run-verdict.ts';
+import { unmetOf } from '../../analysis/run-verdict.ts';
 import type { Chart } from '../charts/chart.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { type Block, chartBlocks, type Line, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
@@ -58,14 +59,15 @@ export function raceSection(result: RunResult, { isExplained = false } = {}): Se
 interface SweepDetails {
   readonly title: string;
   readonly sentences: readonly string[];
-  /** The chart that the summary has, and that is therefore left out. */
-  readonly shown: Chart | null;
+  /** The charts that the summary has, and that are therefore left out. */
+  readonly shown: readonly (Chart | null)[];
 }
 
 export function sweepSection(input: ReportInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): Section {
+  const names = new Set(shown.flatMap((chart) => [chart?.name, chart?.onPage?.[0]?.name]));
   const charts = chartsOfSweep(input, sweep)
-    .filter(({ name }) => name !== shown?.name)
-    .map((chart) => ({ ...chart, onPage: (chart.onPage ?? []).filter(({ name }) => name !== shown?.onPage?.[0]?.name) }));
+    .filter(({ name }) => !names.has(name))
+    .map((chart) => ({ ...chart, onPage: (chart.onPage ?? []).filter(({ name }) => !names.has(name)) }));
   const blocks = [
     ...textBlocks(...sentences),
     tableBlock(detailsTable(sweep), `Details of ${sweep.name}, one row per load`),
@@ -74,8 +76,8 @@ export function sweepSection(input: ReportInput, sweep: BenchResult, { title, se
   return { title, level: 'detail', blocks };
 }
 
-/** Returns null for a success. `showsCaveats` is false if no table has the reasons why means are not reliable. */
-export function loadVerdict(result: RunResult, showsCaveats = true): Line | null {
+/** Returns null for a success. */
+export function loadVerdict(result: RunResult): Line | null {
   const { verdict, expectations } = result;
   if (verdict === 'ok') return null;
   if (verdict !== 'threshold' && expectations.some((each) => each.is_inconclusive)) return verdictLine(result);
@@ -86,8 +88,7 @@ export function loadVerdict(result: RunResult, showsCaveats = true): Line | null
   const rows = result.sweeps.flatMap(({ results }) => results);
   const doubted = rows.filter(({ caveats }) => caveats.length > 0);
   const { length } = doubted;
-  if (verdict !== 'inconclusive' || length === 0 || !showsCaveats || rows.some((row) => hasFailedWrites(row, result)))
-    return verdictLine(result);
+  if (verdict !== 'inconclusive' || length === 0 || unexpectedFailures(result).length > 0) return verdictLine(result);
   const subject = count(length, doubted.every((row) => row.avg_latency_ms !== null) ? 'mean' : 'row');
   const next = result.kind === 'run' ? 'to accept that, add `accept_inconclusive: true`' : 'the reason is below the latency table';
   return verdictLine(result, `${subject} ${length === 1 ? 'is' : 'are'} not reliable; ${next}`);

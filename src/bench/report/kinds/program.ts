@@ -36,7 +36,7 @@ function bodyOf(input: ReportInput, lab: LabResult): ReportBody {
     verdict: loadVerdict(result),
     circumstances: [...result.sweeps.flatMap(workloadParts), `seed ${result.seed}`],
     sections: [
-      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title: 'Distribution and throughput', sentences: [], shown })]),
+      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title: 'Distribution and throughput', sentences: [], shown: [shown] })]),
       expectationSection(result),
     ],
     method: labMethod(lab),

@@ -1,52 +1,98 @@
-/** The report of `run`. scenario-headline.ts chooses its headline. */
+/**
+ * The report of `run`. It shows what was recorded, as the topics of ../scenario. The topic with the most important finding gives the
+ * headline, the first table and the first chart.
+ */
+import { count } from '../../../lib/text.ts';
 import type { BenchResult, RunResult, StaleReads } from '../../analysis/result-schema.ts';
-import { hasUnexpectedFailure } from '../../analysis/run-verdict.ts';
 import type { Chart } from '../charts/chart.ts';
-import { situationsChart } from '../charts/situations.ts';
-import { staleReadsChart } from '../charts/stale-reads.ts';
 import { timeChart } from '../charts/time.ts';
-import { chartBlocks, listBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
+import { chartBlocks, type Headline, headlineFrom, listBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
-import { explainDetails, explainLatency, explainStale, mainSweep } from '../explain/run.ts';
-import { slug } from '../format.ts';
+import { explainDetails, explainLatency, explainStale } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
-import { latencyTable, loadsTable } from '../latency-tables.ts';
+import { loadsTable } from '../latency-tables.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
-import { quorumLegend } from '../quorum-tables.ts';
-import { marksTable, staleMatrix, staleTable, stepsTable } from '../run-tables.ts';
-import { comparedSweeps, isAboutGaps, situationsTable } from '../situations.ts';
+import { marksTable, responsesTable, staleTable, stepsTable } from '../run-tables.ts';
+import { ComparedLoads } from '../scenario/labels.ts';
+import { phasesTable, phasesTopic } from '../scenario/phases.ts';
+import { rowsTopic } from '../scenario/rows.ts';
+import { isSwept } from '../scenario/settings.ts';
+import { staleChart, staleTopic } from '../scenario/stale-reads.ts';
+import { byImportance, type Topic } from '../scenario/topic.ts';
+import { failureSentences, lossAdvice, scenarioVerdict, withoutFailureCaveats } from '../scenario/verdict.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
-import type { TitledTable } from '../table.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { loadVerdict, mainChart, measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
-import { scenarioHeadline } from './scenario-headline.ts';
 
-export function scenarioReport(result: RunResult): ReportKind {
-  return { headline: scenarioHeadline(result), body: bodyOf };
+/** The phases of sweeps are a detail if their table has more lines. */
+const MAX_SHOWN_PHASES = 12;
+
+export function scenarioReport(recorded: RunResult): ReportKind {
+  const result = withoutFailureCaveats(recorded);
+  const topics = topicsOf(result);
+  return {
+    headline: headlineOf(result, topics),
+    body: (input) => ({ ...bodyOf({ ...input, result }, topics), verdict: scenarioVerdict(recorded) }),
+  };
 }
 
-function bodyOf(input: ReportInput): ReportBody {
+function topicsOf(result: RunResult): Topic[] {
+  const { phased = [], others = [] } = Object.groupBy(measuredSweeps(result), (sweep) =>
+    !isSwept(sweep) && hasActions(result, sweep) ? 'phased' : 'others',
+  );
+  const topics = [
+    ...(others.length === 0 ? [] : [rowsTopic(result, others)]),
+    ...(phased.length === 0 ? [] : [phasesTopic(new ComparedLoads(result, phased))]),
+    ...(result.stale_reads.length === 0 ? [] : [staleTopic(result)]),
+  ];
+  return topics.sort((a, b) => byImportance(a.findings[0], b.findings[0]));
+}
+
+function hasActions({ timelines = [] }: RunResult, { name, results }: BenchResult): boolean {
+  return timelines.some(({ load }) => load === name || results.some(({ row }) => row === load));
+}
+
+/** The first topic contributes all its sentences, and each further one its first sentence. */
+function headlineOf(result: RunResult, [first, ...others]: readonly Topic[]): Headline {
+  const { shows, steps, expectations, verdict } = result;
+  const found = [
+    ...(first?.findings.flatMap(({ sentences }) => sentences) ?? []),
+    ...others.flatMap(({ findings }) => findings[0]?.sentences[0] ?? []),
+  ];
+  const failures = failureSentences(result);
+  if (failures.length > 0) return { ...headlineFrom([...failures, ...found]), isBad: verdict !== 'interrupted' };
+  const areAllMet = expectations.every((each) => !each.is_inconclusive);
+  if (shows !== undefined && areAllMet) return headlineFrom([shows, ...found.slice(0, 1)]);
+  if (found.length > 0 || steps.length === 0) return headlineFrom(found);
+  const met = expectations.length === 0 || !areAllMet ? '' : `, and met ${count(expectations.length, 'expectation')}`;
+  return headlineFrom([`The scenario ran to its end${met}.`]);
+}
+
+function bodyOf(input: ReportInput, topics: readonly Topic[]): ReportBody {
   const { result } = input;
   const { scenario, why, stale_reads: stale, steps, marks, verdict } = result;
-  const [measured, compared] = [measuredSweeps(result), comparedSweeps(result)];
-  const shown = openingChart(input);
-  const staleTitle = 'Stale reads: reads at followers that missed an acknowledged write';
-  const [onlySweep] = measured.length === 1 && marks.length === 0 && stale.length === 0 ? measured : [];
-  const hasValues = measured.length + stale.length > 0;
-  const latency = [
-    ...chartBlocks([shown]),
-    ...titledBlocks(...latencyTables(result)),
-    ...listBlocks(failureNotes(result)),
+  const measured = measuredSweeps(result);
+  // Two topics can have the same chart.
+  const charts = [
+    ...new Map(topics.flatMap((topic) => topic.charts(input)).flatMap((each) => (each ? [[each.name, each] as const] : []))).values(),
+  ];
+  const [main = null, ...furtherCharts] = charts;
+  const disturbed = measured.filter((sweep) => isSwept(sweep) && hasActions(result, sweep));
+  const phases = disturbed.length === 0 ? null : phasesTable(new ComparedLoads(result, disturbed));
+  const arePhasesShown = (phases?.table.rows.length ?? 0) <= MAX_SHOWN_PHASES;
+  const measurements = [
+    ...chartBlocks([main]),
+    ...topics.flatMap(({ tables }) => tables),
+    ...titledBlocks(arePhasesShown ? phases : null),
+    ...listBlocks([...inheritedQuorumNotes(result), ...lossAdvice(result)]),
     ...readsBlocks(result),
+    ...furtherCharts.flatMap((each) => chartBlocks([each])),
   ];
-  const replicas = [
-    ...titledBlocks(stale.length === 0 ? null : { title: staleTitle, table: staleMatrix(stale) }),
-    ...parityBlocks(result),
-    ...titledBlocks(mismatchTable(result)),
-  ];
-  const hasParts = onlySweep !== undefined && onlySweep === mainSweep(result);
+  const [plain] = measured.length === 1 && marks.length === 0 && stale.length === 0 ? measured : [];
+  const parts = plain?.sweep.parameter === 'quorum' && plain.results.length > 1 ? sweepParts(result, plain, measurements) : [];
+  const hasParts = parts.length > 0;
   const sentencesOf = (sweep: BenchResult): string[] => [
     workloadText(sweep),
     ...(hasParts ? [] : explainLatency(sweep)),
@@ -54,27 +100,31 @@ function bodyOf(input: ReportInput): ReportBody {
   ];
   return {
     title: `Scenario ${scenario}${why === '' ? '' : `. ${why}`}`,
-    parts: hasParts ? sweepParts(result, onlySweep, latency) : [],
-    summary: [...(hasParts ? [] : [...latency, ...replicas]), ...expectationBlocks(result)],
-    advice: onlySweep === undefined || verdict !== 'ok' ? [] : recommendationLines(onlySweep),
-    // The headline has the error that ended a step.
-    verdict: verdict === 'failed' && steps.some(({ status }) => status === 'failed') ? null : loadVerdict(result, !isAboutGaps(compared)),
+    parts,
+    summary: [
+      ...(hasParts ? [] : measurements),
+      ...titledBlocks(responsesTable(result, { isComplete: topics.length === 0 })),
+      ...(hasParts ? [] : [...parityBlocks(result), ...titledBlocks(mismatchTable(result))]),
+      ...expectationBlocks(result),
+    ],
+    advice: plain === undefined || verdict !== 'ok' ? [] : recommendationLines(plain),
     circumstances: clusterCircumstances(result),
     sections: [
-      timeSection(input, shown),
+      timeSection(input, charts),
+      { title: 'Phases of each load', level: 'detail', blocks: titledBlocks(arePhasesShown ? null : phases) },
       {
         title: 'Percentiles and throughput',
         level: 'detail',
-        blocks: compared.length > 0 ? titledBlocks(loadsTable(compared, { marks })) : [],
+        blocks: result.timelines?.length ? titledBlocks(loadsTable(measured, { marks, showsProtection: false })) : [],
       },
       raceSection(result, { isExplained: hasParts }),
-      ...measured.map((sweep) => sweepSection(input, sweep, { title: sweepTitle(sweep), sentences: sentencesOf(sweep), shown })),
-      ...stale.map((reads) => staleSection(reads, shown)),
+      ...measured.map((sweep) => sweepSection(input, sweep, { title: sweepTitle(sweep), sentences: sentencesOf(sweep), shown: charts })),
+      ...stale.map((reads) => staleSection(reads, charts)),
       {
         title: 'Steps',
         level: 'detail',
         blocks: steps.length === 0 ? [] : [tableBlock(stepsTable(result), 'Every step, in order')],
-        isOpen: !hasValues || steps.some(({ status }) => status !== 'done'),
+        isOpen: steps.some(({ status }) => status !== 'done'),
       },
       expectationSection(result),
     ],
@@ -82,52 +132,24 @@ function bodyOf(input: ReportInput): ReportBody {
   };
 }
 
-/** Says where the quorum of a failed load came from, and how a scenario expects a load to fail. */
-function failureNotes(result: RunResult): string[] {
-  const rows = result.sweeps.flatMap(({ results }) => results);
+/** Says where the quorum of a failed load came from. */
+function inheritedQuorumNotes({ sweeps }: RunResult): string[] {
+  const rows = sweeps.flatMap(({ results }) => results);
   const inherited = rows.filter(({ quorum_from: from, errors }) => from !== undefined && errors?.['quorum_not_met']);
-  const unexpected = result.verdict === 'inconclusive' ? rows.find((row) => hasUnexpectedFailure(row, result)) : undefined;
-  return [
-    ...inherited.map(({ row, quorum, quorum_from: from }) => `Load "${row}" ran at quorum ${quorum}, which step "${from}" left in force.`),
-    ...(unexpected === undefined ? [] : [`To expect failed writes, add \`expect: { ${unexpected.row}: [failed>0] }\`.`]),
-  ];
+  return inherited.map(
+    ({ row, quorum, quorum_from: from }) => `Load "${row}" ran at quorum ${quorum}, which step "${from}" left in force.`,
+  );
 }
 
-/** Sweeps of the quorum that a reader compares share a table of their means, and so do single loads. */
-function latencyTables(result: RunResult): TitledTable[] {
-  const { marks, sweeps } = result;
-  const compared = comparedSweeps(result);
-  const others = measuredSweeps(result).filter((sweep) => !compared.includes(sweep));
-  const single = others.filter(({ results }) => results.length === 1);
-  const groups = [...others.filter((sweep) => !single.includes(sweep)).map((sweep) => [sweep]), ...(single.length === 0 ? [] : [single])];
-  const title = isAboutGaps(compared) ? 'Failover: longest time without a successful write' : 'Latency: mean of each load';
-  return [
-    ...(compared.length === 0 ? [] : [{ title, table: situationsTable(result, compared) }]),
-    ...groups.map((group, index) => {
-      const [first] = group as [BenchResult];
-      const options = { marks, isNamed: sweeps.length > 1, legend: index === 0 ? quorumLegend(first) : null };
-      return group.length > 1 ? loadsTable(group, options) : latencyTable(first, options);
-    }),
-  ];
+function unlessShown(chart: Chart | null, shown: readonly Chart[]): (Chart | null)[] {
+  return shown.some(({ name }) => name === chart?.name) ? [] : [chart];
 }
 
-/** Returns the chart of what the scenario varies; for single loads, that of their requests over time. */
-function openingChart(input: ReportInput): Chart | null {
-  const { result, requests } = input;
-  const swept = mainSweep(result) ?? measuredSweeps(result).find(({ results }) => results.length > 1);
-  const [reads] = result.stale_reads;
-  const compared = situationsChart(result);
-  if (compared !== null) return compared;
-  if (swept !== undefined) return mainChart(input, swept);
-  return reads === undefined ? timeChart(result, requests) : staleChart(reads);
-}
-
-function timeSection({ result, requests }: ReportInput, shown: Chart | null): Section {
-  const chart = timeChart(result, requests);
-  const hasActions = result.marks.length > 0;
-  const actions = hasActions ? [tableBlock(marksTable(result), 'What was done to the cluster, numbered as on the chart')] : [];
-  const blocks = [...chartBlocks(chart?.name === shown?.name ? [] : [chart]), ...actions];
-  return { title: 'The run over time', level: 'reference', blocks, isOpen: hasActions };
+function timeSection({ result, requests }: ReportInput, shown: readonly Chart[]): Section {
+  const hasMarks = result.marks.length > 0;
+  const actions = hasMarks ? [tableBlock(marksTable(result), 'What was done to the cluster, numbered as on the chart')] : [];
+  const blocks = [...chartBlocks(unlessShown(timeChart(result, requests), shown)), ...actions];
+  return { title: 'The run over time', level: 'reference', blocks, isOpen: hasMarks && requests.length > 0 };
 }
 
 /** Returns a heading like `one-down: by write quorum`, or only the name if the sweep has a single value. */
@@ -135,14 +157,9 @@ function sweepTitle({ name, sweep }: BenchResult): string {
   return sweep.values.length > 1 ? `${name}: by ${PARAMETERS[sweep.parameter].noun}` : name;
 }
 
-function staleChart(reads: StaleReads): Chart | null {
-  return staleReadsChart(`${slug(reads.name)}-stale-reads`, reads);
-}
-
-function staleSection(reads: StaleReads, shown: Chart | null): Section {
-  const chart = staleChart(reads);
+function staleSection(reads: StaleReads, shown: readonly Chart[]): Section {
   const blocks = [
-    ...chartBlocks(chart?.name === shown?.name ? [] : [chart]),
+    ...chartBlocks(reads.points.length > 1 ? unlessShown(staleChart(reads), shown) : []),
     ...textBlocks(...explainStale(reads)),
     tableBlock(staleTable(reads), `Stale reads of ${reads.name}, one row per time after the acknowledgement`),
   ];

@@ -10,6 +10,8 @@ import type { Sample } from '../../../store/client/sample.ts';
 /** The settings `found` are in force from `fromMs` on, counted from the beginning of the load. */
 export interface TimedChange<Settings> {
   readonly fromMs: Ms;
+  /** The time of the change in the scenario, which names its row. */
+  readonly plannedMs: Ms;
   readonly found: Settings;
 }
 
@@ -20,7 +22,7 @@ export interface LoadSegment<Settings> extends TimedChange<Settings> {
   readonly trace: readonly WriteTrace[];
 }
 
-/** Returns no parts if nothing changed during the load. A write belongs to the part in which it was due. */
+/** Returns no parts if nothing changed during the load. Changes of the same planned time begin one part. A write belongs to the part in which it was due. */
 export function segmentsOf<Settings>(
   initial: Settings,
   changes: readonly TimedChange<Settings>[],
@@ -29,12 +31,16 @@ export function segmentsOf<Settings>(
   const last = load.samples.reduce((latest, { phase, intendedMs }) => (phase === 'load' ? Math.max(latest, intendedMs) : latest), 0);
   const effective = changes.filter(({ fromMs }) => fromMs <= last);
   if (effective.length === 0) return [];
-  const starts = [{ fromMs: 0, found: initial }, ...effective];
+  const byPlannedTime = new Map([{ fromMs: 0, plannedMs: 0, found: initial }, ...effective].map((change) => [change.plannedMs, change]));
+  const starts = [...byPlannedTime.values()]
+    .map((change) => (change.plannedMs === 0 ? { ...change, fromMs: 0 } : change))
+    .sort((a, b) => a.fromMs - b.fromMs);
   const partOf = ({ phase, intendedMs }: Sample) => (phase === 'warmup' ? 0 : starts.findLastIndex(({ fromMs }) => intendedMs >= fromMs));
   const grouped = Map.groupBy(load.samples, partOf);
   const versions = new Map(load.samples.map((sample) => [sample.version, partOf(sample)]));
-  return starts.map(({ fromMs, found }, i) => ({
+  return starts.map(({ fromMs, plannedMs, found }, i) => ({
     fromMs,
+    plannedMs,
     found,
     toMs: starts[i + 1]?.fromMs ?? load.elapsedMs,
     samples: (grouped.get(i) ?? []).map((sample) => shifted(sample, fromMs)),

@@ -1,6 +1,6 @@
 /**
  * Measures one row of a table, in this order:
- * 1. Set the write quorum and the network, and read them back from the leader. The row's model uses the delays that are really in force.
+ * 1. Read the write quorum and the network from the leader. The row's model uses the delays that are really in force.
  * 2. Warm up, and send the load while the planned actions happen.
  * 3. Compare the replicas at once, and again when they are in sync (row-parity.ts).
  * 4. Fetch the leader's trace, and compute the row from the samples and the trace.
@@ -22,6 +22,7 @@ import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import type { Caveat } from '../../analysis/caveats.ts';
 import { LostWrites } from '../../analysis/lost-writes.ts';
+import { withQuorumsInForce } from '../../analysis/quorum-in-force.ts';
 import type { QuorumResult } from '../../analysis/result-schema.ts';
 import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
 import type { RowEvidence } from '../../analysis/threshold-metrics.ts';
@@ -126,7 +127,6 @@ class RowMeasurement {
     const context = this.#context;
     const step = this.#step;
     const { cluster, control } = context;
-    await applySettings(context, step);
     const settings = await readSettingsWhenConnected(context);
     // `leaders` is live: a watcher appends each new leader to it.
     const { connect, leaders } = await connectToLeader(context, step, settings, watching);
@@ -154,6 +154,7 @@ class RowMeasurement {
     }
     if (!hasNewLeader) warnOfShortTrace(context, step, this.#trace, load);
     this.#samples = withFloors(this.#samples, this.#traceFacts(settings, after));
+    this.#samples = withQuorumsInForce(this.#samples, load.beganMs, context.recorder.marks.list(context.nowMs()));
     // Lost writes are counted by the epochs and versions of kvctl's own nodes, so not for a database.
     const mayHaveLost = (step.during.length > 0 || hasNewLeader) && !traitsOf(cluster.store).hasGateway;
     const lost = mayHaveLost ? await countLost(cluster, this.#samples) : undefined;
@@ -216,12 +217,12 @@ class RowMeasurement {
   /** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
   #summarizeSegment(observed: Observations, segment: LoadSegment<RowSettings>, isLast: boolean): QuorumResult {
     const { load, after, lost } = observed;
-    const { found: settings, fromMs, toMs, samples, trace } = segment;
+    const { found: settings, plannedMs, fromMs, toMs, samples, trace } = segment;
     const step = this.#step;
     return summarizeRow({
       ...this.#commonInput(observed),
       ...settingsFor(settings),
-      row: partName(step.step, plannedMs(fromMs, step)),
+      row: partName(step.step, plannedMs),
       followersUp: [...settings.up.keys()],
       // The settings are constant within a segment, so its model holds unless a fault was injected.
       isSteady: step.during.every(({ action }) => changesSettings(action)),
@@ -255,7 +256,8 @@ class RowMeasurement {
   }
 }
 
-async function applySettings(context: StepContext, { set }: MeasureStep): Promise<void> {
+/** Comes before `measureRow`. */
+export async function applySettings(context: StepContext, { set }: MeasureStep): Promise<void> {
   const { cluster, control } = context;
   if (set.quorum !== null) {
     if (set.quorum !== control.settings.quorum) await cluster.requireRestorable();
@@ -288,13 +290,20 @@ async function connectToLeader(
 ): Promise<{ readonly connect: Connect; readonly leaders: readonly string[] }> {
   const { cluster, control, recorder } = context;
   const hasActions = step.during.length > 0;
-  const target = new MovingTarget(await connectorOf(cluster, { quorum, delays: hasActions ? [] : [...up.values()] }));
+  // A client of Redis asks for the quorum itself, so it must follow an action that changes it.
+  const changing = {
+    get quorum(): number {
+      return hasActions ? control.settings.quorum : quorum;
+    },
+    delays: [],
+  };
+  const target = new MovingTarget(await connectorOf(cluster, hasActions ? changing : { quorum, delays: [...up.values()] }));
   if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leaders: [] };
   const leaders = [cluster.leader.id];
   const onChange = async ({ id }: NodeAddress, isFailover: boolean) => {
     leaders.push(id);
     if (isFailover) recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
-    await target.moveTo(await connectorOf(cluster, { quorum, delays: [] }));
+    await target.moveTo(await connectorOf(cluster, changing));
   };
   control.leadership.watch(watching, onChange, hasActions ? undefined : IDLE_WATCH_INTERVAL_MS);
   return { connect: target.connect, leaders };
@@ -401,11 +410,6 @@ function rowLocking({ cluster }: StepContext, { load }: MeasureStep): { readonly
 function writeLatencies(samples: readonly Sample[]): Pick<RowEvidence, 'latencies' | 'failures'> {
   const writes = measured(samples, 'put');
   return { latencies: writes.filter(({ ok }) => ok).map(latencyOf), failures: writes.filter(({ ok }) => !ok).map(latencyOf) };
-}
-
-/** Returns the time in the scenario of the change that took effect at `fromMs`. */
-function plannedMs(fromMs: Ms, { during }: MeasureStep): Ms {
-  return during.findLast(({ atMs, action }) => changesSettings(action) && atMs <= fromMs)?.atMs ?? 0;
 }
 
 /** Returns a caveat for each fault that began after the last response: its row shows nothing of it. What ends a fault may come later. */

@@ -62,7 +62,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   context.recorder.recordStaleReads({ name: step.step, quorum, followers: facts.followers, delay: formatDelayMap(found.delays), points });
   const [first] = points;
   const made = reads.filter((read) => read.isStale !== null).length;
-  return `${made} reads; right after the answer ${first?.share == null ? 'none' : `${(first.share * 100).toFixed(0)} %`} were stale`;
+  return first?.share == null ? `${made} reads` : `${first.stale} of ${first.reads} reads after ${first.after_ms} ms were stale`;
 }
 
 /** A database tells nothing about a single write, but each of its followers has one delay for all of them. */

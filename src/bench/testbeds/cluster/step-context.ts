@@ -7,6 +7,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf, promotionOf } from '../../../lib/majority.ts';
+import type { Ms } from '../../../lib/units.ts';
 import type { StoreName } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
@@ -38,9 +39,9 @@ export function whyRefused(nodes: number, store: StoreName, down: number, quorum
   return `at quorum ${quorum} it needs responses from ${needed} of ${nodes - 1} followers, or acknowledged writes could be lost`;
 }
 
-/** Carries out an action on the cluster, and records when it took effect. Returns a description of the effect for people. */
-export async function perform(context: StepContext, action: Action): Promise<string> {
-  const detail = await attempt(context, action, PROMOTE_MS);
+/** Carries out an action on the cluster, and records when it was due and when it took effect. Returns a description of the effect for people. */
+export async function perform(context: StepContext, action: Action, beganMs: Ms = context.nowMs()): Promise<string> {
+  const detail = await attempt(context, action, PROMOTE_MS, beganMs);
   if (detail !== null) return detail;
   const advice = 'Use `promote: { node: …, force: true }` to promote it anyway, or `expect: refused` there to expect this';
   throw new KvctlError('not_ready', `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${refusalOf(context)}. ${advice}`);
@@ -49,14 +50,14 @@ export async function perform(context: StepContext, action: Action): Promise<str
 /** Carries out the action of a step. The outcome of a promotion is an expectation if the step has one. */
 export async function runActStep(context: StepContext, { step, action, expected }: ActStep): Promise<StepOutcome> {
   if (expected === undefined) return { isMet: true, detail: await perform(context, action) };
-  const detail = await attempt(context, action, expected === 'refused' ? 0 : PROMOTE_MS);
+  const detail = await attempt(context, action, expected === 'refused' ? 0 : PROMOTE_MS, context.nowMs());
   const got = detail === null ? 'refused' : 'ok';
   context.recorder.recordExpectation(step, `promotion==${expected}`, got, got === expected);
   return { isMet: got === expected, detail: detail ?? `refused: ${refusalOf(context)}` };
 }
 
 /** Returns null if a promotion is still refused after `withinMs`. A node that has just come back may be refused at first. */
-async function attempt(context: StepContext, planned: Action, withinMs: number): Promise<string | null> {
+async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<string | null> {
   const { cluster, control, recorder, signal, nowMs } = context;
   const action = planned.kind === 'quorum' && forcesQuorum(context, planned.quorum) ? { ...planned, isForced: true } : planned;
   const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
@@ -64,7 +65,7 @@ async function attempt(context: StepContext, planned: Action, withinMs: number):
   if (!hasWorked(performed)) return null;
   const { detail, nodes, pairs } = performed;
   const text = action.kind === 'quorum' ? detail : describeAction(action);
-  recorder.marks.add({ kind: action.kind, text, nodes, pairs, action }, nowMs());
+  recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs }, nowMs());
   return detail;
 }
 

@@ -8,16 +8,18 @@ import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.
 import { isEngine } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
+import type { Condition } from '../../plan/condition.ts';
 import { type ExperimentPlan, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
 import { runChaosStep } from './chaos-step.ts';
 import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
 import { runDurabilityStep } from './durability-step.ts';
-import { measureRow } from './measure-step.ts';
+import { applySettings, measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
 import { readRowSettings } from './settings-in-force.ts';
 import { runStaleStep } from './stale-reads-step.ts';
 import { runActStep, type StepContext } from './step-context.ts';
+import { conditionOf, runUndoStep } from './undo-step.ts';
 import { warmUpCluster } from './warm-up.ts';
 
 /** Opens the cluster of the plan, or for a step of the kind `cluster` the one that replaces it. */
@@ -34,6 +36,8 @@ export class ClusterTestbed implements Testbed {
   #control: ClusterControl | null = null;
   #otherClients: OtherClients | null = null;
   #run: PlanRun | null = null;
+  /** The condition in which the load of the last row began. */
+  #rowStart: Condition | null = null;
   /** What could not be removed of clusters that were replaced. */
   readonly #failures: string[] = [];
   readonly #writtenKeys = new Set<string>();
@@ -82,7 +86,11 @@ export class ClusterTestbed implements Testbed {
     await control.leadership.refresh();
     switch (step.kind) {
       case 'measure':
+        await applySettings(context, step);
+        this.#rowStart = conditionOf(context);
         return done(await measureRow(context, step));
+      case 'undo':
+        return done(await runUndoStep(context, this.#rowStart as Condition));
       case 'stale-reads':
         return done(await runStaleStep(context, step));
       case 'durability':

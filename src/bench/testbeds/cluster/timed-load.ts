@@ -6,6 +6,7 @@ import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep } from '../../plan/plan.ts';
+import { requestLimitOf } from '../../plan/request-limit.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import type { Connect } from '../../workload/connect.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
@@ -53,14 +54,14 @@ export async function runTimedLoad(
   let actions: Promise<void> = Promise.resolve();
   let beganMs = 0;
   const settings: TimedChange<RowSettings>[] = [];
-  const onChange = async () => {
+  const onChange = async (plannedMs: Ms) => {
     const fromMs = context.nowMs() - beganMs;
     const found = await readRowSettings(context.cluster, context.control.faults.unavailable).catch(() => null);
-    if (found !== null) settings.push({ fromMs, found });
+    if (found !== null) settings.push({ plannedMs, fromMs, found });
   };
   const onBegin = () => {
     beganMs = context.nowMs();
-    actions = execute(context, step, signal, { onChange, onFailure: () => failure.abort() });
+    actions = execute(context, step, signal, { beganMs, onChange, onFailure: () => failure.abort() });
     // The caller awaits this promise only after the load, so a failure before that must not count as unhandled.
     actions.catch(() => undefined);
   };
@@ -69,6 +70,7 @@ export async function runTimedLoad(
     phase: 'load',
     writes: totalWrites(load),
     durationMs: durationOf(load),
+    limit: requestLimitOf(context, step),
     rate: openRateOf(load),
     connections: connectionsOf(load, COST_MS + quantileKth([...up.values()], Math.min(quorum, up.size), 0.95)),
     inFlight: load.executor === 'ramping-vus' ? load : null,
@@ -93,6 +95,13 @@ export async function runTimedLoad(
   return { ...outcome, beganMs, settings, actions };
 }
 
+interface Timing {
+  /** When the load began, on the clock of the run. */
+  readonly beganMs: Ms;
+  readonly onChange: (plannedMs: Ms) => Promise<void>;
+  readonly onFailure: () => void;
+}
+
 /**
  * Carries out each action at its time, whether or not the one before has taken effect; only what is done to the
  * same node comes one after the other: it can lead only once it runs again. Returns when all have ended.
@@ -101,20 +110,19 @@ async function execute(
   context: StepContext,
   { during, isSplit }: MeasureStep,
   signal: AbortSignal,
-  { onChange, onFailure }: { readonly onChange: () => Promise<void>; readonly onFailure: () => void },
+  { beganMs, onChange, onFailure }: Timing,
 ): Promise<void> {
-  const originMs = performance.now();
   const busy = new Map<string, Promise<unknown>>();
   const endings = await Promise.allSettled(
     during.map(async ({ atMs, action }) => {
-      await sleep(Math.max(0, originMs + atMs - performance.now()), signal);
+      await sleep(Math.max(0, beganMs + atMs - context.nowMs()), signal);
       if (signal.aborted) return;
       const nodes = 'nodes' in action ? idsOf(context.cluster, action.nodes) : [];
       const before = nodes.map((id) => busy.get(id));
       const done = Promise.allSettled(before).then(async () => {
         if (signal.aborted) return;
-        await perform(context, action);
-        if (isSplit && changesSettings(action)) await onChange();
+        await perform(context, action, beganMs + atMs);
+        if (isSplit && changesSettings(action)) await onChange(atMs);
       });
       for (const id of nodes) busy.set(id, done);
       await done.catch((error: unknown) => {

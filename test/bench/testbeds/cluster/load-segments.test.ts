@@ -9,7 +9,7 @@ const trace = samples.map(({ version }) => ({ version: version as string, need: 
 const load = { samples, trace, elapsedMs: 240 };
 
 test('each write belongs to the settings that were in force when it was due, and counts from the beginning of its part', () => {
-  const parts = segmentsOf('a', [{ fromMs: 100, found: 'b' }], load);
+  const parts = segmentsOf('a', [{ plannedMs: 80, fromMs: 100, found: 'b' }], load);
   const texts = parts.map((part) => {
     const times = part.samples.map(({ index, intendedMs, startMs, endMs }) => `${index} at ${intendedMs}/${startMs}-${endMs}`);
     return `${part.found} ${part.fromMs}-${part.toMs}: ${times.join(', ')}; ${part.trace.map(({ version }) => version)}`;
@@ -20,7 +20,16 @@ test('each write belongs to the settings that were in force when it was due, and
   ]);
 });
 
+test('changes of the same planned time begin one part, and a change at 0 ms replaces the first settings', () => {
+  const changes = [
+    { plannedMs: 0, fromMs: 3, found: 'b' },
+    { plannedMs: 80, fromMs: 85, found: 'c' },
+    { plannedMs: 80, fromMs: 95, found: 'd' },
+  ];
+  expect(segmentsOf('a', changes, load).map(({ found, fromMs }) => `${found} ${fromMs}`)).toEqual(['b 0', 'd 95']);
+});
+
 test('a load is not split if nothing changed before its last write', () => {
   expect(segmentsOf('a', [], load)).toEqual([]);
-  expect(segmentsOf('a', [{ fromMs: 191, found: 'b' }], load)).toEqual([]);
+  expect(segmentsOf('a', [{ plannedMs: 180, fromMs: 191, found: 'b' }], load)).toEqual([]);
 });

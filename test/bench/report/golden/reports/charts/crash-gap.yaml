@@ -1,6 +1,6 @@
 alt: "Longest time without a successful write, by write quorum. quorum 1: 900 ms; quorum 3: more than 2.70 s."
 title:
-  text: Writes went on within 900 ms at quorum 1
+  text: Longest time without a successful write
   subtitle:
     - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
 width: 600

@@ -1,8 +1,8 @@
-alt: "longest time without a successful write, ms by write quorum. calm: 36.8 ms at 1, 102 ms at 3; crash: 900 ms at 1, more than 2.70 s at 3."
+alt: "Mean latency of a write by write quorum. calm: 84.7 ms at 1, 217 ms at 3; crash: 84.7 ms at 1, 217 ms at 3."
 title:
-  text: How long no write succeeded
+  text: Mean latency of a write by write quorum
   subtitle:
-    - "△ longer: the load ended first"
+    - 5 followers, store sqlite, delay 0-400 ms
 width: 600
 height: 320
 encoding:
@@ -27,19 +27,19 @@ encoding:
     scale:
       domain:
         - 0
-        - 3000
+        - 250
       nice: false
     axis:
-      title: "longest time without a successful write, ms (△ longer: the load ended first)"
+      title: mean latency of a write, ms
       tickCount: 5
       labels: true
 layer:
   - data:
       values:
         - x: 1
-          ms: 36.7519
+          ms: 84.7323
         - x: 3
-          ms: 102.36
+          ms: 217.422
     mark:
       type: line
       color: "#0072B2"
@@ -47,9 +47,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 36.7519
+          ms: 84.7323
         - x: 3
-          ms: 102.36
+          ms: 217.422
     mark:
       type: point
       filled: true
@@ -59,10 +59,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 900
+          ms: 84.7323
         - x: 3
-          ms: 2700
-          isOpen: true
+          ms: 217.422
     mark:
       type: line
       color: "#E69F00"
@@ -70,10 +69,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 900
+          ms: 84.7323
         - x: 3
-          ms: 2700
-          isOpen: true
+          ms: 217.422
     mark:
       type: point
       filled: true
@@ -83,23 +81,10 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 2700
-          isOpen: true
-    mark:
-      type: point
-      shape: triangle-up
-      fill: white
-      stroke: "#E69F00"
-      strokeWidth: 2.5
-      opacity: 1
-      size: 150
-  - data:
-      values:
-        - x: 3
-          ms: 102.36
+          ms: 211.563
     mark:
       type: text
-      text: calm 102 ms
+      text: "calm: 217 ms"
       align: left
       baseline: middle
       dx: 12
@@ -108,10 +93,10 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 2700
+          ms: 223.281
     mark:
       type: text
-      text: crash >2.70 s
+      text: "crash: 217 ms"
       align: left
       baseline: middle
       dx: 12

@@ -1,0 +1,39 @@
+/** What happened during one load of a scenario. timeline.ts derives it. Times count from the beginning of the load. */
+import { z } from 'zod';
+
+const count = z.int().min(0);
+
+/** The time between two actions or changes of leader. A request belongs to the phase in which it was due. */
+const phase = z.object({
+  from_ms: z.number(),
+  /** The simultaneous marks that begin it; none for the first phase. */
+  events: z.array(z.object({ kind: z.string(), text: z.string() })),
+  /** The write quorum, the leader, and the killed or paused nodes, once these events had taken effect. */
+  quorum: count,
+  leader: z.string(),
+  down: z.array(z.string()),
+  writes: count,
+  failed: count,
+  /** Of the successful writes; null without any. */
+  mean_ms: z.number().nullable(),
+  p95_ms: z.number().nullable(),
+  reads: count,
+  reads_failed: count,
+});
+
+/** A time in which writes were due, and none succeeded. */
+const outage = z.object({
+  from_ms: z.number(),
+  ms: z.number(),
+  /** The indexes of the phases with which it began, and in which it ended. `ended_in` is null if it lasted until the end of the load. */
+  began_in: count,
+  ended_in: count.nullable(),
+});
+
+export const timelineSchema = z.object({
+  /** The name of the row or, for a load with several rows, of the step. */
+  load: z.string(),
+  phases: z.array(phase),
+  /** At most one for each phase: the longest that began with it. */
+  outages: z.array(outage),
+});

@@ -1,0 +1,149 @@
+/**
+ * Derives the phases and the outages of each load from its requests, the actions and the changes of leader. It uses only what a run
+ * folder has, so runs of older versions get them too. It records what followed what, and no cause.
+ */
+import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import type { Ms } from '../../lib/units.ts';
+import { latencyOf, type Sample } from '../../store/client/sample.ts';
+import { summarise } from '../stats/statistics.ts';
+import { loadsOf, type MeasuredLoad } from './loads.ts';
+import type { Mark, Outage, Phase, RunResult, Timeline } from './result-schema.ts';
+import { gapsOf } from './write-outage.ts';
+
+type Samples = ReadonlyMap<string, readonly Sample[]>;
+
+/** Events that begin within this time of each other are simultaneous. */
+const SIMULTANEOUS_MS: Ms = 25;
+/** A request that is due at the same time as an action belongs to its phase, however the two times were rounded. */
+const ROUNDING_MS: Ms = 0.001;
+/** A wait without a failed write is an outage only from this length on, and only from twice the usual latency. */
+const MIN_STALL_MS: Ms = 500;
+/** Older versions recorded only when an action had taken effect, which is up to this long after the last success. */
+const RECORDING_DELAY_MS: Ms = 250;
+
+/** The beginning of a phase. Its times count from the beginning of the load. */
+interface Boundary {
+  readonly marks: readonly Mark[];
+  readonly fromMs: Ms;
+  /** When all its marks had taken effect. */
+  readonly effectMs: Ms;
+}
+
+/** Returns a scenario with its timelines. Stored ones are kept, because the requests may be gone. */
+export function addTimelines(result: RunResult, samples: Samples): RunResult {
+  if (result.kind !== 'run' || result.timelines !== undefined) return result;
+  return { ...result, timelines: loadsOf(result).flatMap((load) => timelineOf(load, result.marks, samples) ?? []) };
+}
+
+/** Returns the faults that had taken effect at this time of the run, and were not yet undone. */
+export function faultsAt(marks: readonly Mark[], atMs: Ms): Mark[] {
+  return marks.filter(({ at_ms: fromMs, until_ms: untilMs }) => fromMs <= atMs && untilMs !== null && untilMs > atMs);
+}
+
+/** Returns the nodes that these faults have killed or paused, in the order of their numbers. */
+export function downNodes(faults: readonly Mark[]): string[] {
+  // Runs of other versions may have other kinds.
+  const ids = faults.flatMap(({ kind, nodes }) => (TRAITS[kind as MarkKind]?.isSilent ? nodes : []));
+  return [...new Set(ids)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+}
+
+/** Returns null if nothing happened during the load, or if its requests are missing. */
+function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples): Timeline | null {
+  const [first] = load.rows;
+  const originMs = first.began_ms;
+  const boundaries = boundariesOf(marks, originMs, load.rows.at(-1)?.ended_ms ?? originMs);
+  const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => measuredFrom(samples.get(row) ?? [], beganMs - originMs));
+  if (boundaries.length === 1 || requests.length === 0) return null;
+  const byPhase = Map.groupBy(requests, ({ intendedMs }) => phaseAt(boundaries, intendedMs));
+  const phases = boundaries.map(({ marks: own, fromMs }, index): Phase => {
+    const past = boundaries.slice(0, index + 1);
+    const events = past.flatMap((each) => each.marks);
+    const effectMs = Math.max(originMs, ...events.map(({ at_ms: atMs }) => atMs));
+    const elected = events.filter(({ kind }) => kind === 'promote' || kind === 'takeover').toSorted((a, b) => a.at_ms - b.at_ms);
+    return {
+      from_ms: fromMs,
+      events: [...new Map(own.map(eventOf).map((event) => [event.text, event])).values()],
+      quorum: events.findLast(({ quorum }) => quorum !== undefined)?.quorum ?? load.rows[0].quorum,
+      leader: elected.at(-1)?.nodes[0] ?? first.leaders?.[0] ?? load.sweep.cluster.leader,
+      down: downNodes(faultsAt(marks, effectMs).filter((mark) => beginningOf(mark) < originMs || events.includes(mark))),
+      ...countsOf(byPhase.get(index) ?? []),
+    };
+  });
+  const writes = requests.filter(({ op }) => op === 'put');
+  return { load: load.name, phases, outages: outagesOf(writes, boundaries) };
+}
+
+/** The text of a quorum's mark also has the previous quorum, which differs between the rows of a sweep. */
+function eventOf({ kind, text, quorum }: Mark): Phase['events'][number] {
+  return { kind, text: quorum === undefined ? text : `quorum ${quorum}` };
+}
+
+function measuredFrom(samples: readonly Sample[], offsetMs: Ms): Sample[] {
+  const own = samples.filter(({ phase }) => phase === 'load');
+  return offsetMs === 0 ? own : own.map((each) => ({ ...each, intendedMs: each.intendedMs + offsetMs, endMs: each.endMs + offsetMs }));
+}
+
+function beginningOf({ began_ms: beganMs, at_ms: atMs }: Mark): Ms {
+  return beganMs ?? atMs;
+}
+
+/** The first boundary is the beginning of the load. */
+function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary[] {
+  const during = marks.filter((mark) => beginningOf(mark) >= originMs && beginningOf(mark) <= endMs);
+  const groups: [Mark, ...Mark[]][] = [];
+  for (const mark of during.toSorted((a, b) => beginningOf(a) - beginningOf(b))) {
+    const last = groups.at(-1);
+    if (last !== undefined && beginningOf(mark) - beginningOf(last[0]) <= SIMULTANEOUS_MS) last.push(mark);
+    else groups.push([mark]);
+  }
+  const later = groups.map((group) => ({
+    marks: group,
+    fromMs: Number((beginningOf(group[0]) - originMs).toFixed(3)),
+    effectMs: Math.max(...group.map(({ at_ms: atMs }) => atMs)) - originMs,
+  }));
+  return [{ marks: [], fromMs: 0, effectMs: 0 }, ...later];
+}
+
+function phaseAt(boundaries: readonly Boundary[], atMs: Ms): number {
+  return boundaries.findLastIndex(({ fromMs }, index) => index === 0 || fromMs <= atMs + ROUNDING_MS);
+}
+
+function countsOf(requests: readonly Sample[]): Pick<Phase, 'writes' | 'failed' | 'mean_ms' | 'p95_ms' | 'reads' | 'reads_failed'> {
+  const { put: writes = [], get: reads = [] } = Object.groupBy(requests, ({ op }) => op);
+  const latency = summarise(writes.filter(({ ok }) => ok).map(latencyOf));
+  return {
+    writes: writes.length,
+    failed: writes.length - (latency?.n ?? 0),
+    mean_ms: latency?.mean ?? null,
+    p95_ms: latency?.p95 ?? null,
+    reads: reads.length,
+    reads_failed: reads.filter(({ ok }) => !ok).length,
+  };
+}
+
+/**
+ * Every two successes have a gap between them. A gap is an outage if a write was due and failed within it, or if it is long and an
+ * event falls into it, as when writes wait for a paused node.
+ */
+function outagesOf(writes: readonly Sample[], boundaries: readonly Boundary[]): Outage[] {
+  const undisturbed = writes.filter(({ ok, endMs }) => ok && phaseAt(boundaries, endMs) === 0);
+  const usualMs = undisturbed.reduce((most, write) => Math.max(most, latencyOf(write)), 0);
+  const failures = writes.filter(({ ok }) => !ok).sort((a, b) => a.endMs - b.endMs);
+  const longest = new Map<number, Outage>();
+  let next = 0;
+  for (const { at_ms: fromMs, ms, is_over: isOver } of gapsOf(writes)) {
+    const toMs = isOver ? fromMs + ms : Number.POSITIVE_INFINITY;
+    let hasFailure = false;
+    for (; next < failures.length && (failures[next] as Sample).endMs <= toMs; next++)
+      hasFailure ||= !isOver || (failures[next] as Sample).intendedMs >= fromMs;
+    const isStall = ms >= Math.max(MIN_STALL_MS, 2 * usualMs) && phaseAt(boundaries, fromMs) < phaseAt(boundaries, toMs);
+    if (ms <= usualMs || !(hasFailure || isStall)) continue;
+    // The last success can precede an action by up to one latency.
+    const latestMs = Math.min(toMs, fromMs + usualMs + RECORDING_DELAY_MS);
+    const following = boundaries.findIndex((each, index) => index > 0 && each.effectMs >= fromMs && each.fromMs <= latestMs);
+    const beganIn = following === -1 ? phaseAt(boundaries, fromMs) : following;
+    const outage = { from_ms: fromMs, ms, began_in: beganIn, ended_in: isOver ? phaseAt(boundaries, toMs) : null };
+    if (ms > (longest.get(beganIn)?.ms ?? 0)) longest.set(beganIn, outage);
+  }
+  return [...longest.values()].sort((a, b) => a.from_ms - b.from_ms);
+}

@@ -1,0 +1,96 @@
+/** Records the actions and faults of a run with their times. */
+import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import type { Pair } from '../../cluster/spec/runtime-settings.ts';
+import { formatDistribution } from '../../lib/distribution.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { Mark } from '../analysis/result-schema.ts';
+
+const PARTITION_KINDS: readonly MarkKind[] = ['partition', 'one-way'];
+
+/** An action on nodes, and the links that it cut or healed. */
+interface MarkedAction {
+  readonly kind: MarkKind;
+  readonly text: string;
+  readonly nodes: readonly string[];
+  readonly pairs?: readonly Pair[];
+  /** Absent for a failover, which is no action of the run. */
+  readonly action?: Action;
+  readonly beganMs?: Ms;
+}
+
+/** What a report needs to know of an action besides its kind and its nodes. */
+type Operands = Pick<Mark, 'groups' | 'by' | 'is_forced' | 'quorum' | 'began_ms'>;
+
+function operandsOf(action: Action | undefined): Operands {
+  if (action?.kind === 'quorum') return { quorum: action.quorum };
+  if (action?.kind === 'partition') return { groups: action.groups };
+  if (action?.kind === 'promote' && action.isForced) return { is_forced: true };
+  return action?.kind === 'slow-disk' ? { by: formatDistribution(action.by) } : {};
+}
+
+interface Fault {
+  readonly kind: MarkKind;
+  readonly text: string;
+  readonly operands: Operands;
+  readonly node: string;
+  readonly atMs: Ms;
+  /** The nodes from which a partition still separates this one; empty for other faults. */
+  readonly separatedFrom: Set<string>;
+  untilMs: Ms | null;
+}
+
+/** A fault lasts until an action undoes it at the same node, and a partition until the node has all its links back. */
+export class Marks {
+  readonly #faults: Fault[] = [];
+  readonly #instantMarks: Mark[] = [];
+
+  /** Records when an action took effect. */
+  add(action: MarkedAction, atMs: Ms): void {
+    const { kind, text, nodes, pairs = [] } = action;
+    const operands = { ...operandsOf(action.action), ...(action.beganMs !== undefined && { began_ms: action.beganMs }) };
+    for (const fault of this.#faults) if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
+    // An action that nothing undoes, such as a promotion, marks an instant and not a period.
+    if (TRAITS[kind].endedBy.length === 0) {
+      this.#instantMarks.push({ kind, text, nodes: [...nodes], ...operands, at_ms: atMs, until_ms: null });
+      return;
+    }
+    for (const node of nodes) {
+      // A node that is down cannot go down again, but a partition can be extended by another one.
+      const isDuplicate =
+        !PARTITION_KINDS.includes(kind) &&
+        this.#faults.some((fault) => fault.node === node && fault.kind === kind && fault.untilMs === null);
+      if (!isDuplicate) this.#faults.push({ kind, text, operands, node, atMs, separatedFrom: peersIn(node, pairs), untilMs: null });
+    }
+  }
+
+  /** Ends all faults, because the cluster was removed. */
+  endAll(atMs: Ms): void {
+    for (const fault of this.#faults) fault.untilMs ??= atMs;
+  }
+
+  /**
+   * Returns all marks in the order in which they began. Faults that still last end at `nowMs`. Nodes whose faults began and ended
+   * together share a mark.
+   */
+  list(nowMs: Ms): Mark[] {
+    const merged = new Map<string, Mark>();
+    for (const { kind, text, operands, node, atMs, untilMs } of this.#faults) {
+      const key = `${kind} ${text} ${atMs} ${untilMs}`;
+      const nodes = [...(merged.get(key)?.nodes ?? []), node];
+      merged.set(key, { kind, text, nodes, ...operands, at_ms: atMs, until_ms: untilMs ?? nowMs });
+    }
+    return [...merged.values(), ...this.#instantMarks].sort((a, b) => a.at_ms - b.at_ms);
+  }
+}
+
+/** Applies an action to a fault, and returns whether the fault has ended by it. */
+function applyRecovery(fault: Fault, { kind, nodes, pairs = [] }: MarkedAction): boolean {
+  if (!TRAITS[fault.kind].endedBy.includes(kind)) return false;
+  if (!PARTITION_KINDS.includes(fault.kind)) return nodes.includes(fault.node);
+  for (const partner of peersIn(fault.node, pairs)) fault.separatedFrom.delete(partner);
+  return fault.separatedFrom.size === 0;
+}
+
+function peersIn(node: string, pairs: readonly Pair[]): Set<string> {
+  return new Set(pairs.filter((pair) => pair.includes(node)).map(([a, b]) => (a === node ? b : a)));
+}

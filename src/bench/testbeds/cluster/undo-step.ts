@@ -1,0 +1,35 @@
+/** Undoes the actions of a row, so that the next row of the sweep begins in the same condition. The data stay. */
+import { describeAction } from '../../../cluster/model/action.ts';
+import { type Condition, FAULT_STAGES, LEADER_STAGES, REPAIR_STAGES, type Stage } from '../../plan/condition.ts';
+import { readWhenInSync } from './row-parity.ts';
+import { perform, type StepContext } from './step-context.ts';
+
+/** A node that has diverged from its primary counts as down, because it also needs a restart. */
+export function conditionOf({ cluster, control: { settings, faults } }: StepContext): Condition {
+  const unavailable = [...faults.unableToFollow].map((id) => [id, faults.isPaused(id) ? 'paused' : 'down'] as const);
+  return { settings: settings.current, leader: cluster.leader.id, unavailable: new Map(unavailable) };
+}
+
+/** Returns the actions that were needed, for people. Throws the error of an action that fails. */
+export async function runUndoStep(context: StepContext, wanted: Condition): Promise<string> {
+  const { control, signal } = context;
+  const performed: string[] = [];
+  const run = async (stages: readonly Stage[]): Promise<void> => {
+    for (const stage of stages) {
+      for (const action of stage(conditionOf(context), wanted)) {
+        signal.throwIfAborted();
+        context.progress({ phase: 'acting', text: describeAction(action) });
+        await perform(context, action);
+        performed.push(describeAction(action));
+      }
+    }
+  };
+  await run(REPAIR_STAGES);
+  await control.leadership.ensureLeader();
+  await control.settings.sendToLeader();
+  await run(LEADER_STAGES);
+  context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
+  await readWhenInSync(context, new Map([...wanted.settings.links].map(([id, { delay }]) => [id, delay])));
+  await run(FAULT_STAGES);
+  return performed.join('; ') || 'nothing was left to undo';
+}

@@ -1,0 +1,112 @@
+alt: "Stale reads 0 ms after the acknowledgement, by write quorum. measured: 79 % at quorum 1, 38 % at quorum 3."
+title:
+  text: Stale reads 0 ms after the acknowledgement, by write quorum
+  subtitle:
+    - 5 followers, delay 0-400 ms
+    - "shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes"
+width: 600
+height: 320
+encoding:
+  x:
+    field: x
+    type: quantitative
+    scale:
+      domain:
+        - 0.7
+        - 3.3
+      nice: false
+      zero: false
+    axis:
+      values:
+        - 1
+        - 3
+      format: d
+      title: "write quorum k: followers that must hold a write before it is acknowledged"
+  y:
+    field: ms
+    type: quantitative
+    scale:
+      domain:
+        - 0
+        - 1
+      nice: false
+    axis:
+      title: share of reads that missed the write
+      format: ~%
+      tickCount: 5
+layer:
+  - data:
+      values:
+        - x: 1
+          ms: 0.710523
+          high: 0.854716
+        - x: 3
+          ms: 0.301245
+          high: 0.472659
+    mark:
+      type: rule
+      color: "#0072B2"
+      strokeWidth: 10
+      opacity: 0.28
+    encoding:
+      y2:
+        field: high
+  - data:
+      values:
+        - x: 1
+          ms: 0.791667
+        - x: 3
+          ms: 0.383333
+    mark:
+      type: line
+      color: "#D55E00"
+      strokeWidth: 1.75
+      strokeDash:
+        - 5
+        - 4
+  - data:
+      values:
+        - x: 1
+          ms: 0.791667
+        - x: 3
+          ms: 0.383333
+    mark:
+      type: line
+      color: "#0072B2"
+      strokeWidth: 2.5
+  - data:
+      values:
+        - x: 1
+          ms: 0.791667
+        - x: 3
+          ms: 0.383333
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      color: "#0072B2"
+      size: 64
+  - data:
+      values:
+        - x: 3
+          ms: 0.359896
+    mark:
+      type: text
+      text: "model: 38 %"
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#D55E00"
+      fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          ms: 0.406771
+    mark:
+      type: text
+      text: "measured: 38 %"
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#0072B2"
+      fontWeight: bold

@@ -1,0 +1,75 @@
+/**
+ * What the report of a scenario says about loads with actions. In the body of `run`, a row of a sweep is a line of characters, one for
+ * each write of an open loop with ten writes per second: `.` succeeds after 10 ms, `x` fails after 10 ms, and `w` waits for the next `.`.
+ * The indented lines below it are its events, each with its time in ms.
+ */
+import { z } from 'zod';
+import type { Mark, QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
+import { addTimelines } from '../../../src/bench/analysis/timeline.ts';
+import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
+import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
+import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
+import type { Sample } from '../../../src/store/client/sample.ts';
+import { command, flag } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { numbers } from '../../support/datadriven/values.ts';
+import { makeRun, quorumSweep } from './run-fixture.ts';
+
+const ROW_MS = 100_000;
+
+function samplesOf(writes: string, template: Sample): Sample[] {
+  return [...writes].map((sign, index) => {
+    const endMs = 100 * (sign === 'w' ? writes.indexOf('.', index) : index) + 10;
+    const outcome = sign === 'x' ? { ok: false, error: 'unreachable', version: null } : {};
+    return { ...template, index, intendedMs: 100 * index, startMs: 100 * index, endMs, ...outcome };
+  });
+}
+
+/** An action takes 150 ms. `isOld` leaves out when it began, as older versions did. */
+function markOf(line: string, beganMs: number, isOld: boolean): Mark {
+  const [time, ...words] = line.trim().split(' ');
+  const [kind = '', operand = ''] = words;
+  const atMs = beganMs + Number(time);
+  if (operand === 'took') return { kind: 'takeover', text: words.join(' '), nodes: [kind], at_ms: atMs, until_ms: null };
+  const operands = { ...(kind === 'quorum' && { quorum: Number(operand) }), ...(words.includes('force') && { is_forced: true }) };
+  const times = { at_ms: atMs + 150, until_ms: ['kill', 'pause'].includes(kind) ? beganMs + ROW_MS - 1 : null };
+  return { kind, text: words.join(' '), nodes: operand.split(','), ...operands, ...times, ...(isOld ? {} : { began_ms: atMs }) };
+}
+
+const run = command({
+  options: { lost: numbers.default([]), old: flag, expect: z.string().optional() },
+  body: 'required',
+  run: ({ lost, old, expect, body }) => {
+    const rows = body.split(/\n(?=\S)/).map((text) => text.split('\n'));
+    const made = makeRun({ sweeps: [quorumSweep({ name: 'load', values: rows.map((_, i) => `${i + 1}`), followers: 3, delay: '0-20' })] });
+    const sweep = made.result.sweeps[0]!;
+    const samples = new Map(sweep.results.map(({ row }, i) => [row, samplesOf(rows[i]![0]!, made.samples[0]!)]));
+    const marks = rows.flatMap(([, ...events], i) => events.map((line) => markOf(line, i * ROW_MS, old)));
+    const results = sweep.results.map((row, i): QuorumResult => {
+      const own = samples.get(row.row)!;
+      const fails = own.filter(({ ok }) => !ok).length;
+      const leaders = ['n1', ...rows[i]!.flatMap((line) => /n\d(?= took)|(?<=promote )n\d/.exec(line) ?? [])];
+      const counts = { requests: own.length, fails, successes: own.length - fails, errors: fails === 0 ? {} : { unreachable: fails } };
+      const caveats = fails === 0 ? [] : [{ code: 'failed_writes' } as const];
+      const times = { began_ms: i * ROW_MS, ended_ms: i * ROW_MS + own.at(-1)!.endMs, avg_latency_ms: 10 };
+      return { ...row, ...counts, ...times, caveats, reasons: caveats.map(String), verdict: 'ok', leaders, lost: lost[i] ?? 0 };
+    });
+    const expectations = expect === undefined ? [] : results.map(({ row }) => ({ step: row, threshold: expect, got: 1, is_met: true }));
+    const { timelines: _, ...recorded } = { ...made.result, sweeps: [{ ...sweep, results }], marks, expectations, parity: [], steps: [] };
+    const conclusion = conclude(recorded, { isInterrupted: false, error: null }, { failures: true, inconclusive: false });
+    const result: RunResult = addTimelines({ ...recorded, ...conclusion }, samples);
+    const document = documentOf({ ...made.input, result, ...rawInput(result, samples) });
+    const blocks = mainBlocks(document);
+    const [table] = blocks.flatMap((block) => (block.kind === 'table' ? [markdownTable({ ...block.table, notes: [] }, true)] : []));
+    const advice = blocks.flatMap((block) =>
+      block.kind === 'list' && block.title === undefined ? block.lines.map(({ text }) => text) : [],
+    );
+    const { headline, verdict } = document;
+    const sentences = `${headline.text} ${headline.reason}`.trim().split(/(?<=\.) (?=[A-Z\d])/);
+    return [table, ...sentences, ...advice, verdict?.text ?? 'ok', `chart: ${chartsOf(document)[0]?.name}`].join('\n');
+  },
+});
+
+goldenTests(import.meta, () => ({ commands: { run } }));
