@@ -1,0 +1,242 @@
+/** Holds each cell of a scenario's tables against the raw data and the file. It shares no code with kvctl. */
+import {
+  type Event,
+  endOf,
+  failuresIn,
+  meanOf,
+  percentileOf,
+  provenLosses,
+  type RawLoad,
+  type RawRun,
+  type Silence,
+  silencesOf,
+  throughputOf,
+  type Write,
+} from './raw-run.ts';
+
+type Row = Readonly<Record<string, string>>;
+/** A number is compared as far as it is printed, and NaN is `-`. A function accepts a cell. */
+type Cells = Readonly<Record<string, string | number | ((cell: string) => boolean)>>;
+
+export interface PrintedTable {
+  readonly title: string;
+  readonly rows: readonly Row[];
+}
+
+/** Returns the tables of `-o md`, or of the beginning of summary.md. */
+export function tablesOf(markdown: string): PrintedTable[] {
+  return markdown.split(/^## /m).flatMap((section) => {
+    const cellsOf = (line: string): string[] => line.slice(2, -2).replaceAll('\\', '').split(' | ');
+    const [headings = [], , ...rows] = (/(?:^\|.*\n)+/m.exec(section)?.[0] ?? '').trim().split('\n').map(cellsOf);
+    const title = section.slice(0, section.indexOf('\n'));
+    return rows.length === 0
+      ? []
+      : [{ title, rows: rows.map((cells) => Object.fromEntries(headings.map((heading, i) => [heading, cells[i] ?? '']))) }];
+  });
+}
+
+/** Returns whether a text like `2.31 s`, `>40.0 ms` or `18?` is this number, in ms if it is a time. */
+export function isFigure(text: string, value: number): boolean {
+  const [, digits, decimals = '', unit] = /^>?(\d+(?:\.(\d+))?)(?: (m?s))?[*?]*$/.exec(text) ?? [];
+  const scale = unit === 's' ? 1000 : 1;
+  return Number.isNaN(value) ? text === '-' : Math.abs(Number(digits) * scale - value) <= 0.501 * scale * 10 ** -decimals.length + 0.001;
+}
+
+export interface RawPhase {
+  readonly events: readonly Event[];
+  readonly fromMs: number;
+  readonly writes: readonly Write[];
+}
+
+/** Actions of the same planned time begin one phase, and so does a failover within 25 ms of them. */
+export function phasesOf(load: RawLoad): RawPhase[] {
+  const starts: { events: Event[]; fromMs: number }[] = [{ events: [], fromMs: 0 }];
+  for (const event of load.events.filter(({ beganMs }) => beganMs <= endOf(load))) {
+    const last = starts.at(-1) as (typeof starts)[number];
+    if (starts.length > 1 && event.beganMs - last.fromMs <= 25) last.events.push(event);
+    else starts.push({ events: [event], fromMs: event.beganMs });
+  }
+  return starts.map((phase, index) => ({
+    ...phase,
+    writes: load.writes.filter(
+      ({ intendedMs: ms }) => (index === 0 || ms + 0.001 >= phase.fromMs) && ms + 0.001 < (starts[index + 1]?.fromMs ?? Infinity),
+    ),
+  }));
+}
+
+/** Returns the indexes of the phases that a cell like `kill n3 + quorum 1` can name. */
+function phaseNamed(load: RawLoad, cell: string): number[] {
+  const textsOf = ({ events }: RawPhase): string => `${[...new Set(events.map(({ text }) => text))].sort()}` || 'start';
+  return phasesOf(load).flatMap((phase, index) => (textsOf(phase) === `${cell.split(' + ').sort()}` ? [index] : []));
+}
+
+/**
+ * Returns true if the silence began with this phase: writes succeeded until its events, and either none failed long before them or
+ * the silence began before the next events had taken effect.
+ */
+export function beganWith(load: RawLoad, { fromMs, toMs }: Silence, index: number): boolean {
+  const [phase, next] = phasesOf(load).slice(index);
+  const slowestMs = percentileOf(phasesOf(load)[0]?.writes ?? [], 100) || 0;
+  const isInTime = phase !== undefined && phase.fromMs <= Math.min(toMs, fromMs + slowestMs + 250);
+  return isInTime && fromMs <= Math.max(...(next?.events.map(({ doneMs }) => doneMs) ?? [Infinity]));
+}
+
+export function endedIn(load: RawLoad, { toMs }: Silence): number {
+  return phasesOf(load).findLastIndex(({ fromMs }) => fromMs <= toMs);
+}
+
+function silenceOf(load: RawLoad, cell: string): Silence | undefined {
+  return silencesOf(load).find(({ fromMs, toMs, isOpen }) => isOpen === cell.startsWith('>') && isFigure(cell, toMs - fromMs));
+}
+
+/** The longest silence must be reported if many writes failed in it. */
+function mustReport(load: RawLoad): Silence | undefined {
+  const [longest] = silencesOf(load).sort((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
+  const failed = load.writes.filter(
+    ({ ok, intendedMs, endMs }) => !ok && intendedMs >= (longest?.fromMs ?? 0) && endMs <= (longest?.toMs ?? 0),
+  );
+  const slowestMs = percentileOf(phasesOf(load)[0]?.writes ?? [], 100) || 0;
+  return phasesOf(load).length > 1 && failed.length > 3 && longest !== undefined && longest.toMs - longest.fromMs > slowestMs
+    ? longest
+    : undefined;
+}
+
+function labelsOf({ step, quorum, delay, concurrency, down }: RawLoad): Cells {
+  return {
+    load: step,
+    quorum,
+    'delay ms': delay,
+    concurrency: concurrency ?? Number.NaN,
+    faults: down.length === 0 ? 'none' : `${down} down`,
+  };
+}
+
+/** Returns the load that the labels of a row name, if they name only one of these. */
+function loadOf(row: Row, candidates: readonly RawLoad[]): RawLoad | undefined {
+  const named = candidates.filter((load) =>
+    Object.entries(labelsOf(load)).every(([heading, value]) => !(heading in row) || isCell(row[heading], value)),
+  );
+  return named.length === 1 ? named[0] : undefined;
+}
+
+function isCell(cell: string | undefined, wanted: Cells[string] | undefined): boolean {
+  if (cell === undefined || wanted === undefined) return false;
+  if (typeof wanted === 'function') return wanted(cell);
+  return typeof wanted === 'number' ? isFigure(cell, wanted) : cell === wanted;
+}
+
+function latencyCells(load: RawLoad, { followers }: RawRun): Cells {
+  const { writes, quorum, down, concurrency } = load;
+  return {
+    ...labelsOf(load),
+    failed: failuresIn(writes),
+    mean: meanOf(writes),
+    median: percentileOf(writes, 50),
+    p95: percentileOf(writes, 95),
+    p99: percentileOf(writes, 99),
+    // An open loop does not count the wait for the last responses.
+    'writes/s': concurrency === undefined ? (cell) => Number(cell) >= throughputOf(load) - 0.1 && Number(cell) <= 20.5 : throughputOf(load),
+    ...(load.events.length === 0 && { copies: Number.isNaN(meanOf(writes)) ? '-' : quorum + 1 }),
+    'followers that may be down': Math.max(0, followers - down.length - quorum),
+    'took over': load.events.flatMap(({ kind, nodes }) => (kind === 'promote' || kind === 'takeover' ? nodes : [])).join(' ') || '-',
+    lost: (cell) => cell === '-' || cell === '0',
+  };
+}
+
+function phaseCells(load: RawLoad, index: number, row: Row): Cells {
+  const phases = phasesOf(load);
+  const { fromMs = Number.NaN, writes = [] } = phases[index] ?? {};
+  const past = phases.slice(0, index + 1).flatMap(({ events }) => events);
+  const down = new Set(load.down);
+  for (const { kind, nodes } of past)
+    for (const node of nodes) {
+      if (kind === 'kill' || kind === 'pause') down.add(node);
+      if (kind === 'restart' || kind === 'resume') down.delete(node);
+    }
+  const quorum = Number(past.findLast(({ kind }) => kind === 'quorum')?.text.split(' ')[1] ?? load.quorum);
+  const isOutage = (cell: string): boolean => {
+    const silence = silenceOf(load, cell);
+    return cell === '-' || (silence !== undefined && beganWith(load, silence, index));
+  };
+  return {
+    ...labelsOf(load),
+    'from s': fromMs / 1000,
+    after: (cell) => phaseNamed(load, cell).includes(index),
+    ['quorum in force' in row ? 'quorum in force' : 'quorum']: quorum,
+    leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',
+    down: [...down].sort().join(' ') || '-',
+    writes: writes.length,
+    failed: failuresIn(writes),
+    outage: isOutage,
+    'mean ms': meanOf(writes),
+    'p95 ms': percentileOf(writes, 95),
+  };
+}
+
+function outageCells(load: RawLoad, isFirst: boolean, row: Row): Cells {
+  const silence = silenceOf(load, row['outage'] ?? '');
+  const began = phaseNamed(load, row['began after'] ?? '').find((index) => silence !== undefined && beganWith(load, silence, index));
+  const isEndShown = silence !== undefined && !silence.isOpen && endedIn(load, silence) > (began ?? 0);
+  const totals = { writes: load.writes.length, failed: failuresIn(load.writes), 'mean ms': meanOf(load.writes) };
+  return {
+    ...labelsOf(load),
+    ...(isFirst ? totals : { writes: '', failed: '', 'mean ms': '' }),
+    lost: (cell) => (isFirst ? Number(cell === '-' ? 0 : cell) >= provenLosses(load) : cell === ''),
+    outage: (cell) => cell === '-' || silence !== undefined,
+    'began after': (cell) => (silence === undefined ? cell === '-' : began !== undefined),
+    'ended after': (cell) => (isEndShown ? phaseNamed(load, cell).includes(endedIn(load, silence)) : cell === '-'),
+  };
+}
+
+function staleCells({ staleReads }: RawRun, quorum: number): Cells {
+  const reads = staleReads.filter(({ row, isStale }) => row === `stale-reads quorum=${quorum}` && isStale !== null);
+  const stale = reads.filter(({ isStale }) => isStale).length;
+  return { quorum, reads: reads.length, stale, 'share %': (100 * stale) / reads.length, 'model %': (cell) => Number(cell) <= 100 };
+}
+
+/** Also checks that no load, phase, long outage or quorum of stale reads is missing. The parity tables have their own test. */
+export function checkTables(run: RawRun, tables: readonly PrintedTable[]): string[] {
+  const problems: string[] = [];
+  const shown = new Set<RawLoad>();
+  const outages = new Set<string>();
+  for (const { title, rows } of tables.filter((table) => /^(Latency in ms|Phases|Outages|Stale reads:)/.test(table.title))) {
+    const hasPhases = (load: RawLoad): boolean => phasesOf(load).length > 1;
+    const isOfSweeps = (load: RawLoad): boolean => load.name !== load.step;
+    const hasOutageTable = tables.some((table) => table.title.startsWith('Outages'));
+    const candidates = run.loads.filter((load) => {
+      if (!title.startsWith('Latency')) return run.loads.some((other) => other.step === load.step && hasPhases(other));
+      return isOfSweeps(load) ? !hasOutageTable || load.during.length === 0 : !hasPhases(load);
+    });
+    const lines = new Map<RawLoad, number>();
+    for (const [index, row] of rows.entries()) {
+      const load =
+        candidates.length === 1
+          ? candidates[0]
+          : (loadOf(row, candidates) ?? loadOf({ ...row, quorum: `${candidates[0]?.quorum}` }, candidates));
+      const line = load === undefined ? 0 : (lines.get(load) ?? 0);
+      const cellsOf = (): Cells => {
+        if (title.startsWith('Stale')) return staleCells(run, run.staleQuorums[index] ?? Number.NaN);
+        if (load === undefined) return {};
+        shown.add(load);
+        lines.set(load, line + 1);
+        if (row['outage'] !== undefined) outages.add(`${load.name} ${silenceOf(load, row['outage'])?.fromMs}`);
+        if (title.startsWith('Phases')) return phaseCells(load, line, row);
+        return title.startsWith('Outages') ? outageCells(load, line === 0, row) : latencyCells(load, run);
+      };
+      const cells = cellsOf();
+      const wrong = Object.keys(row).filter((heading) => !isCell(row[heading], cells[heading]));
+      if (wrong.length > 0)
+        problems.push(`${title}: ${wrong.map((heading) => `${heading} (${cells[heading]})`)} of ${JSON.stringify(row)}`);
+    }
+    for (const [load, count] of title.startsWith('Phases') ? lines : [])
+      if (count !== phasesOf(load).length) problems.push(`${title} has ${count} phases of ${load.name}`);
+    if (title.startsWith('Stale') && rows.length !== run.staleQuorums.length) problems.push(`${title} has ${rows.length} rows`);
+  }
+  for (const load of run.loads) {
+    const longest = mustReport(load);
+    if (!shown.has(load)) problems.push(`no table has ${load.name}`);
+    if (longest !== undefined && !outages.has(`${load.name} ${longest.fromMs}`))
+      problems.push(`no table has the longest outage of ${load.name}`);
+  }
+  return problems;
+}

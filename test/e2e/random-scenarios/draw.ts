@@ -1,0 +1,159 @@
+/** Draws a random scenario, and says which loads its file describes. It shares no code with kvctl. */
+import fc from 'fast-check';
+
+export type TimedEntry = { readonly at: string } & Readonly<Record<string, unknown>>;
+
+/** One load as the file describes it. */
+export interface WrittenLoad {
+  readonly name: string;
+  readonly step: string;
+  /** The name of its table: the step, and the values of all swept parameters but the last. */
+  readonly sweep: string;
+  readonly quorum: number;
+  readonly delay: string;
+  /** Undefined for an open loop. */
+  readonly concurrency: number | undefined;
+  /** The nodes that earlier steps have killed. */
+  readonly down: readonly string[];
+  readonly during: readonly TimedEntry[];
+}
+
+export interface DrawnScenario {
+  readonly file: object;
+  readonly followers: number;
+  readonly loads: readonly WrittenLoad[];
+  readonly staleQuorums: readonly number[];
+  /** The steps whose failed writes the file expects. */
+  readonly expected: readonly string[];
+}
+
+const DELAYS = ['0-40', '60-120', '150-200'];
+
+/** What happens during the last step. `fails` is true if some writes fail in every row. */
+interface Story {
+  readonly during: readonly TimedEntry[];
+  readonly cluster?: { readonly followers?: number; readonly failover?: string; readonly delay?: string };
+  readonly duration?: string;
+  readonly fails?: true;
+}
+
+export function drawScenario(seed: number): DrawnScenario {
+  const numbers = fc.sample(fc.nat(9_999), { seed: Math.imul(seed, 0x9e3779b1), numRuns: 100, unbiased: true });
+  const pick = <T>(...choices: readonly T[]): T => choices[(numbers.pop() as number) % choices.length] as T;
+  const story = pick(followerStory, followerStory, leaderStory, leaderStory, noStory)(pick);
+  const cluster = { followers: 3, delay: pick(...DELAYS), ...story.cluster };
+  const steps: object[] = [];
+  const loads: WrittenLoad[] = [];
+  const state = { quorum: 3, delay: cluster.delay, down: [] as string[] };
+
+  const addStep = (
+    name: string,
+    sweep: Readonly<Record<string, readonly (string | number)[]>>,
+    { during, duration = '2s' }: Story,
+  ): void => {
+    const isTimed = during.length > 0;
+    const load = isTimed
+      ? { duration, keys: 500, ...pick<object>({ rate: 20 }, { rate: 20 }, { concurrency: 2 }) }
+      : { writes: 12, concurrency: 4 };
+    const parameters = Object.entries(sweep);
+    if (!('quorum' in sweep)) {
+      state.quorum = pick(1, 2);
+      steps.push({ quorum: state.quorum });
+    }
+    steps.push({ name, ...(parameters.length > 0 && { sweep }), load, ...(isTimed && { during }) });
+    const rows = parameters.reduce<(readonly [string, string | number])[][]>(
+      (known, [parameter, values]) => known.flatMap((row) => values.map((value) => [...row, [parameter, value] as const])),
+      [[]],
+    );
+    for (const row of rows) {
+      const words = [name, ...row.map((pair) => pair.join('='))];
+      const { concurrency = (load as { concurrency?: number }).concurrency, ...settings } = Object.fromEntries(row);
+      Object.assign(state, settings);
+      const table = words.slice(0, Math.max(1, row.length)).join(' ');
+      loads.push({ ...state, name: words.join(' '), step: name, sweep: table, concurrency: concurrency as number | undefined, during });
+    }
+  };
+
+  const plainSweeps = [{ quorum: [1, 2, 3] }, { delay: DELAYS.slice(0, 2), quorum: [1, 3] }, { quorum: [1, 2], concurrency: [1, 6] }, {}];
+  const isPlain = story.during.length === 0;
+  if (story.cluster === undefined && (isPlain || pick(true, false, false))) addStep('first', pick(...plainSweeps), noStory());
+  if (isPlain && pick(true, false)) {
+    steps.push({ quorum: 1 }, { kill: 'n4' });
+    state.down = ['n4'];
+  }
+  const staleQuorums = story.cluster === undefined && state.down.length === 0 && pick(true, false, false, false) ? [1, 2, 3] : [];
+  if (staleQuorums.length > 0) steps.push({ 'stale-reads': { writes: 12, quorum: '1-3' } });
+  const sweeps = [
+    {},
+    { quorum: [1, 2] },
+    { quorum: [2, 1] },
+    ...(story.cluster === undefined ? [{ quorum: [1, 3] }, { delay: DELAYS.slice(0, 2) }] : []),
+  ];
+  addStep('last', pick(...(isPlain ? plainSweeps : sweeps)), story);
+  const expected = story.fails && pick(true, false) ? ['last'] : [];
+  const expect = Object.fromEntries(expected.map((name) => [name, ['failed>0']]));
+  return { file: { name: `random-${seed}`, seed, cluster, steps, expect }, followers: cluster.followers, loads, staleQuorums, expected };
+}
+
+type Pick = <T>(...choices: readonly T[]) => T;
+
+function noStory(): Story {
+  return { during: [] };
+}
+
+/** Two faults or settings, sometimes at the same time, and sometimes the end of the first one. */
+function followerStory(pick: Pick): Story {
+  const faultOf = (node: string): readonly [begin: object, end: object] =>
+    pick<readonly [object, object]>(
+      [{ kill: node }, { restart: node }],
+      [{ kill: node }, { quorum: 1 }],
+      [{ pause: node }, { resume: node }],
+      [{ partition: node }, { heal: 'all' }],
+      [{ 'slow-disk': { nodes: node, by: '30ms' } }, { 'mend-disk': node }],
+    );
+  const [begin, end] = pick<readonly [object, object]>(faultOf('n4'), faultOf('n4'), [{ network: { delay: '300-400' } }, { quorum: 1 }]);
+  const second = pick<object>(faultOf('n3')[0], { network: { delay: '220-260' } }, { kill: 'n3' });
+  const ending = pick(true, false) ? [{ at: '1500ms', ...end }] : [];
+  return { during: [{ at: '500ms', ...begin }, { at: pick('500ms', '1s', '1s'), ...second }, ...ending] };
+}
+
+function leaderStory(pick: Pick): Story {
+  const at = '600ms';
+  return pick<Story>(
+    {
+      during: [
+        { at, kill: 'leader' },
+        { at: '1s', promote: 'n2' },
+      ],
+      duration: '2500ms',
+      cluster: {},
+      fails: true,
+    },
+    { during: [{ at, kill: 'leader' }], cluster: {}, fails: true },
+    {
+      during: [
+        { at, pause: 'n1' },
+        { at: '1600ms', resume: 'n1' },
+      ],
+      cluster: {},
+    },
+    {
+      during: [
+        { at, kill: ['n1', 'n2'] },
+        { at: '1s', promote: { node: 'n3', force: true } },
+      ],
+      duration: '3s',
+      cluster: { followers: 4, delay: '400,n2=10' },
+      fails: true,
+    },
+    {
+      during: [
+        { at, kill: 'leader' },
+        { at: '6s', restart: 'all' },
+      ],
+      duration: '7s',
+      cluster: { failover: '2s' },
+      fails: true,
+    },
+  );
+}

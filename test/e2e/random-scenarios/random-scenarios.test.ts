@@ -1,0 +1,76 @@
+/**
+ * Runs random scenarios on real clusters. The other files of this directory recompute what the output and the CSV files say, from the
+ * raw data and the scenario file. KVCTL_ROUNDS=100 runs more seeds.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { homeOfTest } from '../home-per-test.ts';
+import { checkExperiment, checkRequestsCsv, checkSummaryCsv } from './check-run.ts';
+import { checkSentences } from './check-sentences.ts';
+import { checkTables, type PrintedTable, tablesOf } from './check-tables.ts';
+import { drawScenario } from './draw.ts';
+import { failuresIn, type RawRun, readRawRun } from './raw-run.ts';
+
+const ROUNDS = Number(process.env['KVCTL_ROUNDS'] ?? 0);
+/** Among these are a sweep of two parameters, changes of the network, failed writes, and a forced promotion in a sweep. */
+const USUAL_SEEDS = [13, 16, 92];
+const SEEDS = ROUNDS === 0 ? USUAL_SEEDS : Array.from({ length: ROUNDS }, (_, index) => index + 1);
+
+/** The terminal may leave out columns, but no row, and it shows no other cell than the Markdown. */
+function checkTerminal(stdout: string, tables: readonly PrintedTable[]): string[] {
+  return tables.flatMap(({ title, rows }) => {
+    const lines = stdout.split(`${title}\n`)[1]?.split('\n\n')[0]?.split('\n') ?? [];
+    const isRow = (line: string, row: object): boolean =>
+      line
+        .trim()
+        .split(/ {2,}/)
+        .every((cell) => Object.values(row).includes(cell));
+    const missing = rows.filter((row) => !lines.some((line) => line !== '' && isRow(line, row)));
+    return missing.map((row) => `the terminal lacks ${JSON.stringify(row)} of "${title}"`);
+  });
+}
+
+/** Exit code 5 is also that of a busy machine, so the output must give the reason. */
+function checkVerdict({ loads, expected }: RawRun, exitCode: number | null, stdout: string): string[] {
+  const unexpected = loads.filter(({ step, writes }) => !expected.includes(step) && failuresIn(writes) > 0.01 * writes.length);
+  const advice = /^ {2}expect: \{ (.*) \}$/m.exec(stdout)?.[1] ?? '';
+  const isAdvised = ({ name, sweep }: (typeof loads)[number]): boolean =>
+    [name, sweep].some((each) => `, ${advice}`.includes(`, ${each}: [failed>0]`));
+  const isOnlyExpected = loads.every(({ step }) => expected.includes(step));
+  return [
+    ...unexpected.filter((load) => exitCode !== 5 || !isAdvised(load)).map(({ name }) => `no advice to expect the failures of ${name}`),
+    ...loads
+      .filter((load) => isAdvised(load) && (failuresIn(load.writes) === 0 || expected.includes(load.step)))
+      .map(({ name }) => `wrong advice for ${name}`),
+    ...(isOnlyExpected && exitCode !== 0 ? [`expected failures gave exit code ${exitCode}`] : []),
+  ];
+}
+
+test.for(SEEDS)('random scenario %d runs as written, and its report agrees with the raw data', { timeout: 300_000 }, async (seed) => {
+  const home = homeOfTest();
+  const scenario = drawScenario(seed);
+  const [file, folder] = [join(home.path, 'random.yaml'), join(home.path, 'run')];
+  writeFileSync(file, stringify(scenario.file));
+  const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--out', folder]);
+  const account = `${stringify(scenario.file, { collectionStyle: 'flow' })}\n${stderr}\n${stdout}`;
+  expect([0, 5], account).toContain(exitCode);
+  const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
+  const run = readRawRun(folder, scenario);
+  const markdown = read('summary.md');
+  const tables = tablesOf(markdown.split(/^## (?:Parity: keys that were|The run over time)/m)[0] ?? '');
+  const phases = tablesOf(markdown.slice(markdown.search(/^## Phases of each load|$(?![\s\S])/m)).replace(/^### /gm, '## ')).slice(0, 1);
+  const conclusion = markdown.slice(2, markdown.indexOf('\nScenario ')).replaceAll('\\', '').replace(/\n+/g, ' ').trim();
+  const problems = [
+    ...checkExperiment(run),
+    ...checkSummaryCsv(run, read('summary.csv')),
+    ...checkRequestsCsv(run, read('requests.csv')),
+    ...checkSentences(run, conclusion),
+    ...checkTables(run, [...tables, ...phases]),
+    ...checkTerminal(stdout, tables),
+    ...checkVerdict(run, exitCode, stdout),
+  ];
+  expect(problems, account).toEqual([]);
+  expect(stdout.replaceAll('\n', ' ')).toContain(conclusion);
+});

@@ -1,0 +1,134 @@
+/** Reads the raw data of a run, and computes the figures of its loads. Of summary.json it uses only recorded times. It shares no code with kvctl. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { DrawnScenario, WrittenLoad } from './draw.ts';
+
+export interface Write {
+  readonly row: string;
+  readonly ok: boolean;
+  readonly error: string | null;
+  readonly version: string | null;
+  readonly acks: number | null;
+  readonly floorMs: number | null;
+  /** Since the load began. */
+  readonly intendedMs: number;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** An action or a failover. Its times count from the beginning of the load. */
+export interface Event {
+  readonly kind: string;
+  readonly text: string;
+  readonly nodes: readonly string[];
+  readonly beganMs: number;
+  readonly doneMs: number;
+}
+
+export interface RawLoad extends WrittenLoad {
+  readonly beganMs: number;
+  readonly writes: readonly Write[];
+  /** All events of its step, also those after the last response. */
+  readonly events: readonly Event[];
+  /** The quorum and the delays with which the last leader replicated each write, by version. */
+  readonly traced: ReadonlyMap<string, { readonly need: number; readonly followers: Record<string, { readonly delayMs: number }> }>;
+}
+
+export interface RawRun extends Omit<DrawnScenario, 'loads'> {
+  readonly loads: readonly RawLoad[];
+  readonly staleReads: readonly { readonly row: string; readonly isStale: boolean | null }[];
+}
+
+interface Recorded {
+  readonly marks: readonly { kind: string; text: string; nodes: string[]; at_ms: number; began_ms?: number }[];
+  readonly steps: readonly { step: string; ended_ms: number }[];
+  readonly sweeps: readonly { results: readonly { row: string; began_ms: number }[] }[];
+}
+
+export function readRawRun(folder: string, scenario: DrawnScenario): RawRun {
+  const linesOf = <Line>(file: string): Line[] => {
+    const text = existsSync(join(folder, file)) ? readFileSync(join(folder, file), 'utf8') : '';
+    return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Line]));
+  };
+  const { marks, steps, sweeps }: Recorded = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
+  const beginnings = new Map(sweeps.flatMap(({ results }) => results.map(({ row, began_ms: ms }) => [row, ms] as const)));
+  const [samples, trace] = [
+    linesOf<Write>('samples.ndjson'),
+    linesOf<{ row: string; version: string; need: number; followers: never }>('trace.ndjson'),
+  ];
+  const loads = scenario.loads.map((load): RawLoad => {
+    const isOwn = ({ row }: { readonly row: string }): boolean => row.replace(/ from=.*/, '') === load.name;
+    const beganMs = beginnings.get(load.name) ?? beginnings.get(`${load.name} from=0s`) ?? Number.NaN;
+    const endedMs = steps.find(({ step }) => step === load.name)?.ended_ms ?? Number.NaN;
+    const writes = samples.filter(isOwn).map((write) => {
+      const shift = (beginnings.get(write.row) ?? Number.NaN) - beganMs;
+      return { ...write, intendedMs: write.intendedMs + shift, startMs: write.startMs + shift, endMs: write.endMs + shift };
+    });
+    const events = marks
+      .filter(({ at_ms: at }) => at >= beganMs && at <= endedMs)
+      .map(({ kind, text, nodes, at_ms: at, began_ms: began = at }) => ({
+        kind,
+        text: text.replace(/\d+ → |, as before/, ''),
+        nodes,
+        beganMs: began - beganMs,
+        doneMs: at - beganMs,
+      }));
+    events.sort((a, b) => a.beganMs - b.beganMs);
+    return { ...load, beganMs, writes, events, traced: new Map(trace.filter(isOwn).map((write) => [write.version, write])) };
+  });
+  return { ...scenario, loads, staleReads: linesOf('stale-reads.ndjson') };
+}
+
+export function failuresIn(writes: readonly Write[]): number {
+  return writes.filter(({ ok }) => !ok).length;
+}
+
+function latenciesOf(writes: readonly Write[]): number[] {
+  return writes.flatMap(({ ok, endMs, intendedMs }) => (ok ? [endMs - intendedMs] : [])).sort((a, b) => a - b);
+}
+
+/** NaN without a successful write. */
+export function meanOf(writes: readonly Write[]): number {
+  const latencies = latenciesOf(writes);
+  return latencies.reduce((sum, ms) => sum + ms, 0) / latencies.length;
+}
+
+export function percentileOf(writes: readonly Write[], p: number): number {
+  const latencies = latenciesOf(writes);
+  return latencies[Math.ceil((p * latencies.length) / 100) - 1] ?? Number.NaN;
+}
+
+export function endOf({ writes }: RawLoad): number {
+  return writes.reduce((last, { endMs }) => Math.max(last, endMs), 0);
+}
+
+export function throughputOf(load: RawLoad): number {
+  return (1000 * (load.writes.length - failuresIn(load.writes))) / endOf(load);
+}
+
+/** Counts the acknowledged writes whose numbers a later leader has used again, so that it cannot have had them. */
+export function provenLosses({ writes }: RawLoad): number {
+  const versions = writes.flatMap(({ ok, version }) =>
+    ok && version !== null ? [version.split('.').map(Number) as [number, number]] : [],
+  );
+  return versions.filter(([epoch, seq]) => versions.some(([later, other]) => later > epoch && other <= seq)).length;
+}
+
+export interface Silence {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly isOpen: boolean;
+}
+
+/** Returns each time between two successes, from the moment at which a write was wanted. */
+export function silencesOf(load: RawLoad): Silence[] {
+  const successes = load.writes.flatMap(({ ok, endMs }) => (ok ? [endMs] : [])).sort((a, b) => a - b);
+  return [0, ...successes].flatMap((afterMs, index) => {
+    const wantedMs = load.writes.reduce(
+      (first, { endMs, intendedMs }) => (endMs > afterMs ? Math.min(first, intendedMs) : first),
+      Infinity,
+    );
+    const toMs = successes[index];
+    return wantedMs === Infinity ? [] : [{ fromMs: Math.max(afterMs, wantedMs), toMs: toMs ?? endOf(load), isOpen: toMs === undefined }];
+  });
+}
