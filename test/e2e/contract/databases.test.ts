@@ -1,4 +1,4 @@
-/** The safety contract of docs/engines.md, in states that only a database has. The cases of a database share a cluster with two replicas. */
+/** The safety contract of docs/engine-limits.md, in states that only a database has. The cases of a database share a cluster with two replicas. */
 
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
