@@ -44,7 +44,7 @@ export interface Experiment {
   /** The plan in words, one line per fact. */
   readonly description: readonly string[];
   /** Opens what the plan runs on; by default a temporary cluster. */
-  readonly openTestbed?: (plan: ExperimentPlan, options: OpenOptions) => Promise<Testbed>;
+  readonly openTestbed?: ((plan: ExperimentPlan, options: OpenOptions) => Promise<Testbed>) | undefined;
   /** How long nodes may take to be ready, in ms. */
   readonly waitTimeout?: number | undefined;
   /** The directory for the run; by default a new one below `runs/`. */

@@ -18,6 +18,7 @@ const POSIX_ONLY: Readonly<Record<string, readonly RegExp[]>> = {
   'pause needs WSL 2': [
     /^cli\/scenario.*(?:a run shows its marks|a paused)/,
     /^cli\/experiment.*chaos tells/,
+    /^cluster\/admin\/settings-lease.*suspended/,
     /^cluster\/faults\/injector/,
     /^io\/host\/posix.*a stopped process/,
   ],

@@ -79,9 +79,9 @@ async function planRun(context: Context, options: BenchOptions): Promise<Pick<Cl
   if (engines.length > 1) return { plan: planEngineComparison(context, options) };
   if (sizes.length > 1) return { plan: planSizeComparison(context, options) };
   const load = loadOf(options);
-  const { cluster, seed, delay, ...opener } = await chooseCluster(context, firstCluster(options), options.dryRun);
+  const { cluster, seed, delay, openTestbed } = await chooseCluster(context, firstCluster(options), options.dryRun);
   const plan = orUsage(planExperiment({ cluster, seed, delay, quorums: quorumsFor(cluster, options), load }));
-  return { plan, ...opener };
+  return { plan, openTestbed };
 }
 
 /** Returns the quorums to measure; null for the default of the planner. */

@@ -1,5 +1,7 @@
 /** `kvctl bench --restore`: restores the quorum and the delays of a cluster after a run was killed. */
 import { restoreAfterKilled } from '../../bench/testbeds/cluster/open-cluster.ts';
+import { benchmarkOf, describeSuspended } from '../../cluster/admin/backup-store.ts';
+import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { clusterOf } from '../target.ts';
@@ -9,10 +11,19 @@ export const RESTORE_MODE: BenchMode<null> = { selectedBy: '--restore', options:
 
 async function restoreSettings(context: Context): Promise<number> {
   const { out } = context;
-  const failures = await restoreAfterKilled(await clusterOf(context));
+  const cluster = await clusterOf(context);
+  const failures = await restoreAfterKilled(cluster);
   for (const failure of failures ?? []) out.warn(failure);
-  const text = failures === null ? 'nothing to restore: no run on this cluster was killed' : 'restored the quorum and the delays';
+  const text = failures === null ? whyNothingIsRestored(cluster) : 'restored the quorum and the delays';
   if (failures?.length) return EXIT.error;
   out.result({ table: () => text, json: { restored: failures !== null } });
   return EXIT.ok;
+}
+
+function whyNothingIsRestored(cluster: Cluster): string {
+  const benchmark = benchmarkOf(cluster);
+  if (benchmark === null) return 'nothing to restore: no run on this cluster was killed';
+  const finding = `nothing was restored, because a benchmark (pid ${benchmark.pid}) still uses this cluster`;
+  if (!benchmark.isSuspended) return `${finding}: it restores the settings when it ends`;
+  return `${finding}\n${describeSuspended(benchmark)} and repeat this command`;
 }

@@ -1,6 +1,6 @@
 /** Reports a benchmark that has replaced the settings, for commands that show or change them. */
 
-import { benchmarkPid } from '../../cluster/admin/backup-store.ts';
+import { benchmarkOf, describeSuspended } from '../../cluster/admin/backup-store.ts';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import type { Context } from '../context.ts';
@@ -11,6 +11,8 @@ export async function warnOfKilledRun({ out }: Context, cluster: Cluster): Promi
 }
 
 export function noteRunningBenchmark({ out }: Context, cluster: Cluster): void {
-  const pid = benchmarkPid(cluster);
-  if (pid !== null) out.note(`a benchmark (pid ${pid}) sets its own values for now; your last ones apply when it ends`);
+  const benchmark = benchmarkOf(cluster);
+  if (benchmark === null) return;
+  out.note(`a benchmark (pid ${benchmark.pid}) sets its own values for now; your last ones apply when it ends`);
+  if (benchmark.isSuspended) out.note(describeSuspended(benchmark));
 }

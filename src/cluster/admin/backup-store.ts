@@ -56,10 +56,22 @@ export async function updateBackup(cluster: Cluster, change: (backup: SettingsBa
   if (backup !== null) await writeBackup(cluster, { ...backup, ...change(backup) });
 }
 
-/** Returns the pid of the benchmark that uses the cluster; null if none does. */
-export function benchmarkPid(cluster: Cluster): number | null {
+export interface Benchmark {
+  readonly pid: number;
+  /** True after Ctrl-Z. */
+  readonly isSuspended: boolean;
+}
+
+/** Returns the benchmark that uses the cluster; null if none does. */
+export function benchmarkOf(cluster: Cluster): Benchmark | null {
   const backup = readBackup(cluster);
-  return backup !== null && sameProcess(backup) !== null ? backup.pid : null;
+  const found = backup === null ? null : sameProcess(backup);
+  return found === null ? null : { pid: found.pid, isSuspended: found.isPaused };
+}
+
+/** Returns what the user can do about a suspended benchmark. A suspended process handles no other signal than SIGKILL. */
+export function describeSuspended({ pid }: Benchmark): string {
+  return `pid ${pid} is suspended: continue it with \`fg\` in its terminal, or end it with \`kill -9 ${pid}\``;
 }
 
 export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {

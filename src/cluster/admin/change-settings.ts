@@ -22,7 +22,7 @@ import { specDelays } from '../spec/spec.ts';
 import { type ClusterState, type NodeAddress, type SettingsBackup, withLeader } from '../state/cluster-state.ts';
 import { idsIn } from '../state/observe.ts';
 import { loadState } from '../state/state-file.ts';
-import { benchmarkPid, updateBackup, withLockForChange } from './backup-store.ts';
+import { benchmarkOf, updateBackup, withLockForChange } from './backup-store.ts';
 import { changeState } from './change-state.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
@@ -96,7 +96,7 @@ export async function promote(
   // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
   if (!isDatabase(cluster.spec.store)) {
     await withLockForChange(cluster, async () => {
-      if (benchmarkPid(cluster) === null) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
+      if (benchmarkOf(cluster) === null) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
     });
   }
   return { response, warning: warningOf('the new leader could not be recorded', failure) };

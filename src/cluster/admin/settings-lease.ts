@@ -14,7 +14,7 @@ import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
 import { type EncodedLink, encodeLinks } from '../spec/runtime-settings.ts';
 import type { NodeAddress, SettingsBackup } from '../state/cluster-state.ts';
-import { benchmarkPid, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
+import { type Benchmark, benchmarkOf, describeSuspended, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
 import { sendToFollowers, setMeasuredQuorum, settingsInForce } from './change-settings.ts';
 import { backupOfKilledRun } from './settings-backup.ts';
 
@@ -32,23 +32,34 @@ const POLL_MS: Ms = 100;
 /** If all followers are paused, none of them reports its link to the leader. */
 const RESPONSE_TIMEOUT_MS: Ms = 5_000;
 
-/** Returns true if it had to wait. There is no timeout, because a benchmark may run for hours. */
+/**
+ * Returns true if it had to wait. There is no timeout, because a benchmark may run for hours.
+ * @param onWait called at the beginning, and whenever the other benchmark is found suspended
+ */
 export async function waitForOtherBenchmark(cluster: Cluster, signal: AbortSignal, onWait: (text: string) => void): Promise<boolean> {
-  const pid = otherBenchmarkPid(cluster);
-  if (pid === null) return false;
+  const pid = otherBenchmark(cluster)?.pid;
+  if (pid === undefined) return false;
   onWait(`waiting for another benchmark of this cluster (pid ${pid})`);
-  await until(() => otherBenchmarkPid(cluster) !== pid, { withinMs: Number.POSITIVE_INFINITY, everyMs: POLL_MS, signal });
+  let wasSuspended = false;
+  const hasEnded = (): boolean => {
+    const other = otherBenchmark(cluster);
+    if (other?.pid !== pid) return true;
+    if (other.isSuspended && !wasSuspended) onWait(describeSuspended(other));
+    wasSuspended = other.isSuspended;
+    return false;
+  };
+  await until(hasEnded, { withinMs: Number.POSITIVE_INFINITY, everyMs: POLL_MS, signal });
   return true;
 }
 
-function otherBenchmarkPid(cluster: Cluster): number | null {
-  const pid = benchmarkPid(cluster);
-  return pid === process.pid ? null : pid;
+function otherBenchmark(cluster: Cluster): Benchmark | null {
+  const benchmark = benchmarkOf(cluster);
+  return benchmark?.pid === process.pid ? null : benchmark;
 }
 
 export class SettingsLease {
   /** The network as the benchmark has set it; null if that is unknown, and all of it is to be restored. */
-  network: NetworkResponse | null = null;
+  #network: NetworkResponse | null = null;
   readonly #cluster: Cluster;
   readonly #atLeader: AtLeader;
   /** Used only if the backup could not be stored. */
@@ -63,7 +74,7 @@ export class SettingsLease {
   /** Returns null if another benchmark has the lease. A backup that was not restored stays, because it has the user's settings. */
   static acquire(cluster: Cluster, atLeader: AtLeader): Promise<SettingsLease | null> {
     return withSettingsLock(cluster, async () => {
-      if (otherBenchmarkPid(cluster) !== null) return null;
+      if (otherBenchmark(cluster) !== null) return null;
       const found = await atLeader(readSettings);
       const backup = { ...found, ...readBackup(cluster), ...thisProcess(), leader: found.leader, network_changes: undefined };
       await writeBackup(cluster, backup);
@@ -93,12 +104,22 @@ export class SettingsLease {
 
   /** False if only this process has the backup, for example on a full disk. */
   get isStored(): boolean {
-    return benchmarkPid(this.#cluster) === process.pid;
+    return benchmarkOf(this.#cluster)?.pid === process.pid;
   }
 
   /** Returns the arguments of `kvctl quorum` since the last `setQuorum`. */
   get quorumsTypedSince(): readonly number[] {
     return this.backup.typed_quorums?.slice(this.#typedBefore) ?? [];
+  }
+
+  /** Records the network that the benchmark has set, so that a change by another client can be detected. */
+  recordNetwork(network: NetworkResponse): void {
+    this.#network = network;
+  }
+
+  /** Returns true if another client has changed delays or losses since `recordNetwork`. */
+  isNetworkChanged(current: NetworkResponse): boolean {
+    return this.backup.network_changes !== undefined || !haveSameLinks(this.#network ?? current, current);
   }
 
   /** Returns the previous quorum. If another client has set that one, it goes into the backup. */
@@ -166,16 +187,15 @@ export class SettingsLease {
     const current = await client.network(leader.url);
     // A new leader may have other links without any change by a client.
     const isSameLeader = leader.id === backup.leader;
-    const own = (isSameLeader ? this.network : null) ?? current;
+    const own = (isSameLeader ? this.#network : null) ?? current;
     const links = Object.entries(backup.links).map(([id, link]) => [id, usersLink(link, own.nodes[id], current.nodes[id])] as const);
     const seed = current.seed === own.seed ? backup.seed : current.seed;
     const requestFor = (node: string): NetworkRequest => ({ seed, nodes: Object.fromEntries(links.filter(([id]) => id !== node)) });
     await client.setNetwork(leader.url, requestFor(leader.id));
-    // A follower has the links of the benchmark if it has led, or if `kvctl network` has passed them on.
-    const wasTyped = backup.network_changes !== undefined;
-    if (wasTyped || !isSameLeader) await sendToFollowers(cluster, leader, requestFor);
-    const isChanged = wasTyped || !haveSameLinks(own, current);
-    return isChanged && this.network !== null ? ['another client changed delays during the run, so they stay'] : [];
+    // A follower has the links of the benchmark if it has led meanwhile, or if `kvctl network` has passed them on.
+    await sendToFollowers(cluster, leader, requestFor);
+    const isChanged = backup.network_changes !== undefined || !haveSameLinks(own, current);
+    return isChanged && this.#network !== null ? ['another client changed delays during the run, so they stay'] : [];
   }
 }
 
@@ -186,7 +206,7 @@ function usersLink(saved: EncodedLink, own: EncodedLink | undefined, current: En
 }
 
 /** Compares the delays and losses of the followers that both responses have. */
-export function haveSameLinks(a: NetworkResponse, b: NetworkResponse): boolean {
+function haveSameLinks(a: NetworkResponse, b: NetworkResponse): boolean {
   return Object.entries(a.nodes).every(([id, link]) => {
     const other = b.nodes[id] ?? link;
     return other.delay === link.delay && other.loss === link.loss;

@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openRunningCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
 import { discover } from '../../../src/cluster/inspect/cluster-ref.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
+import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { writeStateOfServers } from '../../cli/cluster-state.ts';
 import { runHere } from '../../cli/here.ts';
 import { finished, Home, MEASURED } from '../../cli/kvctl.ts';
@@ -29,7 +30,7 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
     const cluster = way === 'a state file' ? loadState('default') : await discover({ url, token: TOKEN, nodeUrls: new Map() });
     const benchmark = await openRunningCluster(cluster, new AbortController().signal, () => undefined);
     const lease = benchmark.lease!;
-    lease.network = await benchmark.client.setNetwork(url, { nodes: { '*': { delay: '7' } } });
+    lease.recordNetwork(await benchmark.client.setNetwork(url, { nodes: { '*': { delay: '7' } } }));
     await lease.setQuorum(1);
     const env = way === '--leader' ? { KVCTL_LEADER: url, KVCTL_TOKEN: TOKEN } : {};
     const type = async (line: string) => {
@@ -63,6 +64,15 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
   });
 
   if (way === 'both') return;
+  test('a follower that got the delays as an interim leader has the old ones afterwards', async () => {
+    const { benchmark } = await duringBenchmark();
+    const { url } = benchmark.followers[0]!;
+    await benchmark.client.setNetwork(url, { nodes: { '*': { delay: '7' } } });
+    await benchmark.close();
+    const { nodes } = await new KvClient({ token: TOKEN }).network(url);
+    expect(Object.values(nodes).map(({ delay }) => delay)).toEqual(['0', '0', '0']);
+  });
+
   test("a second benchmark waits, and then begins with the user's settings", async () => {
     const { home, benchmark, env, type } = await duringBenchmark();
     const second = home.start('bench --quorums 3 --writes 5 --initial-warmup 0 -o json'.split(' '), { env });
@@ -92,4 +102,33 @@ test('a benchmark that cannot save the settings warns, and restores them', async
   expect(stderr).toContain("could not save the cluster's settings");
   const { stdout } = await runHere(home, ['quorum', '-o', 'json'], { env });
   expect(JSON.parse(stdout)).toMatchObject({ write_quorum: 2 });
+});
+
+test('a benchmark that waits for a suspended one names the remedy, and so does --restore', async () => {
+  using home = new Home();
+  const nodes = await NodesHere.plan({ followers: 1, quorum: 1 });
+  await nodes.startAll();
+  const env = { KVCTL_LEADER: nodes.cluster.leader.url, KVCTL_TOKEN: TOKEN };
+  const first = home.start('bench --quorums 0 --rate 1 --duration 10m --initial-warmup 0'.split(' '), { env });
+  const firstEnded = finished(first);
+  const client = new KvClient({ token: TOKEN });
+  await expect.poll(() => client.status(nodes.cluster.leader.url), { timeout: 60_000 }).toMatchObject({ write_quorum: 0 });
+  const second = home.start('bench --quorums 1 --writes 5 --initial-warmup 0'.split(' '), { env });
+  const secondEnded = finished(second);
+  let said = '';
+  second.stderr?.on('data', (text) => {
+    said += text;
+  });
+  await expect.poll(() => said, { timeout: 60_000 }).toContain('waiting for another benchmark');
+  const pid = Number(/pid (\d+)/.exec(said)?.[1]);
+  process.kill(pid, 'SIGSTOP');
+  try {
+    const remedy = `pid ${pid} is suspended: continue it with \`fg\``;
+    await expect.poll(() => said).toContain(remedy);
+    expect((await runHere(home, ['bench', '--restore'], { env })).stdout).toContain(remedy);
+  } finally {
+    process.kill(pid, 'SIGKILL');
+  }
+  const [{ exitCode, stderr }] = await Promise.all([secondEnded, firstEnded]);
+  expect(MEASURED, stderr).toContain(exitCode);
 });

@@ -1,5 +1,5 @@
 /** Detects what other clients do to a running cluster during a benchmark: their writes, and their changes of its settings. */
-import { haveSameLinks, type SettingsLease } from '../../../cluster/admin/settings-lease.ts';
+import type { SettingsLease } from '../../../cluster/admin/settings-lease.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { LOG_GRACE_MS, waitForLog } from '../../../cluster/parity/log-parity.ts';
 import { traitsOf } from '../../../databases/traits.ts';
@@ -66,7 +66,7 @@ export class OtherClients {
     // The trace of a database lacks the writes of the benchmark.
     const used = trace.length > 0 ? trace.map(({ need }) => need) : this.#lease.quorumsTypedSince;
     const other = [settings.quorum, ...used].find((quorum) => quorum !== planned);
-    this.#isNetworkChanged ||= this.#lease.backup.network_changes !== undefined || !haveSameLinks(this.#lease.network ?? network, network);
+    this.#isNetworkChanged ||= this.#lease.isNetworkChanged(network);
     const caveats: Caveat[] = [];
     if (other !== undefined) caveats.push({ code: 'quorum_changed', from: planned, to: other });
     if (this.#isNetworkChanged || hasOtherDelays(trace, settings)) caveats.push({ code: 'network_changed' });

@@ -64,7 +64,7 @@ export class ClusterTestbed implements Testbed {
       await this.#otherClients?.watchForWriters();
       if (plan.delay !== null) await this.#control.settings.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
       const network = await cluster.client.network(cluster.leader.url);
-      if (lease !== undefined) lease.network = { ...network, seed: plan.seed };
+      lease?.recordNetwork({ ...network, seed: plan.seed });
       recorder.cluster = (await readRowSettings(cluster)).facts;
       const { quorum } = this.#control.settings;
       if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
