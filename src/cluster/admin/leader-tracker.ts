@@ -9,7 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
 import { watchLeader } from '../inspect/leader.ts';
-import { askNodes, findLeaderAmong, unchallengedLeader } from '../inspect/leader-rules.ts';
+import { askNodes, findLeaderAmong, unchallengedLeader, waitForOpenLeader } from '../inspect/leader-rules.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 import { loadState } from '../state/state-file.ts';
 import { ADMIN_TIMEOUT_MS, type ControlledCluster } from './controlled-cluster.ts';
@@ -75,12 +75,10 @@ export class LeaderTracker {
    */
   async refresh(withinMs: Ms = 0): Promise<void> {
     const { cluster, signal, responsiveNodes } = this.#parts;
-    const findOpenLeader = async () => {
-      const { leader } = await findLeaderAmong(responsiveNodes(), { timeoutMs: ADMIN_TIMEOUT_MS, isRemote: cluster.isRemote });
-      return leader?.phase === 'open' ? (cluster.nodes.find(({ id }) => id === leader.node) ?? null) : null;
-    };
-    const leader = await until(findOpenLeader, { withinMs, everyMs: POLL_MS, signal });
-    if (leader !== null && leader.id !== cluster.leader.id) await this.setLeader(leader);
+    const find = () => findLeaderAmong(responsiveNodes(), { timeoutMs: ADMIN_TIMEOUT_MS, isRemote: cluster.isRemote });
+    const { leader } = await waitForOpenLeader(find, { withinMs, everyMs: POLL_MS, signal });
+    const node = cluster.nodes.find(({ id }) => id === leader?.node);
+    if (leader?.phase === 'open' && node !== undefined && node.id !== cluster.leader.id) await this.setLeader(node);
   }
 
   /**

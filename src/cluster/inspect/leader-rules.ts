@@ -7,6 +7,7 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
+import { type PollOptions, pollFor } from '../../io/wait.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 import { majorityOf, promotionOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -44,6 +45,23 @@ const RECENT_CONTACT_MS: Ms = 1_200;
 export async function findLeaderAmong(nodes: readonly NodeAddress[], query: StatusQuery): Promise<Leadership> {
   const answers = await askNodes(nodes, query, (some) => certainLeader(some, query.isRemote) !== null);
   return { leader: leaderOf(answers), answers };
+}
+
+/**
+ * Calls `find` until a leader accepts writes, until `keepsWaiting` rejects a result without one, or until the time is over. Returns the
+ * last result.
+ */
+export async function waitForOpenLeader(
+  find: () => Promise<Leadership>,
+  pollOptions: PollOptions,
+  keepsWaiting: (found: Leadership) => boolean | Promise<boolean> = () => true,
+): Promise<Leadership> {
+  const attempt = async (): Promise<{ readonly found: Leadership; readonly isFinal: boolean }> => {
+    const found = await find();
+    return { found, isFinal: found.leader?.phase === 'open' || !(await keepsWaiting(found)) };
+  };
+  const { found } = await pollFor(attempt, ({ isFinal }) => isFinal, pollOptions);
+  return found;
 }
 
 /** Returns the status of each node that answers, or as soon as they are enough, of those that have. */

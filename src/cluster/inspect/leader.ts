@@ -1,6 +1,6 @@
 /** Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is. */
 
-import { type PollOptions, pollFor, sleep } from '../../io/wait.ts';
+import { type PollOptions, sleep } from '../../io/wait.ts';
 import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -23,7 +23,15 @@ import {
   type RemoteCluster,
   responseTimeoutOf,
 } from './cluster-ref.ts';
-import { certainLeader, explainMissingFailover, findLeaderAmong, type Leadership, newestOf, reportedLeaderOf } from './leader-rules.ts';
+import {
+  certainLeader,
+  explainMissingFailover,
+  findLeaderAmong,
+  type Leadership,
+  newestOf,
+  reportedLeaderOf,
+  waitForOpenLeader,
+} from './leader-rules.ts';
 import { type InspectedNode, inspectNodes } from './node-reports.ts';
 
 /** Timeout of the first request for the status of a local node. Each further request may take as long as all before it. */
@@ -102,29 +110,28 @@ export interface LeaderWait extends PollOptions, LeaderQuery {
 const MIN_ATTEMPT_MS: Ms = 200;
 
 /** Returns when a leader accepts writes, when none can be expected any more, or when the time is over. */
-export async function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leadership> {
-  const deadlineMs = performance.now() + wait.withinMs;
-  const leftMs = () => deadlineMs - performance.now();
+export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leadership> {
+  const startMs = performance.now();
   const timeoutMs = wait.timeoutMs ?? Math.max(wait.withinMs, responseTimeoutOf(cluster));
-  let firstMissMs = Number.POSITIVE_INFINITY;
+  let current = cluster;
+  let attemptBegunMs = startMs;
+  let firstMissMs: Ms | null = null;
   let onWait = wait.onWait;
-  const attempt = async (current: Cluster) => {
-    const begunMs = performance.now();
-    const found = await findLeader(current, { ...wait, timeoutMs: timeoutMs - Math.round(wait.withinMs - leftMs()) });
-    if (found.leader?.phase === 'open') return { found, isFinal: true };
-    firstMissMs = Math.min(firstMissMs, performance.now());
+  const find = (): Promise<Leadership> => {
+    if (firstMissMs !== null) current = wait.reload?.() ?? cluster;
+    attemptBegunMs = performance.now();
+    return findLeader(current, { ...wait, timeoutMs: timeoutMs - Math.round(attemptBegunMs - startMs) });
+  };
+  return waitForOpenLeader(find, wait, async (found) => {
+    firstMissMs ??= performance.now();
     const reported = current.target === 'remote' ? reportedLeaderOf(found.answers) : null;
     // That leader may have just ended. It runs if it has reached a follower after kvctl failed to reach it, and then no failover comes.
-    if (reported !== null) return { found, isFinal: begunMs - reported.silentMs > firstMissMs };
-    if (!(await isLeaderExpected(current, found, wait.during))) return { found, isFinal: true };
+    if (reported !== null) return attemptBegunMs - reported.silentMs <= firstMissMs;
+    if (!(await isLeaderExpected(current, found, wait.during))) return false;
     onWait?.();
     onWait = undefined;
-    return { found, isFinal: false };
-  };
-  const first = await attempt(cluster);
-  if (first.isFinal || leftMs() <= 0) return first.found;
-  const retry = () => attempt(wait.reload?.() ?? cluster);
-  return (await pollFor(retry, ({ isFinal }) => isFinal, { ...wait, withinMs: leftMs() })).found;
+    return true;
+  });
 }
 
 async function isLeaderExpected(cluster: Cluster, { leader, answers }: Leadership, during: LeaderWait['during']): Promise<boolean> {

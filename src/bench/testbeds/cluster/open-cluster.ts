@@ -13,7 +13,7 @@ import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
-import type { Leadership } from '../../../cluster/inspect/leader-rules.ts';
+import { type Leadership, waitForOpenLeader } from '../../../cluster/inspect/leader-rules.ts';
 import { isRunning, recoveryHints } from '../../../cluster/inspect/liveness.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
@@ -24,7 +24,6 @@ import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../../../cluster/state/paths.ts';
 import { readState } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
-import { pollFor } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
@@ -216,8 +215,12 @@ async function readView({ cluster, client, leader }: ClusterWithLeader): Promise
 
 /** Waits for a node that is about to lead. */
 async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): Promise<NodeAddress> {
-  const isSettled = ({ leader }: Leadership): boolean => leader === null || leader.phase === 'open';
-  const found = await pollFor(() => findLeader(cluster, query), isSettled, { withinMs: LEADER_CHANGE_TIMEOUT_MS, everyMs: POLL_MS });
+  const hasCandidate = ({ leader }: Leadership): boolean => leader !== null;
+  const found = await waitForOpenLeader(
+    () => findLeader(cluster, query),
+    { withinMs: LEADER_CHANGE_TIMEOUT_MS, everyMs: POLL_MS },
+    hasCandidate,
+  );
   const { leader } = found;
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
