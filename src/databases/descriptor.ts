@@ -35,6 +35,10 @@ export interface StoreTraits {
   readonly namesReplicas: boolean;
   /** True if the next write to a key waits until the one before has its quorum. */
   readonly locksRows: boolean;
+  /** True if a native client can change a value without a new version. */
+  readonly writesInPlace: boolean;
+  /** True if a key that kvctl has deleted keeps a row with its version. */
+  readonly keepsTombstones: boolean;
   /**
    * Which follower can become the next leader: the one that the nodes elect, any with the consent of a majority, or any. A
    * majority survives fewer failures than a quorum of all followers.

@@ -131,6 +131,22 @@ export interface EngineStatus {
   readonly hasReplayFailed?: boolean;
   /** True if it is known to have no data and no log, as after a purge. */
   readonly isEmpty?: boolean;
+  /** Present if a replica can log a transaction of its own. */
+  readonly origins?: Origins;
+}
+
+/** Which servers have made the transactions of a log. */
+export interface Origins {
+  /** The id of the server that has this log. */
+  readonly self: number;
+  /** By the id of a server: the number of its last transaction. */
+  readonly last: ReadonlyMap<number, number>;
+}
+
+/** Returns true if a replica has logged a transaction of its own that the primary lacks. Its position does not show that. */
+export function hasErrantTransaction(replica: Origins | undefined, primary: Origins | undefined): boolean {
+  if (replica === undefined || primary === undefined) return false;
+  return (replica.last.get(replica.self) ?? 0) > (primary.last.get(replica.self) ?? 0);
 }
 
 /** Returns true if a node has applied all that its source had. Positions that cannot be compared never count. */
@@ -260,6 +276,11 @@ export interface Engine {
   scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, options: ReadOptions): Promise<ScanResult>;
   /** Returns the next rows that have a value, in the order of the keys' UTF-8 bytes: none if there are no more, else at least one. */
   list(node: number, range: EngineRange): Promise<readonly EngineRow[]>;
+  /**
+   * Returns a text for each key, which differs between two calls if a client wrote the key between them, even with the same value. It is
+   * empty where the server cannot tell. Absent if it never can, or if every write has a new `seq`.
+   */
+  stamps?(primary: number, keys: readonly string[]): Promise<readonly string[]>;
   /** Returns the replication progress of a node, and changes nothing. */
   status(node: number): Promise<EngineStatus>;
   /** Returns when the primary's position includes all commits so far. Absent if it always does. */

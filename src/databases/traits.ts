@@ -26,6 +26,8 @@ const KVCTL: StoreTraits = {
   isDurable: true,
   namesReplicas: false,
   locksRows: false,
+  writesInPlace: false,
+  keepsTombstones: true,
   successor: 'by majority',
   failoverBy: null,
   storesPorts: false,

@@ -16,6 +16,8 @@ export const etcd: DatabaseDescriptor = {
     isDurable: true,
     namesReplicas: false,
     locksRows: false,
+    writesInPlace: false,
+    keepsTombstones: false,
     successor: 'elected',
     failoverBy: 'its members choose a leader by themselves anyway',
     storesPorts: true,

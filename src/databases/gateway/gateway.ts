@@ -39,7 +39,7 @@ import { type GatewayAcceptedWrite, type GatewayWrite, Writer } from './write.ts
 
 export class Gateway {
   readonly config: GatewayConfig;
-  readonly engine: Pick<Engine, 'read' | 'list' | 'scan' | 'hidesPending'>;
+  readonly engine: Pick<Engine, 'read' | 'list' | 'scan' | 'stamps' | 'hidesPending'>;
   readonly servers: Servers;
   readonly trace: GatewayTrace;
   /** Called when a replica has started and accepts connections. */

@@ -7,7 +7,7 @@ import type { Server } from 'node:http';
 import { Readable } from 'node:stream';
 import Router from '@koa/router';
 import type Koa from 'koa';
-import type * as z from 'zod/mini';
+import * as z from 'zod/mini';
 import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import {
@@ -18,6 +18,7 @@ import {
   type quorumResponse,
   type replicaStatusResponse,
   type roleConnectionsResponse,
+  type stampsResponse,
   type TraceResponse,
 } from '../../store/api/api.ts';
 import { keyInUrl } from '../../store/api/key.ts';
@@ -30,7 +31,7 @@ import { createApiServer } from '../../store/node/api-server.ts';
 import { type Authorize, authorizer, hostChecker, proofFor } from '../../store/node/auth.ts';
 import { Bodies } from '../../store/node/body.ts';
 import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
-import { parseNetworkBody, parsePromoteBody, parseQuorumBody } from '../../store/node/routes/body.ts';
+import { parseBody, parseNetworkBody, parsePromoteBody, parseQuorumBody } from '../../store/node/routes/body.ts';
 import { ANY_KEY, flagOf, parseReadOptions } from '../../store/node/routes/parameters.ts';
 import { parseWriteOptions, writeResponse } from '../../store/node/routes/write.ts';
 import { formatSeq, seqOf } from '../engine.ts';
@@ -49,7 +50,10 @@ const MAX_DUMPS = 16;
 /** How long a client may read nothing of a dump that waits for it, before the connection is closed. */
 const STALLED_DUMP_MS = 30_000;
 const REQUEST_TIMEOUT_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
+const STAMPS_MS = 20_000;
 const HOST = '127.0.0.1';
+
+const stampsRequest = z.strictObject({ keys: z.array(z.string()).check(z.minLength(1)) });
 
 interface ServerOptions {
   readonly token: string;
@@ -265,6 +269,16 @@ function addAdminRoutes({ router, gateway, rolePorts, node, id }: RouteContext):
     const followers = await gateway.logStatus(waitMs, abortOnDisconnect(context));
     context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
   });
+
+  const stampsOf = gateway.engine.stamps?.bind(gateway.engine);
+  if (stampsOf !== undefined) {
+    router.post('/admin/stamps', async (context) => {
+      const { keys } = parseBody(stampsRequest, context.request.body, '{"keys": ["a"]}');
+      gateway.requireLeader(node);
+      const stamps = await gateway.servers.awaitResponse(node, STAMPS_MS, stampsOf(node, keys));
+      context.body = { stamps: [...stamps] } satisfies z.infer<typeof stampsResponse>;
+    });
+  }
 
   router.get('/admin/catch-ups', (context) => {
     context.body = { overlapping: gateway.overlappingCatchUps } satisfies z.infer<typeof catchUpsResponse>;

@@ -6,7 +6,7 @@ import type { Advice } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { asKvctlError } from '../../store/node/response.ts';
-import { type Engine, type EngineStatus, hasApplied } from '../engine.ts';
+import { type Engine, type EngineStatus, hasApplied, hasErrantTransaction } from '../engine.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { ConnectWatch } from './connect-watch.ts';
 import type { Processes } from './owners.ts';
@@ -119,7 +119,7 @@ export class Servers {
   /** Returns true if a replica has applied what the primary had just before, in a log that the primary continues. */
   async isInSync(node: number, seen: EngineStatus, primary: EngineStatus): Promise<boolean> {
     const { state, time } = this.#options;
-    if (!hasApplied(seen, primary)) return false;
+    if (!hasApplied(seen, primary) || hasErrantTransaction(seen.origins, primary.origins)) return false;
     // The primary has either written on, or gone backwards.
     if (seen.position > primary.position) await tryWithin(POLL_TIMEOUT_MS, this.watchPrimary(), time);
     return state.replicas.mayFollow(node) && !state.rewinds.isUnrecorded;

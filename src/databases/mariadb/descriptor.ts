@@ -18,6 +18,8 @@ export const mariadb: DatabaseDescriptor = {
     namesReplicas: true,
     // With AFTER_COMMIT, the default, a commit releases its locks before it waits.
     locksRows: false,
+    writesInPlace: true,
+    keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there MaxScale does that, which kvctl does not start',
     storesPorts: false,

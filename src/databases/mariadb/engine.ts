@@ -22,9 +22,11 @@ import {
   type EngineStatus,
   type EngineWrite,
   EPOCH_SIZE,
+  hasErrantTransaction,
   type LeadOrder,
   type LogRelation,
   type MaintenanceHooks,
+  type Origins,
   type PrimaryControl,
   type ReadOptions,
   type Roles,
@@ -49,6 +51,7 @@ import {
   headOf,
   isEmpty,
   LOG_FILES,
+  originsOf,
   type Role,
   resumeReplication,
   roleOf,
@@ -258,7 +261,7 @@ export class MariadbEngine implements Engine {
       const isStreaming = link?.state === 'streaming' && position >= (this.#catchUpTargets.get(node) ?? 0);
       const mayHaveLostWrites = hasReplayFailed || link?.hasConnected === false;
       const progress = { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites, hasReplayFailed };
-      return { ...progress, isEmpty: received === 0 && (await isEmpty(server)) };
+      return { ...progress, origins: await originsOf(server), isEmpty: received === 0 && (await isEmpty(server)) };
     });
   }
 
@@ -269,6 +272,9 @@ export class MariadbEngine implements Engine {
   async whyReplicaIsStuck(node: number, _behind: number, primary: number): Promise<Advice | null> {
     const [id, role] = [`n${node + 1}`, await this.#roleOf(node)];
     if (role.link?.state === 'failed') return this.#withRemedy(`${id} cannot apply the log (${role.link.error})`, node, primary);
+    // A former primary with writes that a promotion gave up does not stream, and `#maintain` repairs it.
+    if (role.link?.state === 'streaming' && (await this.#hasErrantTransaction(node, primary)))
+      return this.#withRemedy(`${id} has a transaction of its own, which n${primary + 1} lacks`, node, primary);
     if (role.received === 0 && !(await this.#canFollow(node, primary)))
       return this.#withRemedy(`the log of n${primary + 1} does not begin where the data of ${id} end`, node, primary);
     const { persistentIn, whyNotKept, error } = this.#refusals[node] as Refusals;
@@ -276,6 +282,20 @@ export class MariadbEngine implements Engine {
     if (persistentIn !== (await this.#describeSituation(node, role, primary))) return null;
     if (whyNotKept !== null) return { finding: whyNotKept, next: [] };
     return this.#withRemedy(`${id} cannot receive the log (${error})`, node, primary);
+  }
+
+  /** The primary is asked only about a replica that has ever made a transaction. The candidate of a promotion may still catch up. */
+  async #hasErrantTransaction(node: number, primary: number): Promise<boolean> {
+    const origins = await this.#connections.withControl(node, originsOf);
+    if (!origins.last.has(origins.self)) return false;
+    const ofPrimary = await tryWithin(SOURCE_MS, this.#originsIfLeading(primary));
+    return hasErrantTransaction(origins, ofPrimary ?? undefined);
+  }
+
+  #originsIfLeading(node: number): Promise<Origins | null> {
+    return this.#connections.withControl(node, async (server) =>
+      (await this.#readRole(node, server)).isReadOnly ? null : originsOf(server),
+    );
   }
 
   /** Without the primary's whole log, a replica needs its files (server.ts). Those of a container are not visible from here. */

@@ -6,7 +6,7 @@
  */
 import { sleep, within } from '../../io/wait.ts';
 import { APPLICATION } from '../application.ts';
-import { EPOCH_SIZE } from '../engine.ts';
+import { EPOCH_SIZE, type Origins } from '../engine.ts';
 import type { Connection } from './connection.ts';
 import { endLockHolders, endSession } from './locks.ts';
 import { DATABASE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
@@ -139,6 +139,14 @@ function stateOf(status: SlaveStatus): ReplicaLink['state'] {
 function numberOf(gtids: string): number {
   const gtid = gtids.split(',').find((each) => each.startsWith('0-'));
   return Number(gtid?.split('-').at(-1) ?? 0);
+}
+
+/** The log records the last transaction of each server that has made one, also after later transactions of other servers. */
+export async function originsOf(server: Connection): Promise<Origins> {
+  const [row] = await server.query<{ id: number; state: string }>('select @@server_id as id, @@gtid_binlog_state as state');
+  const gtids = (row?.state ?? '').split(',').map((gtid) => gtid.split('-'));
+  const last = gtids.filter(([domain]) => domain === '0').map(([, id, number]) => [Number(id), Number(number)] as const);
+  return { self: Number(row?.id), last: new Map(last) };
 }
 
 async function lastLoggedBy(server: Connection): Promise<number> {

@@ -20,6 +20,8 @@ export const mysql: MeasuredDescriptor = {
     isDurable: false,
     namesReplicas: true,
     locksRows: true,
+    writesInPlace: true,
+    keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Orchestrator does that, which kvctl does not start',
     storesPorts: false,

@@ -16,6 +16,8 @@ export const postgres: DatabaseDescriptor = {
     isDurable: true,
     namesReplicas: true,
     locksRows: true,
+    writesInPlace: true,
+    keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Patroni does that, which kvctl does not start',
     storesPorts: false,

@@ -308,6 +308,15 @@ export class PostgresEngine implements Engine {
     return { head, isComplete: isPrimary || (isCaughtUp && (await isTrueInTime(this.#hasNoWaitingCommits(primary)))) };
   }
 
+  /** `xmin` is the transaction that wrote a row. A key without a row has none. */
+  async stamps(primary: number, keys: readonly string[]): Promise<readonly string[]> {
+    for (const key of keys) rejectNul(key);
+    const text = 'select key, xmin::text from kv where key = any($1)';
+    const { rows } = await this.#connections.use(primary, ({ client }) => client.query<{ key: string; xmin: string }>(text, [keys]));
+    const stamps = new Map(rows.map(({ key, xmin }) => [key, xmin]));
+    return keys.map((key) => stamps.get(key) ?? '');
+  }
+
   isServerError(error: unknown): boolean {
     return error instanceof DatabaseError;
   }

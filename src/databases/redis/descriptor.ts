@@ -16,6 +16,8 @@ export const redis: DatabaseDescriptor = {
     isDurable: false,
     namesReplicas: false,
     locksRows: false,
+    writesInPlace: true,
+    keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Sentinel does that, which kvctl does not start',
     storesPorts: false,

@@ -7,12 +7,11 @@
  */
 
 import { join } from 'node:path';
-import { ErrorReply } from '@redis/client';
+import { ErrorReply, type RedisClientOptions } from '@redis/client';
 import { readText } from '../../io/read-text.ts';
 import { tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Advice } from '../../lib/next-step.ts';
-import { compareKeys } from '../../store/node/store/key-order.ts';
 import {
   asJson,
   CAUGHT_UP_CHECK_MS,
@@ -37,19 +36,23 @@ import {
   type WriteOutcome,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
+import { ReconnectingClient } from '../reconnecting-client.ts';
 import { ReplacedData } from '../replaced-data.ts';
 import { shareSettings } from './accounts.ts';
 import { type AppendOnlyFile, compareFiles, LOG_FILES, MANIFEST, MARK, markText, readAppendOnlyFile } from './append-only-file.ts';
 import { type Client, clientOf, infoOf, versionIn, writeCommandsOf } from './client.ts';
 import { foreignValueFunctions, rethrowScriptError } from './foreign-values.ts';
+import { ADD_TO_INDEX, fillIndex, indexedKeys, sortedKeys, VERSIONS } from './key-index.ts';
 import { Logs } from './logs.ts';
+import { StampTracker } from './stamps.ts';
 
 const PREFIX = 'kvctl:';
 const COUNTER = `${PREFIX}seq`;
-const VERSIONS = `${PREFIX}versions`;
 /** Redis accepts 10,000 clients by default; kvctl never needs that many. */
 const MAX_CONNECTIONS = 5_000;
 const CONTROL_CONNECT_MS = 1_000;
+/** How long a page of a list waits for the index. Filling it goes on afterwards. */
+const FILL_INDEX_MS = 2_000;
 /** How much later than its timeout the response of WAIT may come. The server counts that time itself, from when it gets the command. */
 const WAIT_GRACE_MS = 1_000;
 /** A primary rejects every write while it has fewer replicas than this. */
@@ -81,23 +84,22 @@ local seq = redis.call('INCR', '${COUNTER}')
 local existed = redis.call('EXISTS', KEYS[1])
 if ARGV[1] then redis.call('SET', KEYS[1], ARGV[1]) else redis.call('DEL', KEYS[1]) end
 redis.call('HSET', '${VERSIONS}', KEYS[1], seq)
+${ADD_TO_INDEX}
 noteValue(KEYS[1], ARGV[1])
 return {seq, existed}`;
 const READ = `
 return {redis.call('GET', KEYS[1]), redis.call('HGET', '${VERSIONS}', KEYS[1])}`;
-/** Reads some keys, and stops after 1 MiB of values. Returns key, seq and value of each, then the number of keys that it examined. */
+/** Reads some keys, and stops after 1 MiB of values. Returns key, seq and value of each that has a value. */
 const LIST = `
-local rows, bytes, seen = {}, 0, 0
-for i, key in ipairs(ARGV) do
+local rows, bytes = {}, 0
+for _, key in ipairs(ARGV) do
   local value = valueOf(key)
-  seen = i
   if value then
     for _, cell in ipairs({key, redis.call('HGET', '${VERSIONS}', key), value}) do rows[#rows + 1] = cell end
     bytes = bytes + #value
     if bytes > 1048576 then break end
   end
 end
-rows[#rows + 1] = tostring(seen)
 return rows`;
 const DUMP = `
 local rows = {redis.call('GET', '${COUNTER}')}
@@ -129,6 +131,7 @@ export class RedisEngine implements Engine {
   };
   readonly #options: EngineOptions;
   readonly #connections: Connections<Client>;
+  readonly #trackers: readonly ReconnectingClient<StampTracker>[];
   readonly #logs: Logs;
   readonly #replaced: ReplacedData;
   /** By node: its last report as a master, by which a new id of its log is recognised. */
@@ -143,6 +146,7 @@ export class RedisEngine implements Engine {
 
   constructor(options: EngineOptions) {
     this.#options = options;
+    this.#trackers = options.ports.map((_, node) => new ReconnectingClient(() => new StampTracker(...this.#accessTo(node)).connect()));
     this.#logs = new Logs(options.dataRoot);
     this.#replaced = new ReplacedData(options, LOG_FILES);
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
@@ -235,19 +239,25 @@ export class RedisEngine implements Engine {
     });
   }
 
-  /** Redis keeps no order of keys, so each call fetches and sorts all keys, and then reads only the values of one page. */
-  list(node: number, { prefix, after, limit, isOwnOnly }: EngineRange): Promise<readonly EngineRow[]> {
+  list(node: number, range: EngineRange): Promise<readonly EngineRow[]> {
     return this.#connections.use(node, async (client) => {
-      const known = await client.sendCommand<string[]>(['HKEYS', VERSIONS]);
-      const keys = known.filter((key) => key.startsWith(prefix) && compareKeys(key, after) > 0).sort(compareKeys);
-      for (let at = 0; at < keys.length; ) {
-        const cells = await client.sendCommand<string[]>(['EVAL_RO', scriptOf(LIST, isOwnOnly), '0', ...keys.slice(at, at + limit)]);
-        at += Number(cells.pop());
+      for (let { after } = range; ; ) {
+        const keys = await this.#keysOf(client, { ...range, after });
+        if (keys.length === 0) return [];
+        const cells = await client.sendCommand<string[]>(['EVAL_RO', scriptOf(LIST, range.isOwnOnly), '0', ...keys]);
         // There is none if all of these keys were deleted.
         if (cells.length > 0) return [...rowsOf(cells)];
+        after = keys.at(-1) as string;
       }
-      return [];
     });
+  }
+
+  async #keysOf(client: Client, range: EngineRange): Promise<readonly string[]> {
+    const keys = await indexedKeys(client, range);
+    if (keys !== null) return keys;
+    // A list also works while the primary is down, or refuses writes.
+    for (const primary of this.#writable) await tryWithin(FILL_INDEX_MS, this.#connections.use(primary, fillIndex));
+    return (await indexedKeys(client, range)) ?? sortedKeys(client, range);
   }
 
   async scan(
@@ -263,6 +273,10 @@ export class RedisEngine implements Engine {
     );
     await onBatch(rowsOf(cells));
     return { head: Number(head ?? 0), isComplete };
+  }
+
+  stamps(primary: number, keys: readonly string[]): Promise<readonly string[]> {
+    return (this.#trackers[primary] as ReconnectingClient<StampTracker>).use((tracker) => tracker.stampsOf(keys));
   }
 
   async #isCaughtUp(node: number, primary: number): Promise<boolean> {
@@ -397,6 +411,7 @@ export class RedisEngine implements Engine {
   }
 
   close(): void {
+    for (const tracker of this.#trackers) tracker.close();
     this.#connections.close();
   }
 
@@ -410,14 +425,17 @@ export class RedisEngine implements Engine {
   }
 
   async #connect(node: number): Promise<Client> {
+    return (await clientOf(...this.#accessTo(node)).connect()) as Client;
+  }
+
+  #accessTo(node: number): [socket: object, options: Pick<RedisClientOptions, 'credentialsProvider'>] {
     const { ports, password } = this.#options;
     const credentials = async () => {
       requireManagedServer(this.#options, node);
       return { password };
     };
     const credentialsProvider = { type: 'async-credentials-provider', credentials } as const;
-    const client = clientOf({ host: '127.0.0.1', port: ports[node], connectTimeout: CONTROL_CONNECT_MS }, { credentialsProvider });
-    return (await client.connect()) as Client;
+    return [{ host: '127.0.0.1', port: ports[node], connectTimeout: CONTROL_CONNECT_MS }, { credentialsProvider }];
   }
 }
 

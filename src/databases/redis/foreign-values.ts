@@ -10,6 +10,7 @@ const REFUSAL = 'KVCTLFOREIGN';
 
 /**
  * Returns Lua functions for the beginning of a script. A key with a version but without a digest was written by an older kvctl.
+ * `valueOf` treats a key of another type, such as a list, as deleted.
  * @param versions the hash that has a field for each key that kvctl has written
  * @param isOwnOnly see `EngineWrite`
  */
@@ -22,7 +23,7 @@ local function isHidden(key)
   if digest then return digest ~= redis.sha1hex(redis.call('GET', key)) end
   return redis.call('HEXISTS', '${versions}', key) == 0
 end
-local function valueOf(key) return not isHidden(key) and redis.call('GET', key) end
+local function valueOf(key) return redis.call('TYPE', key).ok == 'string' and not isHidden(key) and redis.call('GET', key) end
 local function noteValue(key, value) redis.call('HSET', '${DIGESTS}', key, value and redis.sha1hex(value) or '') end
 if KEYS[1] and isHidden(KEYS[1]) then return redis.error_reply('${REFUSAL} key') end`;
 }
