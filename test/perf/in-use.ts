@@ -1,23 +1,26 @@
 /**
- * `npm run bench in-use [-- STORE…]` runs commands beside a client that writes 20 times a second, with the default delays. A database
+ * `npm run bench in-use [-- [--rounds N] STORE…]` runs commands beside a client that writes 20 times a second, with the default delays. A database
  * also gets a native client with the same rate.
  */
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { execaNode } from 'execa';
 import type { ParityRow } from '../../src/cluster/model/parity-schema.ts';
 import { stateHome } from '../../src/cluster/state/paths.ts';
 import { writeNatively } from '../e2e/in-use/native-writer.ts';
-import { PLANTED_KEYS, PLANTED_REASONS, plantDifferences } from '../e2e/in-use/planted.ts';
+import { PLANTED_KEYS, PLANTED_REASONS, plantDifferences, reasonsOf } from '../e2e/in-use/planted.ts';
 import { Writer } from '../e2e/in-use/writer.ts';
 import { type BenchmarkCluster, median, withCluster, withRange } from './cluster.ts';
 import { BIN, type CommandOutcome, kvctl } from './command.ts';
 
 const RATE = 20;
-const ROUNDS = 30;
-const RESTARTS = 20;
+const { values, positionals } = parseArgs({ options: { rounds: { type: 'string', default: '30' } }, allowPositionals: true });
+const ROUNDS = Number(values.rounds);
+if (!Number.isInteger(ROUNDS) || ROUNDS < 1) throw new Error(`--rounds: expected a positive integer, got ${values.rounds}`);
+const RESTARTS = Math.min(20, ROUNDS);
 const PARITY = 'parity --wait 10s -o json';
-const STORES = process.argv.length > 2 ? process.argv.slice(2) : ['sqlite', 'postgres', 'mariadb', 'redis', 'etcd'];
+const STORES = positionals.length > 0 ? positionals : ['sqlite', 'postgres', 'mariadb', 'redis', 'etcd'];
 
 for (const store of STORES) {
   await withCluster({ store, followers: store === 'etcd' ? 4 : 5 }, async (cluster) => {
@@ -69,7 +72,7 @@ async function measureParity(store: string, { state }: BenchmarkCluster): Promis
   console.log(
     `${store}: parity succeeds ${successes(outcomes)} times, ${withRange(extraMs, 0)} ms later than the ${atRestMs.toFixed(0)} ms at rest`,
   );
-  if (store === 'sqlite' || store === 'mariadb') {
+  if (store !== 'etcd') {
     await plantDifferences(state);
     const found = (await repeat(ROUNDS, PARITY)).filter(hasFoundPlanted);
     console.log(`${store}: parity finds exactly the planted differences ${found.length} of ${ROUNDS} times`);
@@ -80,5 +83,5 @@ async function measureParity(store: string, { state }: BenchmarkCluster): Promis
 
 function hasFoundPlanted({ code, stdout }: CommandOutcome): boolean {
   const rows: ParityRow[] = code === 3 ? JSON.parse(stdout).parity : [];
-  return `${rows.flatMap(({ reasons }) => reasons.map(({ key, reason }) => `${key} ${reason}`))}` === `${PLANTED_REASONS}`;
+  return `${rows.flatMap(reasonsOf)}` === `${PLANTED_REASONS}`;
 }

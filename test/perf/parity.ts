@@ -4,7 +4,8 @@
  */
 import { performance } from 'node:perf_hooks';
 import type { ParityRow } from '../../src/cluster/model/parity-schema.ts';
-import { compareReplicas, type Replicas } from '../../src/cluster/parity/compare-replicas.ts';
+import { checkParity } from '../../src/cluster/parity/check-parity.ts';
+import { type FirstReader, readAllRows, readDigestsFirst } from '../../src/cluster/parity/first-reading.ts';
 import { type BenchmarkCluster, median, withCluster, writeKeys } from './cluster.ts';
 
 const KEYS = 100_000;
@@ -18,21 +19,22 @@ for (const store of ['sqlite', 'memory'] as const) {
 async function measure(store: string, cluster: BenchmarkCluster): Promise<void> {
   const { client, state } = cluster;
   const [leader, ...followers] = state.nodes as [(typeof state.nodes)[number], ...typeof state.nodes];
-  const replicas: Replicas = { leader, followers };
+  const { signal } = new AbortController();
+  const compare = (read: FirstReader, withinMs: number) => checkParity({ client, leader, followers }, { withinMs, read, signal });
   await writeKeys(cluster, 0, KEYS);
-  while (!(await compareReplicas(client, replicas, { maxRows: 0 })).every(({ compared_by }) => compared_by === 'digest'));
+  await compare(readDigestsFirst, 60_000);
   const times = { digests: [] as number[], rows: [] as number[] };
-  const timed = async (maxRows: number, expected: ParityRow['compared_by']) => {
+  const timed = async (read: FirstReader, expected: ParityRow['compared_by']) => {
     const startMs = performance.now();
-    const rows = await compareReplicas(client, replicas, { maxRows });
+    const { rows } = await compare(read, 0);
     const ms = performance.now() - startMs;
     if (rows.some(({ status, compared_by }) => status !== 'match' || compared_by !== expected))
       throw new Error(`expected replicas that match by ${expected}, got ${JSON.stringify(rows)}`);
     return ms;
   };
   for (let round = 0; round < ROUNDS; round += 1) {
-    times.digests.push(await timed(0, 'digest'));
-    times.rows.push(await timed(KEYS, 'rows'));
+    times.digests.push(await timed(readDigestsFirst, 'digest'));
+    times.rows.push(await timed(readAllRows, 'rows'));
   }
   const [digests, rows] = [median(times.digests), median(times.rows)];
   const ratio = rows / digests;

@@ -5,7 +5,7 @@
  * writes go on when another node leads, so a later epoch that counts on from before a write never had it.
  */
 
-import { compareDumpedVersions, versionOf } from '../../cluster/model/replica-diff.ts';
+import { compareDumpedVersions, versionOf } from '../../cluster/model/key-verdict.ts';
 import type { DumpedRow } from '../../store/api/api.ts';
 import type { Sample } from '../../store/client/sample.ts';
 

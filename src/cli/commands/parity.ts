@@ -4,16 +4,19 @@
  */
 
 import { type Command, Option } from 'commander';
-import { areProcessesKnown, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { areProcessesKnown } from '../../cluster/inspect/cluster-ref.ts';
 import { inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import { clusterStatus, conditionOfRow } from '../../cluster/inspect/status.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { isUnread } from '../../cluster/model/replica-diff.ts';
-import { type ComparedCluster, checkParity, type ParityAtVersion, type ParityQuery } from '../../cluster/parity/check-parity.ts';
+import { type ComparedCluster, checkParity, type ParityAtVersion } from '../../cluster/parity/check-parity.ts';
+import { readAllRows, readDigestsFirst } from '../../cluster/parity/first-reading.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { requireFeature } from '../../io/host/features.ts';
+import type { ProgressText } from '../../io/progress.ts';
+import { columnsOf } from '../../lib/csv.ts';
 import { EXIT } from '../../lib/errors.ts';
-import { isEngine } from '../../store/api/store.ts';
+import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { collectPeers } from '../options/external-servers.ts';
 import { duration, examples, path, usage } from '../options/parsers.ts';
@@ -28,6 +31,8 @@ interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 't
 }
 
 const DEFAULT_WAIT = '30s';
+/** Reading fewer rows takes less than about a second. */
+const MANY_ROWS = 10_000;
 
 export function describe(command: Command): void {
   command
@@ -49,6 +54,7 @@ phantom (a version that the leader never wrote).
 cut off: the replica lags, and cannot catch up while the leader does not reach it. In JSON and CSV its status is lag.
 not read: kvctl cannot reach the replica, which has acknowledged every write to the leader. In JSON and CSV its status is unknown.
 Replicas are compared at the version that the leader has at the start, so other clients may write meanwhile.
+unverified: keys that differ, but that a client wrote during the comparison. They do not change the exit code.
 Each node keeps a digest of its data. If it shows that a replica is in sync, kvctl reads no rows of it, unless --full is given.
 log: whether the replica of a database has applied the leader's log. Data of other clients are compared only by this position.
 Your own program gets 200 writes of 10 keys first, because only keys that kvctl knows can be compared.
@@ -69,23 +75,38 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   context.out.result({
     table: () => renderParity(context, rows, cutOff),
     json: { parity: rows, cut_off: cutOff, version, has_newer_writes: hasNewerWrites },
-    rows: context.out.format === 'ndjson' ? rows : rows.map(({ reasons, unverified_keys, ...row }) => row),
+    rows: context.out.format === 'ndjson' ? rows : tableRows(rows),
   });
   return exitCodeOf(rows, options.wait !== undefined);
 }
 
+/** `unverified_keys` is the last column, also if only later rows have a member such as `why`, so that no earlier column moves. */
+function tableRows(rows: readonly ParityRow[]): object[] {
+  const flat = rows.map(({ reasons, unverified_keys, ...row }) => row);
+  const columns = Object.fromEntries(columnsOf(flat).map((column) => [column, null]));
+  return flat.map((row, index) => ({ ...columns, ...row, unverified_keys: rows[index]?.unverified_keys ?? 0 }));
+}
+
+/** Shows a step while it waits, and while it reads many rows. */
 async function compare({ out, signal }: Context, target: TargetNode, { wait, full }: ParityOptions): Promise<ParityAtVersion> {
   const cluster = await comparedCluster(target);
-  const query: ParityQuery = {
-    withinMs: wait ?? 0,
-    maxRows: full ? Number.POSITIVE_INFINITY : 0,
-    waitsForAll: true,
-    includesLog: isEngine(storeOf(target.cluster)),
-    signal,
+  const manyRows = Promise.withResolvers<null>();
+  let progress: ProgressText | undefined;
+  const onRows = (read: number, total: number): void => {
+    if (total >= MANY_ROWS) manyRows.resolve(null);
+    progress?.detail(`${read} of ${count(total, 'row')} read`);
   };
-  const check = (): Promise<ParityAtVersion> => checkParity(cluster, query);
-  if (wait === undefined) return check();
-  return out.step('waiting until all replicas are in sync', check, ({ settleMs }) => settleMs !== null);
+  const read = full ? readAllRows : readDigestsFirst;
+  const checked = checkParity({ ...cluster, onRows }, { withinMs: wait ?? 0, read, waitsForAll: true, signal });
+  // Drawing the step takes a moment, in which a failure must not count as unhandled.
+  const ended = checked.catch(() => undefined);
+  const show = (shown: ProgressText): Promise<ParityAtVersion> => {
+    progress = shown;
+    return checked;
+  };
+  if (wait !== undefined) return out.step('waiting until all replicas are in sync', show, ({ settleMs }) => settleMs !== null);
+  const isLong = (await Promise.race([ended, manyRows.promise])) === null;
+  return isLong ? out.step('reading the rows of the replicas', show) : checked;
 }
 
 async function comparedCluster({ cluster, client, node: leader }: TargetNode): Promise<ComparedCluster> {

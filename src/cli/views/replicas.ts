@@ -4,6 +4,7 @@ import type { ParityReason } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
 import type { ParityAtVersion } from '../../cluster/parity/check-parity.ts';
 import type { LogParityRow } from '../../cluster/parity/log-parity.ts';
+import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { isEngine } from '../../store/api/store.ts';
@@ -15,8 +16,13 @@ const SHOWN_REASONS = 5;
 /** Prints on stderr what limits the result, and what the user can do. */
 export function printRemarks({ out }: Context, cluster: Cluster, parity: ParityAtVersion): void {
   const { rows } = parity;
-  if (parity.hasNewerWrites) out.note(describeNewerWrites(parity));
+  if (parity.hasNewerWrites) out.note(`compared at version ${parity.version}; other clients have written since`);
   else if (parity.hasLogGrown) out.note("the leader's log has grown since the comparison began");
+  if (parity.mayBeRestored)
+    out.warn(
+      `${traitsOf(storeOf(cluster)).title} does not show whether a client changed these keys and restored them during the comparison, ` +
+        'which looks like a mismatch: if clients write them, stop them and compare again',
+    );
   const unread = rows.filter(isUnread).map(({ node }) => node);
   if (unread.length > 0) out.note(`${unread.join(', ')} cannot be reached from here: ${adviceFor(unread)}`);
   for (const row of rows) {
@@ -32,12 +38,6 @@ export function printRemarks({ out }: Context, cluster: Cluster, parity: ParityA
         `Remove its data${command}, and the others fill it again`,
     );
   }
-}
-
-function describeNewerWrites({ version, rows }: ParityAtVersion): string {
-  const finding = `compared at version ${version}; other clients have written since`;
-  const unverified = Math.max(0, ...rows.map((row) => row.unverified_keys ?? 0));
-  return unverified === 0 ? finding : `${finding}, which left up to ${count(unverified, 'key')} per follower unverified`;
 }
 
 export function renderParity(context: Context, rows: readonly LogParityRow[], cutOff: readonly string[] = []): string {
@@ -92,10 +92,21 @@ function formatConclusion(rows: readonly LogParityRow[]): string {
   if (counts.length === 0) return finding;
   const fewest = Math.min(...counts);
   const most = Math.max(...counts);
-  const keys = `${fewest === most ? '' : `${fewest} to `}${count(most, 'key')} compared`;
+  const unverified = describeUnverified(rows);
+  const keys = unverified ?? `${fewest === most ? '' : `${fewest} to `}${count(most, 'key')} compared`;
   if (rows.some(({ log }) => log !== undefined)) return `${finding} (${keys}; other data by position in the log)`;
-  if (most > 0) return `${finding} (${keys})`;
+  if (most > 0 || unverified !== null) return `${finding} (${keys})`;
   return rows.some(({ keys }) => keys.length > 0) ? `${finding}, which has no keys` : 'nothing was compared: the leader has no keys';
+}
+
+/** Describes the follower with the most unverified keys; null if none has any. */
+function describeUnverified(rows: readonly LogParityRow[]): string | null {
+  const [worst] = rows.toSorted((a, b) => (b.unverified_keys ?? 0) - (a.unverified_keys ?? 0));
+  if (worst?.unverified_keys === undefined) return null;
+  const { node, status, compared_keys: compared = 0, unverified_keys: unverified } = worst;
+  const where = rows.every((row) => row.unverified_keys === unverified) ? '' : ` on ${node}`;
+  if (status !== 'match') return `${count(compared, 'key')} compared and ${unverified} unverified${where}`;
+  return `${compared} of ${compared + unverified} keys verified${where}`;
 }
 
 function renderReasons(context: Context, reasons: readonly (ParityReason & { readonly node: string })[]): string {

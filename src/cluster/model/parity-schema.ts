@@ -1,4 +1,4 @@
-/** What a comparison of replicas found, as documents and `kvctl parity` have it. replica-diff.ts compares them. */
+/** What a comparison of replicas found, as documents and `kvctl parity` have it. replica-diff.ts makes the rows. */
 import { z } from 'zod';
 import type { Document } from '../../lib/document.ts';
 
@@ -50,9 +50,9 @@ export const parityRowSchema = z.object({
    * - null: the node could not be asked
    */
   compared_by: z.enum(['digest', 'rows', 'trace', 'position', 'acks']).nullable(),
-  /** Number of keys at the leader that were compared; absent if it is unknown, and in runs of older versions. */
+  /** Number of keys at the leader that were compared, without the unverified ones; absent if it is unknown, and in runs of older versions. */
   compared_keys: count.optional(),
-  /** Number of keys that differ because they were written after the comparison began; absent if there are none. */
+  /** Number of keys whose difference a concurrent write may explain (key-verdict.ts); absent if there are none. */
   unverified_keys: count.optional(),
   /** Nodes whose rows do not fit the digest that they keep of them: the rows were changed on disk. Only known from `rows`. */
   altered: z.array(z.string()),

@@ -1,52 +1,18 @@
-/**
- * Compares the data of a follower with those of the leader, key by key, and distinguishes lag from errors of replication.
- *
- * The leader must be asked first, and both dumps must contain tombstones. Versions above the leader's head were then written between the
- * two dumps, and versions above the follower's watermark are still on their way to it. Every other difference is an error.
- *
- * Versions are compared here and not by the code of the store, so that an error in that code cannot hide itself.
- * Source: docs/protocol.md, "Followers that were down", for what a watermark promises.
- */
+/** Finds the keys in which a follower differs from its leader, and makes the rows of the result. key-verdict.ts judges each key. */
 
-import type { DumpedRow, DumpHeader } from '../../store/api/api.ts';
+import type { DumpHeader } from '../../store/api/api.ts';
+import { type ComparedRow, compareRowVersions, isSameRow, type RowPair, type Verdict } from './key-verdict.ts';
 import type { ParityReason, ParityRow, ParityTotals } from './parity-schema.ts';
 
-type DumpedVersion = DumpedRow['version'];
-type KeyDifferenceKind = 'missing' | 'stale' | 'extra' | 'corrupt';
+type DifferenceKind = 'missing' | 'stale' | 'extra' | 'corrupt';
 
-/** The reason that is reported for a difference that is not lag. */
-const FAULTS: Readonly<Record<KeyDifferenceKind, ParityReason['reason']>> = {
+/** The reason that is reported for a wrong key. */
+const FAULTS: Readonly<Record<DifferenceKind, ParityReason['reason']>> = {
   missing: 'lost-update',
   stale: 'lost-update',
   extra: 'phantom',
   corrupt: 'corruption',
 };
-
-/** `rewritten`: the key has changed since the comparison began, so it is not verified. */
-export type Verdict = 'lag' | 'fault' | 'rewritten';
-
-/** How a key differs, with the verdict that follows from the two dumps alone. */
-interface Finding {
-  readonly kind: KeyDifferenceKind;
-  readonly verdict: Verdict;
-}
-
-export interface KeyDifference extends Finding {
-  readonly node: string;
-  readonly key: string;
-  readonly leaderRow: ComparedRow | undefined;
-  readonly followerRow: ComparedRow | undefined;
-}
-
-/** Returns the final verdict, for a caller that has observed more than the dumps. */
-export type Judge = (difference: KeyDifference) => Verdict;
-
-/** The versions that decide whether a difference is lag. */
-interface Positions {
-  readonly leaderEpoch: number;
-  readonly leaderHead: DumpedVersion;
-  readonly watermark: DumpedVersion;
-}
 
 const MAX_KEYS = 5;
 const MAX_REASONS = 20;
@@ -68,87 +34,75 @@ export function sameRow(node: string, url: string, leader: DumpHeader): ParityRo
   return { url, node, status: 'match', ...NO_DIFFERENCES, compared_by: 'digest', compared_keys: leader.count };
 }
 
-/** A row as it is compared. `content` is the value, or a digest of it; null for a tombstone. */
-export interface ComparedRow {
-  readonly version: DumpedVersion;
-  readonly content: string | null;
+/**
+ * Pairs the rows of a follower with those of the leader while both arrive, in any order. It forgets equal pairs, so it needs little
+ * memory if both sides send the same rows at the same pace.
+ */
+export class RowPairing {
+  /** After the last row of both sides: the keys that differ. */
+  readonly differences = new Map<string, RowPair>();
+
+  add(side: keyof RowPair, key: string, row: ComparedRow): void {
+    const known = this.differences.get(key);
+    const pair = side === 'leader' ? { leader: row, follower: known?.follower } : { leader: known?.leader, follower: row };
+    if (isSameRow(pair.leader, pair.follower)) this.differences.delete(key);
+    else this.differences.set(key, pair);
+  }
 }
 
-/**
- * Compares the rows of a follower with those of the leader while both arrive, in any order. It keeps only rows that the other
- * side has not sent yet. These are few if both sides send the same rows at the same pace.
- */
-export class ReplicaComparison {
-  readonly #positions: Positions;
-  readonly #follower: DumpHeader;
-  readonly #leaderKeys: number;
-  readonly #unmatchedLeaderRows = new Map<string, ComparedRow>();
-  readonly #unmatchedFollowerRows = new Map<string, ComparedRow>();
-  readonly #counts: Record<KeyDifferenceKind, number> = { missing: 0, stale: 0, extra: 0, corrupt: 0 };
-  /** The differences that are lag, and those that are errors: their number, and the first `MAX_REASONS` of them. */
-  readonly #lagging = { count: 0, reasons: [] as ParityReason[] };
-  readonly #errors = { count: 0, reasons: [] as ParityReason[] };
-  readonly #judge: Judge;
-  #unverified = 0;
+/** A key that differed in the first reading. */
+export interface JudgedKey extends RowPair {
+  readonly key: string;
+  readonly verdict: Verdict;
+}
 
-  constructor(leader: DumpHeader, follower: DumpHeader, judge: Judge = ({ verdict }) => verdict) {
-    this.#judge = judge;
-    this.#follower = follower;
-    this.#leaderKeys = leader.count;
-    this.#positions = { leaderEpoch: leader.epoch, leaderHead: versionOf(leader.head), watermark: versionOf(follower.watermark) };
-  }
+export interface JudgedFollower extends Pick<ParityRow, 'node' | 'url' | 'altered'> {
+  /** The number of keys with a value at the checkpoint. */
+  readonly leaderKeys: number;
+  readonly judged: readonly JudgedKey[];
+}
 
-  addLeaderRow(key: string, row: ComparedRow): void {
-    const followerRow = this.#unmatchedFollowerRows.get(key);
-    if (followerRow === undefined) this.#unmatchedLeaderRows.set(key, row);
-    else {
-      this.#unmatchedFollowerRows.delete(key);
-      this.#compare(key, row, followerRow);
-    }
-  }
+/** Returns the row of a follower whose rows were read. */
+export function judgedRow({ node, url, altered, leaderKeys, judged }: JudgedFollower): ParityRow {
+  const wrong = judged.filter(({ verdict }) => verdict === 'wrong' || verdict === 'wrong unless restored');
+  const lagging = judged.filter(({ verdict }) => verdict === 'lag');
+  const unverified = judged.filter(({ verdict }) => verdict === 'unverified');
+  const differing = [...wrong, ...lagging];
+  const counts = { missing: 0, stale: 0, extra: 0, corrupt: 0 };
+  for (const pair of differing) counts[kindOf(pair)] += 1;
+  const withoutFault = lagging.length > 0 ? 'lag' : 'match';
+  return {
+    url,
+    node,
+    status: wrong.length + altered.length > 0 ? 'mismatch' : withoutFault,
+    ...counts,
+    ...namedKeys(differing.map(reasonOf)),
+    ...(unverified.length > 0 && { unverified_keys: unverified.length }),
+    compared_by: 'rows',
+    altered,
+    compared_keys: leaderKeys - unverified.filter(({ leader }) => leader !== undefined && leader.content !== null).length,
+  };
+}
 
-  addFollowerRow(key: string, row: ComparedRow): void {
-    const leaderRow = this.#unmatchedLeaderRows.get(key);
-    if (leaderRow === undefined) this.#unmatchedFollowerRows.set(key, row);
-    else {
-      this.#unmatchedLeaderRows.delete(key);
-      this.#compare(key, leaderRow, row);
-    }
-  }
+/** Returns the members of a row that name the first of its differing keys. */
+export function namedKeys(reasons: readonly ParityReason[]): Pick<ParityRow, 'keys' | 'reasons'> {
+  return { keys: reasons.slice(0, MAX_KEYS).map(({ key }) => key), reasons: reasons.slice(0, MAX_REASONS) };
+}
 
-  /** Returns the follower's row of the result, after all rows of both. `altered` are the nodes whose rows do not match their digest. */
-  finish(url: string, altered: readonly string[]): ParityRow {
-    for (const [key, row] of this.#unmatchedLeaderRows) this.#compare(key, row, undefined);
-    for (const [key, row] of this.#unmatchedFollowerRows) this.#compare(key, undefined, row);
-    const isWrong = this.#errors.count + altered.length > 0;
-    const lag = this.#lagging.count > 0 ? 'lag' : 'match';
-    const status = isWrong ? 'mismatch' : lag;
-    const reasons = [...this.#errors.reasons, ...this.#lagging.reasons].slice(0, MAX_REASONS);
-    const keys = reasons.slice(0, MAX_KEYS).map(({ key }) => key);
-    const differences = { ...this.#counts, keys, reasons, ...(this.#unverified > 0 && { unverified_keys: this.#unverified }) };
-    const { node } = this.#follower;
-    return { url, node, status, ...differences, compared_by: 'rows', altered: [...altered], compared_keys: this.#leaderKeys };
-  }
+function kindOf({ leader, follower }: RowPair): DifferenceKind {
+  if (follower === undefined) return 'missing';
+  const order = compareRowVersions(follower, leader);
+  if (order === 0) return 'corrupt';
+  return order < 0 ? 'stale' : 'extra';
+}
 
-  #compare(key: string, leaderRow: ComparedRow | undefined, followerRow: ComparedRow | undefined): void {
-    const finding = compareKey(leaderRow, followerRow, this.#positions);
-    if (finding === null) return;
-    const verdict = this.#judge({ ...finding, node: this.#follower.node, key, leaderRow, followerRow });
-    if (verdict === 'rewritten') {
-      this.#unverified += 1;
-      return;
-    }
-    this.#counts[finding.kind] += 1;
-    const kind = verdict === 'lag' ? this.#lagging : this.#errors;
-    kind.count += 1;
-    if (kind.count > MAX_REASONS) return;
-    kind.reasons.push({
-      key,
-      reason: verdict === 'lag' ? 'lag' : FAULTS[finding.kind],
-      leader: versionText(leaderRow),
-      replica: versionText(followerRow),
-    });
-  }
+function reasonOf(judged: JudgedKey): ParityReason {
+  const { key, verdict, leader, follower } = judged;
+  return { key, reason: verdict === 'lag' ? 'lag' : FAULTS[kindOf(judged)], leader: versionText(leader), replica: versionText(follower) };
+}
+
+function versionText(row: ComparedRow | undefined): string | null {
+  return row === undefined ? null : `${row.version.epoch}.${row.version.seq}`;
 }
 
 /** Returns the row of a follower that its leader reaches, but kvctl does not. */
@@ -194,43 +148,4 @@ export function parityTotals(rows: readonly ParityRow[]): ParityTotals {
     totals.stale += row.stale;
   }
   return totals;
-}
-
-function compareKey(leader: ComparedRow | undefined, follower: ComparedRow | undefined, positions: Positions): Finding | null {
-  if (leader === undefined) return follower === undefined ? null : { kind: 'extra', verdict: judgeNewer(follower.version, positions) };
-  if (follower === undefined) return { kind: 'missing', verdict: judgeLacking(leader.version, positions) };
-  const order = compareDumpedVersions(follower.version, leader.version);
-  if (order < 0) return { kind: 'stale', verdict: judgeLacking(leader.version, positions) };
-  if (order > 0) return { kind: 'extra', verdict: judgeNewer(follower.version, positions) };
-  return follower.content === leader.content ? null : { kind: 'corrupt', verdict: 'fault' };
-}
-
-/** Judges a version that is newer than what the leader has for the same key. */
-function judgeNewer(version: DumpedVersion, positions: Positions): Verdict {
-  if (version.epoch === positions.leaderEpoch && !isAtMost(version, positions.leaderHead)) return 'rewritten';
-  // A node that is still in an older epoch has writes that it will roll back: docs/protocol.md, "Opening an epoch".
-  return positions.watermark.epoch < positions.leaderEpoch ? 'lag' : 'fault';
-}
-
-/** Judges a version of the leader that the follower lacks. */
-function judgeLacking(version: DumpedVersion, { watermark }: Positions): Verdict {
-  return isAtMost(version, watermark) ? 'fault' : 'lag';
-}
-
-export function isAtMost(a: DumpedVersion, b: DumpedVersion): boolean {
-  return compareDumpedVersions(a, b) <= 0;
-}
-
-/** Returns a negative number, zero or a positive number if `a` is older than, the same as, or newer than `b`. */
-export function compareDumpedVersions(a: DumpedVersion, b: DumpedVersion): number {
-  return a.epoch === b.epoch ? a.seq - b.seq : a.epoch - b.epoch;
-}
-
-function versionText(row: ComparedRow | undefined): string | null {
-  return row === undefined ? null : `${row.version.epoch}.${row.version.seq}`;
-}
-
-export function versionOf(text: string): DumpedVersion {
-  const [epoch, seq] = text.split('.');
-  return { epoch: Number(epoch), seq: Number(seq) };
 }

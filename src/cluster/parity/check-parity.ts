@@ -1,27 +1,22 @@
 /**
- * Compares the replicas at one version, so that other clients may write meanwhile:
- * 1. Note the leader's epoch and head.
- * 2. Wait until each follower has everything up to that head.
- * 3. Compare. A key that was written since is counted as unverified.
- * 4. Start again if the leader has changed.
+ * Compares the replicas while other clients may write. `ParityCheck.#compare` takes the readings, and model/key-verdict.ts decides from
+ * them. The rest of this file is about how long to wait, and about a change of the leader, after which the comparison starts again.
  */
 import { traitsOf } from '../../databases/traits.ts';
-import { pollFor, sleep, until } from '../../io/wait.ts';
+import { pollFor, sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { FollowerLog, NodeStatus } from '../../store/api/api.ts';
+import type { FollowerLog, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { findLeaderAmong } from '../inspect/leader-rules.ts';
+import { findLeaderAmong, type Leadership, waitForOpenLeader } from '../inspect/leader-rules.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
-import { type ComparedRow, hasCaughtUp, isAtMost, type Judge, unreadRow, versionOf } from '../model/replica-diff.ts';
-import { Checkpoint } from './checkpoint.ts';
-import { compareReplicas, type Replicas, rowForReadFailure } from './compare-replicas.ts';
-import { compareAndConfirm } from './confirm-differences.ts';
-import { needsInitialRows, readInitialRows } from './initial-rows.ts';
+import { hasCaughtUp } from '../model/replica-diff.ts';
+import { type FirstReader, type FollowerReading, isParityRow, type Replicas, readRowsIfFew, rowForReadFailure } from './first-reading.ts';
+import { hasAcknowledged, type Judgement, judgeReadings } from './judge-readings.ts';
 import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from './log-parity.ts';
+import { readAgain, watchInPlaceWrites } from './second-reading.ts';
 
 export interface ComparedCluster extends Replicas {
-  readonly client: KvClient;
   /** True if followers may be unreachable from here although they run. The leader then reports on them. */
   readonly isRemote?: boolean | undefined;
 }
@@ -30,14 +25,12 @@ export interface ParityQuery {
   /** How long to wait for the followers; 0 to compare at once. */
   readonly withinMs: Ms;
   readonly signal: AbortSignal;
-  /** See `CompareOptions`. */
-  readonly maxRows?: number;
+  /** By default `readRowsIfFew`. */
+  readonly read?: FirstReader;
   /** Nodes that a fault keeps from catching up. They are not waited for. */
   readonly gone?: ReadonlySet<string>;
-  /** True to wait for followers that are down or cut off, too. */
+  /** True to wait also for followers that are down or cut off, and for the part of a database's log that other clients wrote. */
   readonly waitsForAll?: boolean;
-  /** True if the follower of a database must also have applied the writes of other clients. */
-  readonly includesLog?: boolean;
 }
 
 export interface Parity {
@@ -46,15 +39,20 @@ export interface Parity {
   readonly settleMs: Ms | null;
 }
 
-export interface ParityAtVersion extends Parity {
+export interface ParityAtVersion extends Parity, Omit<Judgement, 'rows'> {
+  /** The leader's newest version when the comparison began. */
   readonly version: string;
-  readonly hasNewerWrites: boolean;
   /** True if the log of a database has grown since: by the writes of native clients, or by records of the database itself. */
   readonly hasLogGrown: boolean;
 }
 
-/** An experiment reads all rows of a small cluster, because its result should prove that replication worked. */
-const MAX_ROWS = 10_000;
+/** The result of a wait for the checkpoint. */
+interface Progress {
+  readonly reached: ReadonlySet<string>;
+  /** Null unless a database was asked for its log. */
+  readonly logs: readonly FollowerLog[] | null;
+}
+
 /** The timeout of a leader that may be paused. */
 const STATUS_TIMEOUT_MS: Ms = 5_000;
 /** About as long as one request for the status takes. */
@@ -84,14 +82,12 @@ export async function checkParity(cluster: ComparedCluster, query: ParityQuery):
 }
 
 /** The same for an experiment, which continues without a leader. The only row is then the leader's. */
-export async function tryCheckParity(cluster: ComparedCluster, query: ParityQuery): Promise<Parity> {
-  try {
-    return await checkParity(cluster, query);
-  } catch (error) {
+export function tryCheckParity(cluster: ComparedCluster, query: ParityQuery): Promise<Parity> {
+  return checkParity(cluster, query).catch(async (error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
     const row = await rowForReadFailure(cluster.leader, error);
     return { rows: [row], settleMs: null };
-  }
+  });
 }
 
 /** The comparison with one leader in one epoch. */
@@ -100,134 +96,119 @@ class ParityCheck {
   readonly #query: ParityQuery;
   readonly #statusClient: KvClient;
   readonly #startMs: Ms;
-  #comparedAfterMs: Ms = 0;
   /** The leader's status at the start; null if it did not respond as a leader. */
   #initial: NodeStatus | null = null;
   /** Identifies the cluster, because the address of a remote follower may lead to another one. */
   #lineage: string | null = null;
 
-  constructor({ client, leader, followers, isRemote }: ComparedCluster, query: ParityQuery, startMs: Ms) {
-    this.#cluster = { client, leader, followers, isRemote };
+  constructor({ client, leader, followers, isRemote, onRows }: ComparedCluster, query: ParityQuery, startMs: Ms) {
+    this.#cluster = { client, leader, followers, isRemote, onRows };
     this.#query = query;
     this.#startMs = startMs;
     this.#statusClient = new KvClient(leader.isRunning ? {} : { timeoutMs: STATUS_TIMEOUT_MS });
   }
 
+  /** One comparison is enough, unless a follower is down or has restarted. */
   async run(): Promise<ParityAtVersion> {
     // The health check throws if the leader's store has failed.
-    [this.#initial] = await Promise.all([this.#leaderStatus(), this.#statusClient.health(this.#cluster.leader.url)]);
-    const checkpoint = new Checkpoint(this.#initial);
-    const rows = this.#query.withinMs === 0 ? await this.#compareNow(checkpoint) : await this.#compareWhenReached(checkpoint);
-    if (rows.some(isMismatch)) await this.#requireNotReplaced(checkpoint.status);
-    const status = await this.#leaderStatus();
-    return {
-      rows,
-      settleMs: rows.every(hasCaughtUp) ? this.#comparedAfterMs : null,
-      version: checkpoint.version,
-      hasNewerWrites: status.head !== checkpoint.version || rows.some((row) => row.unverified_keys !== undefined),
-      hasLogGrown: rows.some((row) => isBehindAgain(row, status)),
-    };
-  }
-
-  /** Returns the cluster after a change of the leader; null if `run` has failed for another reason. */
-  async withNextLeader(): Promise<ComparedCluster | null> {
-    const { leader: last, followers } = this.#cluster;
-    const { gone, signal } = this.#query;
-    if (gone?.has(last.id) || (this.#cluster.isRemote && this.#lineage === null)) return null;
-    const isFinal = (found: NodeStatus | null): boolean => found?.phase === 'open' || signal.aborted;
-    const withinMs = Math.max(LEADER_CHANGE_TIMEOUT_MS, this.#query.waitsForAll ? this.#leftMs : 0);
-    const found = await pollFor(() => this.#findLeader(), isFinal, { withinMs, everyMs: SLOW_POLL_MS });
-    if (found?.phase !== 'open' || found.epoch === this.#initial?.epoch) return null;
-    const nodes = [last, ...followers].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
-    const leader = nodes.find(({ id }) => id === found.node) ?? last;
-    return { ...this.#cluster, leader, followers: nodes.filter((node) => node !== leader) };
-  }
-
-  /** A database's replica that has the same keys gets a short time to apply the rest of the log, too. */
-  async #compareNow(checkpoint: Checkpoint): Promise<LogParityRow[]> {
-    const rows = await this.#compare(checkpoint);
-    if (!this.#query.includesLog) return rows;
-    const hasMatch = rows.some(({ status }) => status === 'match');
-    const logs = await this.#waitForLog(hasMatch ? LOG_GRACE_MS : 0);
-    return withLog(rows, logs);
-  }
-
-  /** One comparison is enough, unless a follower is down or has restarted. */
-  async #compareWhenReached(checkpoint: Checkpoint): Promise<LogParityRow[]> {
-    if (this.#query.includesLog) await this.#waitForInitialLog(checkpoint);
-    // A replica that has failed to apply the log will not catch up.
-    const hasFailed = checkpoint.logs?.some(({ state }) => state === 'failed');
+    const [initial] = await Promise.all([this.#leaderStatus(), this.#statusClient.health(this.#cluster.leader.url)]);
+    this.#initial = initial;
     for (let pauseMs = SLOW_POLL_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
-      if (!hasFailed) await this.#waitForFollowers(checkpoint);
-      const rows = await this.#compare(checkpoint);
-      if (hasFailed || (await this.#isFinal(rows))) return withLog(rows, checkpoint.logs);
+      const status = this.#leftMs === 0 ? initial : await this.#waitWhileIdle();
+      const parity = await this.#compare(status, initial.head);
+      if (parity.rows.some(isMismatch)) await this.#requireNotReplaced(initial);
+      if (await this.#isFinal(parity.rows)) return parity;
       await sleep(Math.min(pauseMs, this.#leftMs), this.#query.signal);
     }
   }
 
-  /** Reads the leader's rows meanwhile, but never waits for them. */
-  async #waitForInitialLog(checkpoint: Checkpoint): Promise<void> {
-    const { client, leader } = this.#cluster;
-    const waiting = new AbortController();
-    [checkpoint.initialRows, checkpoint.logs] = await Promise.all([
-      needsInitialRows(checkpoint.status) ? readInitialRows(client, leader.url, waiting.signal) : null,
-      this.#waitForLog(this.#leftMs).finally(() => waiting.abort()),
-    ]);
-  }
+  async #compare(status: NodeStatus, version: string): Promise<ParityAtVersion> {
+    const { read = readRowsIfFew, waitsForAll } = this.#query;
+    // Reading much data must not use up the time that followers get.
+    const waitMs = this.#leftMs;
+    const firstReadAtMs = this.#elapsedMs;
+    const first = await read(this.#cluster);
+    const unproven = first.followers.filter(isUnproven);
 
-  /** Also returns if only followers whose link is down are behind, because a comparison shows whether they respond. */
-  async #waitForFollowers(checkpoint: Checkpoint): Promise<void> {
-    const { gone, signal, waitsForAll } = this.#query;
-    const giveUpAtMs = performance.now() + GIVE_UP_MS;
-    const isOver = async (): Promise<boolean> => {
-      checkpoint.status = await this.#leaderStatus();
-      const behind = checkpoint.status.replicas.filter(({ node }) => !checkpoint.isReachedBy(node) && !gone?.has(node));
-      if (behind.length === 0 || signal.aborted) return true;
-      return behind.every((replica) => !replica.is_up) && performance.now() > giveUpAtMs;
+    const awaited = status.replicas.filter(
+      (replica) => unproven.some(({ node }) => node === replica.node) && this.#isAwaited(replica, waitMs),
+    );
+    const differing = unproven.flatMap((each) => (isParityRow(each) || !awaited.some(({ node }) => node === each.node) ? [] : [each]));
+    const endWatch = await watchInPlaceWrites(this.#cluster, status.store, differing);
+    const { reached, logs } = await this.#waitForCheckpoint(status, first.checkpoint.head, awaited, waitMs);
+
+    const secondReadAtMs = this.#elapsedMs;
+    const caughtUp = differing.filter(({ node }) => reached.has(node));
+    const second = await readAgain(this.#cluster, caughtUp);
+    const inPlaceWrites = await endWatch();
+    const last = await this.#leaderStatus();
+
+    const judgement = judgeReadings({ first, reached, second, inPlaceWrites, last, isRemote: this.#cluster.isRemote === true });
+    const rows = withLog(judgement.rows, waitsForAll ? logs : null);
+    const comparedAtMs = unproven.length === 0 ? firstReadAtMs : secondReadAtMs;
+    return {
+      ...judgement,
+      rows,
+      settleMs: rows.every(hasCaughtUp) ? comparedAtMs : null,
+      version,
+      hasNewerWrites: judgement.hasNewerWrites || last.head !== version,
+      hasLogGrown: rows.some((row) => isBehindAgain(row, last)),
     };
-    await until(isOver, { withinMs: this.#leftMs, everyMs: waitsForAll ? SLOW_POLL_MS : POLL_MS });
   }
 
-  async #compare(checkpoint: Checkpoint): Promise<ParityRow[]> {
-    const { status } = checkpoint;
-    if (!traitsOf(status.store).hasGateway) return this.#compareVersions(checkpoint);
-    // The gateway would wait the whole time for a follower that is down.
-    const leftMs = status.replicas.every((replica) => replica.is_up) ? this.#leftMs : 0;
-    const doubtsLag = this.#query.includesLog === true || this.#query.withinMs > 0;
-    const compare = (judge: Judge, suspected?: ReadonlySet<string>): Promise<ParityRow[]> => this.#read(checkpoint, judge, suspected);
-    return compareAndConfirm({ checkpoint, doubtsLag, compare, waitForLog: () => this.#waitForLog(Math.max(leftMs, LOG_GRACE_MS)) });
-  }
-
-  /** A follower's row that is newer than the leader's dump is a fault if the leader has not written that version afterwards either. */
-  async #compareVersions(checkpoint: Checkpoint): Promise<ParityRow[]> {
-    const newer: ComparedRow[] = [];
-    const rows = await this.#read(checkpoint, (difference) => {
-      if (difference.verdict === 'rewritten' && difference.followerRow) newer.push(difference.followerRow);
-      return checkpoint.judge(difference);
-    });
-    if (newer.length === 0) return rows;
-    const { head } = await this.#leaderStatus();
-    const phantoms = new Set(newer.filter(({ version }) => !isAtMost(version, versionOf(head))).map((row) => JSON.stringify(row)));
-    if (phantoms.size === 0) return rows;
-    return this.#read(checkpoint, (each) => (phantoms.has(JSON.stringify(each.followerRow)) ? 'fault' : checkpoint.judge(each)));
-  }
-
-  /** A follower that only kvctl cannot reach is judged by what it has acknowledged to the leader. */
-  async #read(checkpoint: Checkpoint, judge: Judge, suspected?: ReadonlySet<string>): Promise<ParityRow[]> {
-    const { client, leader, isRemote } = this.#cluster;
-    const followers = this.#cluster.followers.filter(({ id }) => suspected?.has(id) ?? true);
-    const maxRows = suspected === undefined ? (this.#query.maxRows ?? MAX_ROWS) : Number.POSITIVE_INFINITY;
-    this.#comparedAfterMs = this.#elapsedMs;
-    const rows = await compareReplicas(client, { leader, followers }, { maxRows, judge });
-    if (!isRemote || rows.every(({ status }) => status !== 'unreachable')) return rows;
-    checkpoint.status = await this.#leaderStatus();
-    return rows.map((row) => {
-      const isUp = checkpoint.status.replicas.some((replica) => replica.node === row.node && replica.is_up);
-      return row.status === 'unreachable' && isUp ? unreadRow(row.node, row.url, checkpoint.isReachedBy(row.node)) : row;
+  /**
+   * Lets the followers catch up before the first reading, which then finds equal digests and makes the second one unnecessary. Ends at
+   * the first write, because the readings would differ anyway. Returns the leader's last status.
+   */
+  #waitWhileIdle(): Promise<NodeStatus> {
+    const { gone } = this.#query;
+    const giveUpAtMs = performance.now() + GIVE_UP_MS;
+    let head: string | undefined;
+    return this.#pollLeader(this.#leftMs, (status) => {
+      head ??= status.head;
+      const behind = status.replicas.filter(
+        (replica) => !hasAcknowledged(replica, status.head) && !gone?.has(replica.node) && !replica.stuck,
+      );
+      const areAllDown = behind.every((replica) => !replica.is_up);
+      return status.head !== head || behind.length === 0 || (areAllDown && performance.now() > giveUpAtMs);
     });
   }
 
-  /** Returns true if waiting longer would not help. */
+  /** A database reports which followers have applied its log. For kvctl's store, their acknowledgements show that. */
+  async #waitForCheckpoint(status: NodeStatus, head: string, awaited: readonly ReplicaStatus[], waitMs: Ms): Promise<Progress> {
+    const { client, leader } = this.#cluster;
+    const { signal, waitsForAll } = this.#query;
+    if (traitsOf(status.store).hasGateway && (waitsForAll || awaited.length > 0)) {
+      // The gateway waits for every follower, also for those that an experiment has given up.
+      const limitedMs = status.replicas.every((replica) => this.#mayCatchUp(replica)) ? waitMs : Math.min(waitMs, LOG_GRACE_MS);
+      const logs = await waitForLog(client, leader, waitsForAll ? Math.max(waitMs, LOG_GRACE_MS) : limitedMs, signal);
+      if (logs !== null) return { reached: new Set(logs.filter(({ state }) => state === 'applied').map(({ node }) => node)), logs };
+    }
+    if (awaited.length === 0) return { reached: new Set(), logs: null };
+    const isComing = (replica: ReplicaStatus): boolean => this.#mayCatchUp(replica) && awaited.some(({ node }) => node === replica.node);
+    const { replicas } = await this.#pollLeader(waitMs, (now) =>
+      now.replicas.filter(isComing).every((each) => hasAcknowledged(each, head)),
+    );
+    return { reached: new Set(replicas.filter((replica) => hasAcknowledged(replica, head)).map(({ node }) => node)), logs: null };
+  }
+
+  /** An experiment without time to wait asks for the lag of this moment, which a second reading would hide. */
+  #isAwaited(replica: ReplicaStatus, waitMs: Ms): boolean {
+    return this.#query.waitsForAll === true || (this.#mayCatchUp(replica) && (waitMs > 0 || replica.lag_records === 0));
+  }
+
+  #mayCatchUp({ node, is_up: isUp, stuck }: ReplicaStatus): boolean {
+    return isUp && !stuck && !this.#query.gone?.has(node);
+  }
+
+  /** Returns the leader's last status. */
+  #pollLeader(withinMs: Ms, isOver: (status: NodeStatus) => boolean): Promise<NodeStatus> {
+    const { signal, waitsForAll } = this.#query;
+    const ends = (status: NodeStatus): boolean => isOver(status) || signal.aborted;
+    return pollFor(() => this.#leaderStatus(), ends, { withinMs, everyMs: waitsForAll ? SLOW_POLL_MS : POLL_MS });
+  }
+
+  /** Returns true if another comparison would not help. */
   async #isFinal(rows: readonly ParityRow[]): Promise<boolean> {
     const { gone, signal, waitsForAll } = this.#query;
     const awaited = rows.filter((row) => !hasCaughtUp(row) && !gone?.has(row.node));
@@ -237,8 +218,24 @@ class ParityCheck {
     return awaited.every(({ node, status }) => status === 'unreachable' || links[node]?.is_partitioned || links[node]?.one_way);
   }
 
-  #waitForLog(withinMs: Ms): Promise<readonly FollowerLog[] | null> {
-    return waitForLog(this.#cluster.client, this.#cluster.leader, withinMs, this.#query.signal);
+  /** Returns the cluster after a change of the leader; null if `run` has failed for another reason. */
+  async withNextLeader(): Promise<ComparedCluster | null> {
+    const { leader: last, followers, isRemote } = this.#cluster;
+    const { gone, signal, waitsForAll } = this.#query;
+    if (gone?.has(last.id) || (isRemote && this.#lineage === null)) return null;
+    // An election of etcd keeps the epoch, and may choose the same node again. Only the time without a leader shows that.
+    let wasLeaderless = false;
+    const keepsWaiting = (): boolean => {
+      wasLeaderless = true;
+      return !signal.aborted;
+    };
+    const withinMs = Math.max(LEADER_CHANGE_TIMEOUT_MS, waitsForAll ? this.#leftMs : 0);
+    const { leader: found } = await waitForOpenLeader(() => this.#findLeader(), { withinMs, everyMs: SLOW_POLL_MS }, keepsWaiting);
+    if (found?.phase !== 'open') return null;
+    if (!wasLeaderless && found.node === last.id && found.epoch === this.#initial?.epoch) return null;
+    const nodes = [last, ...followers].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
+    const leader = nodes.find(({ id }) => id === found.node) ?? last;
+    return { ...this.#cluster, leader, followers: nodes.filter((node) => node !== leader) };
   }
 
   /** Throws `node_failed` if the node does not lead the initial epoch: writes that it lacks would count as faults of the others. */
@@ -253,16 +250,15 @@ class ParityCheck {
 
   /** A leader that is cut off does not detect its successor. */
   async #requireNotReplaced({ node, epoch }: NodeStatus): Promise<void> {
-    const found = await this.#findLeader();
-    if (found !== null && found.epoch > epoch) throw noLeader(node, 'no longer leads');
+    const { leader } = await this.#findLeader();
+    if (leader !== null && leader.epoch > epoch) throw noLeader(node, 'no longer leads');
   }
 
-  async #findLeader(): Promise<NodeStatus | null> {
+  #findLeader(): Promise<Leadership> {
     const { leader, followers, isRemote } = this.#cluster;
     const { gone, signal } = this.#query;
     const nodes = [leader, ...followers].filter(({ id }) => !gone?.has(id));
-    const found = await findLeaderAmong(nodes, { timeoutMs: STATUS_TIMEOUT_MS, lineage: this.#lineage, isRemote, signal });
-    return found.leader;
+    return findLeaderAmong(nodes, { timeoutMs: STATUS_TIMEOUT_MS, lineage: this.#lineage, isRemote, signal });
   }
 
   get #elapsedMs(): Ms {
@@ -272,6 +268,10 @@ class ParityCheck {
   get #leftMs(): Ms {
     return Math.max(0, this.#query.withinMs - this.#elapsedMs);
   }
+}
+
+function isUnproven(follower: FollowerReading): boolean {
+  return isParityRow(follower) ? follower.status !== 'match' : follower.differences.size > 0;
 }
 
 function isMismatch({ status }: ParityRow): boolean {

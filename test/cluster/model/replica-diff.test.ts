@@ -1,12 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { haveSameContent, parityTotals, ReplicaComparison, sameRow, unreachableRow } from '../../../src/cluster/model/replica-diff.ts';
+import { type ComparedRow, judgeKey, versionOf } from '../../../src/cluster/model/key-verdict.ts';
+import { haveSameContent, judgedRow, parityTotals, RowPairing, sameRow, unreachableRow } from '../../../src/cluster/model/replica-diff.ts';
 import type { Dump } from '../../../src/store/api/api.ts';
 
 /** Rows in the form `key: [version, value]`; a null value is a tombstone. */
 type Rows = Record<string, readonly [version: string, value: string | null]>;
 
-type Row = Parameters<ReplicaComparison['addLeaderRow']>;
+type Row = [key: string, row: ComparedRow];
 
 const DIGEST = '0123456789abcdef0123456789abcdef';
 
@@ -29,19 +30,31 @@ function dump(rows: Rows, header: Partial<Dump> = {}): Dump {
   };
 }
 
-/** Gives the rows of both sides in turn, as they arrive if both are read at the same pace. */
-function compare(leader: Dump, follower: Dump) {
-  const comparison = new ReplicaComparison(leader, follower);
+/** Gives the rows of both sides in turn, as they arrive if both are read at the same pace, and judges this one reading. */
+function compare(leader: Dump, follower: Dump, lastHead = leader.head) {
+  const pairing = new RowPairing();
   const [ofLeader, ofFollower] = [leader, follower].map(({ rows }) =>
     [...rows].map(([key, { value, version }]) => [key, { version, content: value }] as const),
   ) as [Row[], Row[]];
   for (let i = 0; i < Math.max(ofLeader.length, ofFollower.length); i += 1) {
     const [mine, theirs] = [ofLeader[i], ofFollower[i]];
-    if (mine !== undefined) comparison.addLeaderRow(...mine);
-    if (theirs !== undefined) comparison.addFollowerRow(...theirs);
+    if (mine !== undefined) pairing.add('leader', ...mine);
+    if (theirs !== undefined) pairing.add('follower', ...theirs);
   }
+  const circumstances = {
+    checkpoint: { epoch: leader.epoch, head: versionOf(leader.head) },
+    lastHead: versionOf(lastHead),
+    watermark: versionOf(follower.watermark),
+    keepsTombstones: true,
+    mayShowPendingCommit: false,
+  };
+  const judged = [...pairing.differences].map(([key, first]) => ({
+    key,
+    ...first,
+    verdict: judgeKey({ first, second: null, wasWrittenInPlace: false }, circumstances),
+  }));
   const altered = [leader, follower].filter(({ isIntact }) => !isIntact).map(({ node }) => node);
-  return comparison.finish('http://f', altered);
+  return judgedRow({ node: follower.node, url: 'http://f', altered, leaderKeys: leader.count, judged });
 }
 
 const NOTHING = { missing: 0, stale: 0, extra: 0, corrupt: 0 };
@@ -55,14 +68,20 @@ test('each key that differs comes with why, and with the versions of both sides'
   const { reasons, keys, status } = compare(mine, dump(theirs, { node: 'n2', watermark: '1.9' }));
   expect(status).toBe('mismatch');
   expect(reasons).toEqual([
+    { key: 'gone', reason: 'lost-update', leader: '1.2', replica: null },
     { key: 'old', reason: 'lost-update', leader: '1.9', replica: '1.6' },
     { key: 'changed', reason: 'corruption', leader: '1.3', replica: '1.3' },
-    { key: 'deleted', reason: 'phantom', leader: '1.5', replica: '1.8' },
-    { key: 'gone', reason: 'lost-update', leader: '1.2', replica: null },
     { key: 'made', reason: 'phantom', leader: null, replica: '1.7' },
+    { key: 'deleted', reason: 'phantom', leader: '1.5', replica: '1.8' },
     { key: 'late', reason: 'lag', leader: '1.10', replica: '1.4' },
   ]);
   expect(keys).toEqual(reasons.slice(0, 5).map(({ key }) => key));
+});
+
+test('unverified keys do not count as compared', () => {
+  const mine = dump({ a: ['1.1', '1'], b: ['1.2', '1'] });
+  const theirs = dump({ a: ['1.1', '1'], b: ['1.11', '2'], new: ['1.12', '1'] });
+  expect(compare(mine, theirs, '1.12')).toMatchObject({ status: 'match', ...NOTHING, compared_keys: 1, unverified_keys: 2 });
 });
 
 test('twenty reasons at most, whatever the number of keys', () => {
@@ -141,7 +160,7 @@ test('dumps are classified like a flat list of rules says, key by key', () => {
       });
       const isLate = verdicts.some((verdict) => verdict !== 'same');
       const status = verdicts.some((verdict) => verdict.endsWith('!')) ? 'mismatch' : isLate ? 'lag' : 'match';
-      const row = compare(dump(leaderRows, { epoch: 10, head: '10.10' }), dump(followerRows, { watermark: textOf(watermark) }));
+      const row = compare(dump(leaderRows, { epoch: 10, head: '10.10' }), dump(followerRows, { watermark: textOf(watermark) }), '10.11');
       expect(row).toMatchObject({ status, ...counts });
     }),
     { numRuns: 1000 },

@@ -1,6 +1,7 @@
 /** Compares real nodes while a client writes or the leader changes. */
 import { expect, test } from 'vitest';
 import { checkParity } from '../../../src/cluster/parity/check-parity.ts';
+import { type FirstReader, readAllRows } from '../../../src/cluster/parity/first-reading.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { HELD } from '../../support/gate.ts';
 import { startHere } from '../../support/nodes-here.ts';
@@ -20,22 +21,39 @@ class InterruptedClient extends KvClient {
   }
 }
 
-test('a key that is written after the start is unverified, and one that a follower lacks from before is lag', async () => {
-  await using nodes = await startHere({ followers: 2, quorum: 2 });
+test('a key that is written between all readings is unverified, and does not count as compared', async () => {
+  await using nodes = await startHere({ followers: 1, quorum: 1 });
   const { leader, followers } = nodes;
-  const client = new InterruptedClient({ token: TOKEN });
-  await client.put(leader.url, 'a', '1');
-  await client.setNetwork(leader.url, { nodes: { n3: { delay: HELD } } });
-  client.act = () => client.put(leader.url, 'a', '2', { quorum: 1 });
+  class WritingClient extends KvClient {
+    override async openDump(url: string): ReturnType<KvClient['openDump']> {
+      await this.put(leader.url, 'always', '1');
+      return super.openDump(url);
+    }
+  }
+  const client = new WritingClient({ token: TOKEN });
+  await client.put(leader.url, 'never', '1');
   expect(await checkParity({ client, leader, followers }, QUERY)).toMatchObject({
     version: '1.1',
     hasNewerWrites: true,
-    rows: [{ status: 'match' }, { status: 'match', stale: 0, unverified_keys: 1 }],
+    rows: [{ status: 'match', extra: 0, compared_keys: 1, unverified_keys: 1 }],
   });
+});
 
-  const second = new InterruptedClient({ token: TOKEN });
-  second.act = () => client.put(leader.url, 'a', '3', { quorum: 1 });
-  const { rows, settleMs } = await checkParity({ client: second, leader, followers }, { ...QUERY, withinMs: 0 });
+test('a follower is waited for until it has the checkpoint, and not the writes after it', async () => {
+  await using nodes = await startHere({ followers: 2, quorum: 2 });
+  const { leader, followers } = nodes;
+  const client = new KvClient({ token: TOKEN });
+  await client.put(leader.url, 'a', '1');
+  await client.setNetwork(leader.url, { nodes: { n3: { delay: HELD } } });
+  const read: FirstReader = async (replicas) => {
+    const reading = await readAllRows(replicas);
+    await client.put(leader.url, 'a', '2', { quorum: 1 });
+    return reading;
+  };
+  const parity = await checkParity({ client, leader, followers }, { ...QUERY, read });
+  expect(parity).toMatchObject({ hasNewerWrites: true, rows: followers.map(() => ({ status: 'match', compared_keys: 1 })) });
+
+  const { rows, settleMs } = await checkParity({ client, leader, followers }, { ...QUERY, withinMs: 0 });
   expect([rows[1], settleMs]).toMatchObject([{ status: 'lag', stale: 1 }, null]);
 });
 

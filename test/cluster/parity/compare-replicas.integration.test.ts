@@ -1,20 +1,23 @@
 /**
  * Tests which node is asked for what when replicas are compared. What counts as an error and what as lag is tested in
- * test/cluster/model/replica-diff.test.ts.
+ * test/cluster/model/key-verdict.test.ts.
  */
 import { createHash } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkParity, tryCheckParity } from '../../../src/cluster/parity/check-parity.ts';
-import { compareReplicas as compareOnce, type Replicas } from '../../../src/cluster/parity/compare-replicas.ts';
+import { type FirstReader, type Replicas, readDigestsFirst, readRowsIfFew } from '../../../src/cluster/parity/first-reading.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { answerJson, type ScriptedPeer, scriptedPeer } from '../../store/client/scripted-peer.ts';
 import { FOLLOWS, STREAMS } from '../answers.ts';
 
 const { signal } = new AbortController();
-const compareDigests = (client: KvClient, replicas: Replicas) => compareOnce(client, replicas, { maxRows: 0 });
-const compareReplicas = (client: KvClient, replicas: Replicas) => compareOnce(client, replicas, { maxRows: 10 });
+type Nodes = Pick<Replicas, 'leader' | 'followers'>;
+const comparingBy = (read: FirstReader) => async (client: KvClient, nodes: Nodes) =>
+  (await checkParity({ client, ...nodes }, { withinMs: 0, read, signal })).rows;
+const compareDigests = comparingBy(readDigestsFirst);
+const compareReplicas = comparingBy(readRowsIfFew);
 
 interface Content {
   readonly id: string;

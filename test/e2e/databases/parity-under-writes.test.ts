@@ -1,20 +1,20 @@
 /** `parity` and `bench` on each store while kvctl's clients and native clients write. */
 import { expect, onTestFinished, test } from 'vitest';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
-import { checkParity } from '../../../src/cluster/parity/check-parity.ts';
+import { checkParity, type ParityAtVersion } from '../../../src/cluster/parity/check-parity.ts';
+import { type FirstReader, readAllRows } from '../../../src/cluster/parity/first-reading.ts';
+import type { NodeState } from '../../../src/cluster/state/cluster-state.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { runHere } from '../../cli/here.ts';
 import { MEASURED } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
-import { sendPast } from '../../databases/other-client.ts';
-import { HELD } from '../../support/gate.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
 import { writeNatively } from '../in-use/native-writer.ts';
-import { PLANTED_KEYS, PLANTED_REASONS, plantDifferences } from '../in-use/planted.ts';
+import { PLANTED_KEYS, PLANTED_REASONS, plantDifferences, reasonsOf } from '../in-use/planted.ts';
 import { Writer } from '../in-use/writer.ts';
-import { home, put, run, start, urlOf, useHome } from './engine-cluster.ts';
+import { home, killNode, put, restartNodes, run, sendTo, start, urlOf, useHome } from './engine-cluster.ts';
 
 homePerTest(useHome);
 
@@ -45,49 +45,102 @@ test.for(['postgres', 'mariadb', 'redis', 'etcd'] as const)('the replicas of %s 
   expect(JSON.parse(stdout).parity).toMatchObject([{ status: 'match' }, { status: 'match' }]);
 });
 
-test.for(['sqlite', 'mariadb'] as const)('a missing and an altered row of %s are found beside a writer', async (store, ctx) => {
-  if (store === 'mariadb') requireEngine(ctx, store);
-  if (store === 'mariadb') await start(store, '--delay', '150');
-  else await run('up', '--followers', '2', '--delay', '150', '--port', `${await freePorts(3)}`);
-  for (const key of PLANTED_KEYS) await put(key, '1');
-  await run('parity', '--wait', '60s');
-  await plantDifferences(loadState('default', home.path), home.path);
-  await startWriter();
-  const { exitCode, stdout } = await runHere(home, ['parity', '--wait', '60s', '-o', 'json']);
-  const rows: ParityRow[] = JSON.parse(stdout).parity;
-  expect(rows.map(({ reasons }) => reasons.map(({ key, reason }) => `${key} ${reason}`))).toEqual([PLANTED_REASONS, []]);
-  expect(exitCode).toBe(3);
-});
+test.for(['sqlite', 'postgres', 'mariadb', 'redis'] as const)(
+  'a missing and an altered row of %s are found beside a writer',
+  async (store, ctx) => {
+    if (store !== 'sqlite') requireEngine(ctx, store);
+    if (store !== 'sqlite') await start(store, '--delay', '150');
+    else await run('up', '--followers', '2', '--delay', '150', '--port', `${await freePorts(3)}`);
+    for (const key of PLANTED_KEYS) await put(key, '1');
+    await run('parity', '--wait', '60s');
+    await plantDifferences(loadState('default', home.path), home.path);
+    await startWriter();
+    const { exitCode, stdout } = await runHere(home, ['parity', '--wait', '60s', '-o', 'json']);
+    const rows: ParityRow[] = JSON.parse(stdout).parity;
+    expect(rows.map(reasonsOf)).toEqual([PLANTED_REASONS, []]);
+    expect(exitCode).toBe(3);
+  },
+);
 
-test('mariadb: a row that a native client inserts after the start is unverified without a second wait for the log', async (ctx) => {
-  requireEngine(ctx, 'mariadb');
-  await start('mariadb', '--quorum', '0', '--delay', HELD);
-  await put('earlier', '1');
+/** Compares with a client that calls `act` before it reads a node. */
+async function compareBeside(act: (isLeader: boolean) => Promise<unknown>, signal: AbortSignal): Promise<ParityAtVersion> {
   const { nodes, token } = loadState('default', home.path);
-  const [leader, ...followers] = nodes;
-  let isRead = false;
-  let waits = 0;
-  class InsertingClient extends KvClient {
-    override async openDump(url: string, signal?: AbortSignal): ReturnType<KvClient['openDump']> {
-      const dump = await super.openDump(url, signal);
-      const end = () => {
-        dump.end();
-        isRead = true;
-      };
-      return { ...dump, end };
-    }
-
-    override async logStatus(url: string, waitMs: number, signal: AbortSignal): ReturnType<KvClient['logStatus']> {
-      waits += 1;
-      await until('the leader has been read', () => isRead);
-      await this.catchUp(url, waitMs, signal);
-      const logs = await super.logStatus(url, waitMs, signal);
-      await sendPast('mariadb', leader!.port + nodes.length, token, `insert into kv values ('native-${waits}', '1', 1, 0)`);
-      return logs;
+  const [leader, ...followers] = nodes as [NodeState, ...NodeState[]];
+  class ActingClient extends KvClient {
+    override async openDump(url: string): ReturnType<KvClient['openDump']> {
+      await act(url === leader.url);
+      await this.catchUp(leader.url, 60_000, signal);
+      return super.openDump(url);
     }
   }
-  const query = { withinMs: 60_000, includesLog: true, signal: ctx.signal };
-  const { rows } = await checkParity({ client: new InsertingClient({ token }), leader: leader!, followers }, query);
-  expect(rows).toMatchObject(followers.map(() => ({ status: 'match', unverified_keys: 1 })));
-  expect(waits).toBe(1);
+  return checkParity({ client: new ActingClient({ token }), leader, followers }, { withinMs: 60_000, waitsForAll: true, signal });
+}
+
+test.for([
+  { engine: 'redis', statement: 'SET a VALUE', expected: { rows: [{ status: 'match', compared_keys: 0, unverified_keys: 1 }] } },
+  { engine: 'postgres', statement: `update kv set value = 'VALUE'`, expected: { rows: [{ status: 'match', unverified_keys: 1 }] } },
+  { engine: 'mariadb', statement: `update kv set value = 'VALUE'`, expected: { rows: [{ status: 'mismatch' }], mayBeRestored: true } },
+] as const)(
+  '$engine: a value that changes and returns is not called corrupt without a doubt',
+  async ({ engine, statement, expected }, ctx) => {
+    requireEngine(ctx, engine);
+    await start(engine, '--followers', '1', '--delay', '0');
+    await put('a', '1');
+    const alternate = (isLeader: boolean) => sendTo(engine, 'n1', statement.replace('VALUE', isLeader ? '1' : '2'));
+    expect(await compareBeside(alternate, ctx.signal)).toMatchObject(expected);
+  },
+);
+
+test('mariadb: a version that the primary lacks, an old row of a busy key and a transaction of a replica are found', async (ctx) => {
+  requireEngine(ctx, 'mariadb');
+  await start('mariadb', '--delay', '0');
+  await put('busy', '1');
+  await run('parity', '--wait', '60s');
+  const parity = async () => {
+    const { exitCode, stdout, stderr } = await runHere(home, ['parity', '--wait', '60s', '-o', 'json']);
+    const rows: ParityRow[] = JSON.parse(stdout).parity;
+    return { exitCode, stderr, statuses: rows.map(({ status }) => status), reasons: rows.map(reasonsOf) };
+  };
+  await sendTo('mariadb', 'n2', `set sql_log_bin = 0; insert into kv values ('phantom', '1', 1000, 0)`);
+  expect(await parity()).toMatchObject({
+    exitCode: 3,
+    reasons: [['phantom phantom'], []],
+    stderr: expect.not.stringContaining('other clients'),
+  });
+
+  await sendTo('mariadb', 'n2', `stop slave; set global replicate_ignore_table = 'kvctl.kv'; start slave`);
+  const { rows } = await compareBeside(() => put('busy', '2'), ctx.signal);
+  expect(rows.map(reasonsOf)).toEqual([['busy lost-update', 'phantom phantom'], []]);
+
+  await sendTo('mariadb', 'n3', 'create table app.errant (id int)');
+  const finding = 'n3 has a transaction of its own, which n1 lacks';
+  expect(await parity()).toMatchObject({ statuses: ['mismatch', 'mismatch'], stderr: expect.stringContaining(finding) });
+  await restartNodes('n3');
+  expect(await parity()).toMatchObject({ statuses: ['mismatch', 'match'] });
+});
+
+test('etcd: the comparison starts again after an election', async (ctx) => {
+  requireEngine(ctx, 'etcd');
+  await start('etcd', '--delay', '0');
+  await put('a', '1');
+  const { nodes, token } = loadState('default', home.path);
+  const client = new KvClient({ token });
+  const { leader: id } = await client.status(urlOf('n1'));
+  const electAnother = async (): Promise<void> => {
+    await killNode(id!);
+    await until(
+      'another member leads',
+      async () => ((await client.status(cluster.followers[0]!.url).catch(() => null))?.leader ?? id) !== id,
+    );
+    await restartNodes(id!);
+  };
+  let elected: Promise<void> | undefined;
+  const read: FirstReader = async (replicas) => {
+    elected ??= electAnother();
+    await elected;
+    return readAllRows(replicas);
+  };
+  const cluster = { client, leader: nodes.find((node) => node.id === id)!, followers: nodes.filter((node) => node.id !== id) };
+  const { rows } = await checkParity(cluster, { withinMs: 60_000, waitsForAll: true, read, signal: ctx.signal });
+  expect(rows.map(({ status }) => status).sort()).toEqual(['match', 'match']);
 });

@@ -8,7 +8,7 @@
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
-import { parityTotals } from '../../../cluster/model/replica-diff.ts';
+import { namedKeys, parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -19,9 +19,6 @@ import type { TimedLoad } from './timed-load.ts';
 
 /** How long a follower may take to catch up in addition to its simulated delay. */
 const SETTLE_MS = 10_000;
-/** The number of differing keys that a row names, and the number for which it gives the versions. */
-const MAX_KEYS = 5;
-const MAX_REASONS = 20;
 
 /** One comparison of the replicas, with its times on the clock of the run. */
 export interface ReplicaReading {
@@ -106,15 +103,11 @@ export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext
  * Returns the row with the counts of the trace. A reading that found wrong data stays as it is, and so does that of an unreachable
  * follower, unless the follower is known to have been up at the last acknowledgement.
  */
-function tracedRow(
-  { why, ...read }: ParityRow,
-  { lacked, keys }: TraceParity,
-  earlierKeys: ReadonlySet<string>,
-  wentDownLater: boolean,
-): ParityRow {
+function tracedRow(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: ReadonlySet<string>, wentDownLater: boolean): ParityRow {
+  const { why, unverified_keys, ...read } = row;
   const own = lacked.get(read.node);
   const wasDown = read.status === 'unreachable' && own?.length !== 0 && !wentDownLater;
-  if (own === undefined || read.status === 'mismatch' || wasDown) return why === undefined ? read : { ...read, why };
+  if (own === undefined || read.status === 'mismatch' || wasDown) return row;
   const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !earlierKeys.has(key);
   const missing = own.filter(isMissing).length;
   return {
@@ -124,10 +117,7 @@ function tracedRow(
     stale: own.length - missing,
     extra: 0,
     corrupt: 0,
-    keys: own.slice(0, MAX_KEYS).map(({ key }) => key),
-    reasons: own
-      .slice(0, MAX_REASONS)
-      .map(({ key, version, followerVersion }) => ({ key, reason: 'lag', leader: version, replica: followerVersion })),
+    ...namedKeys(own.map(({ key, version, followerVersion }) => ({ key, reason: 'lag', leader: version, replica: followerVersion }))),
     compared_by: 'trace',
     compared_keys: keys,
   };

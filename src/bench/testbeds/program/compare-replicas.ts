@@ -3,6 +3,7 @@
  * value of a load is different, so a follower's value tells which write it is from.
  */
 import type { ParityReason, ParityRow } from '../../../cluster/model/parity-schema.ts';
+import { namedKeys } from '../../../cluster/model/replica-diff.ts';
 import { Api, type Reading } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LabNode } from '../../../labs/servers.ts';
@@ -23,9 +24,7 @@ type Difference = Pick<ParityReason, 'key' | 'leader' | 'replica'> & {
   readonly values: readonly [leader: string | null, follower: string | null];
 };
 
-/** The most keys, reasons and writes that a result lists. */
-const MAX_KEYS = 5;
-const MAX_REASONS = 20;
+/** The most writes that a result lists. */
 const MAX_WRITES = 8;
 
 /** Compares all followers. `isSettled` is true if what they lack now will not arrive any more. */
@@ -87,7 +86,7 @@ const REASONS = { missing: 'lost-update', stale: 'lost-update', extra: 'phantom'
 
 function rowOf(node: LabNode, readings: readonly Reading[], differences: readonly Difference[], isSettled: boolean): ParityRow {
   const counted = (kind: Difference['kind']) => differences.filter((each) => each.kind === kind).length;
-  const reasons = differences.slice(0, MAX_REASONS).map(({ key, leader, replica, kind }) => {
+  const reasons = differences.map(({ key, leader, replica, kind }) => {
     const reason = isSettled || kind === 'corrupt' ? REASONS[kind] : ('lag' as const);
     return { key, leader, replica, reason };
   });
@@ -98,8 +97,7 @@ function rowOf(node: LabNode, readings: readonly Reading[], differences: readonl
     stale: counted('stale'),
     extra: counted('extra'),
     corrupt: counted('corrupt'),
-    keys: reasons.slice(0, MAX_KEYS).map(({ key }) => key),
-    reasons,
+    ...namedKeys(reasons),
     compared_by: 'rows' as const,
     altered: [],
   };

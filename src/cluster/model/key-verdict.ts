@@ -1,0 +1,138 @@
+/**
+ * Decides whether a follower has the right row of one key. `judgeKey` is the only place that does, for kvctl's store and for databases.
+ *
+ * Clients may write during a comparison, so two different rows prove nothing by themselves. parity/check-parity.ts takes these readings:
+ *
+ *     first reading      the leader's rows, which are the checkpoint, and then the follower's
+ *     wait               until the follower has applied everything up to the checkpoint
+ *     second reading     the follower's rows, and then the leader's
+ *
+ * A correct follower's second row is therefore one that the leader had between its own two readings.
+ *
+ * Versions are compared here and not by the code of the store, so that an error in that code cannot hide itself.
+ */
+import type { DumpedRow } from '../../store/api/api.ts';
+
+export type DumpedVersion = DumpedRow['version'];
+
+export interface ComparedRow {
+  readonly version: DumpedVersion;
+  /** A digest of the value; null for a tombstone. */
+  readonly content: string | null;
+}
+
+/** One reading of a key; undefined where a node has no row. */
+export interface RowPair {
+  readonly leader: ComparedRow | undefined;
+  readonly follower: ComparedRow | undefined;
+}
+
+export interface KeyReadings {
+  readonly first: RowPair;
+  /** Null if the follower has not reached the checkpoint. */
+  readonly second: RowPair | null;
+  /** Whether a client wrote the key between the readings without changing its version; null if the database cannot tell. */
+  readonly wasWrittenInPlace: boolean | null;
+}
+
+/** What holds for all keys of one follower. */
+export interface Circumstances {
+  /** The leader's epoch and newest version in the first reading. */
+  readonly checkpoint: { readonly epoch: number; readonly head: DumpedVersion };
+  /** The leader's newest version after all readings. */
+  readonly lastHead: DumpedVersion;
+  /**
+   * The version up to which the follower claimed to have every write in the first reading (docs/protocol.md, "Followers that were
+   * down"). Null for a database, where commits become visible in another order than their versions.
+   */
+  readonly watermark: DumpedVersion | null;
+  /** False for etcd, where a deleted key has no row. */
+  readonly keepsTombstones: boolean;
+  /** True if the follower may show a commit that the leader hides, because it still waits for its quorum. */
+  readonly mayShowPendingCommit: boolean;
+}
+
+export type Verdict =
+  /** The follower has a row that the leader had at the checkpoint or later. */
+  | 'verified'
+  /** The rows differ, and the follower has not reached the checkpoint. */
+  | 'lag'
+  /** The rows differ, and a write after the checkpoint may be the reason. */
+  | 'unverified'
+  /** No lag and no write explains the follower's row. */
+  | 'wrong'
+  /** The same, unless a client changed the value and restored it between the readings. */
+  | 'wrong unless restored';
+
+export function judgeKey({ first, second, wasWrittenInPlace }: KeyReadings, circumstances: Circumstances): Verdict {
+  if (isSameRow(first.follower, first.leader)) return 'verified';
+  if (contradictsWatermark(first, circumstances)) return 'wrong';
+  if (second === null) return isWrittenSinceCheckpoint(first.follower, circumstances) ? 'unverified' : 'lag';
+
+  const row = second.follower;
+  if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
+  if (isOlderThanCheckpoint(row, first.leader, second.leader, circumstances)) return 'wrong';
+
+  // Any other row may come from a write that the leader's readings do not show.
+  if (!isSameRow(row, first.follower)) return 'unverified';
+  if (isWrittenSinceCheckpoint(row, circumstances) || circumstances.mayShowPendingCommit) return 'unverified';
+  if (row !== undefined && isNewer(row.version, circumstances.lastHead)) return 'wrong';
+  if (!isSameRow(first.leader, second.leader) || wasWrittenInPlace) return 'unverified';
+
+  // Neither row has changed, although the follower has applied everything.
+  return wasWrittenInPlace === null ? 'wrong unless restored' : 'wrong';
+}
+
+/** In kvctl's store, one reading can prove a fault, because a version has only one value and a watermark is a promise. */
+function contradictsWatermark({ leader, follower }: RowPair, circumstances: Circumstances): boolean {
+  const { watermark, checkpoint } = circumstances;
+  if (watermark === null) return false;
+  const order = compareRowVersions(follower, leader);
+  if (order === 0) return true;
+  if (order < 0) return leader !== undefined && !isNewer(leader.version, watermark);
+  // A follower that is still in an older epoch has writes that it will roll back (docs/protocol.md, "Opening an epoch").
+  return !isWrittenSinceCheckpoint(follower, circumstances) && watermark.epoch >= checkpoint.epoch;
+}
+
+/** Returns true if the leader gave out the version of this row during the comparison. */
+function isWrittenSinceCheckpoint(row: ComparedRow | undefined, { checkpoint, lastHead }: Circumstances): boolean {
+  if (row === undefined || row.version.epoch !== lastHead.epoch) return false;
+  return isNewer(row.version, checkpoint.head) && !isNewer(row.version, lastHead);
+}
+
+/** Returns true if the follower lacks the write that the leader had at the checkpoint, whatever was written later. */
+function isOlderThanCheckpoint(
+  row: ComparedRow | undefined,
+  atCheckpoint: ComparedRow | undefined,
+  afterwards: ComparedRow | undefined,
+  { keepsTombstones }: Circumstances,
+): boolean {
+  // Versions begin again after FLUSHDB of Redis, so the row must be older than both.
+  if (row !== undefined) return compareRowVersions(row, atCheckpoint) < 0 && compareRowVersions(row, afterwards) < 0;
+  // A native client may have removed the row and inserted it again. A new version shows that kvctl writes the key instead.
+  return keepsTombstones && atCheckpoint !== undefined && compareRowVersions(atCheckpoint, afterwards) < 0;
+}
+
+export function isSameRow(a: ComparedRow | undefined, b: ComparedRow | undefined): boolean {
+  return compareRowVersions(a, b) === 0 && a?.content === b?.content;
+}
+
+/** Like `compareDumpedVersions`. A missing row is older than any other. */
+export function compareRowVersions(a: ComparedRow | undefined, b: ComparedRow | undefined): number {
+  if (a === undefined || b === undefined) return Number(a !== undefined) - Number(b !== undefined);
+  return compareDumpedVersions(a.version, b.version);
+}
+
+export function isNewer(a: DumpedVersion, b: DumpedVersion): boolean {
+  return compareDumpedVersions(a, b) > 0;
+}
+
+/** Returns a negative number, zero or a positive number if `a` is older than, the same as, or newer than `b`. */
+export function compareDumpedVersions(a: DumpedVersion, b: DumpedVersion): number {
+  return a.epoch === b.epoch ? a.seq - b.seq : a.epoch - b.epoch;
+}
+
+export function versionOf(text: string): DumpedVersion {
+  const [epoch, seq] = text.split('.');
+  return { epoch: Number(epoch), seq: Number(seq) };
+}

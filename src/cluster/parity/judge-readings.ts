@@ -1,0 +1,74 @@
+/** Passes the readings of each key to `judgeKey`, and collects the verdicts. It reads nothing itself. */
+import { traitsOf } from '../../databases/traits.ts';
+import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
+import { type Circumstances, isNewer, isSameRow, judgeKey, versionOf } from '../model/key-verdict.ts';
+import type { ParityRow } from '../model/parity-schema.ts';
+import { type JudgedKey, judgedRow, unreadRow } from '../model/replica-diff.ts';
+import { type FirstReading, type FollowerRows, isParityRow } from './first-reading.ts';
+import type { InPlaceWrites, SecondReading } from './second-reading.ts';
+
+export interface Readings {
+  readonly first: FirstReading;
+  /** The followers that had applied everything up to the checkpoint before the second reading. */
+  readonly reached: ReadonlySet<string>;
+  readonly second: SecondReading;
+  readonly inPlaceWrites: InPlaceWrites;
+  /** The leader's status after all readings. */
+  readonly last: NodeStatus;
+  readonly isRemote: boolean;
+}
+
+export interface Judgement {
+  readonly rows: readonly ParityRow[];
+  /** True if the leader has shown a write since the comparison began. */
+  readonly hasNewerWrites: boolean;
+  /** True if a key has the verdict `wrong unless restored`. */
+  readonly mayBeRestored: boolean;
+}
+
+export function judgeReadings(readings: Readings): Judgement {
+  const { first, second, inPlaceWrites } = readings;
+  let [hasNewerWrites, mayBeRestored] = [false, false];
+  const rows = first.followers.map((follower) => {
+    if (isParityRow(follower)) return withAcknowledgements(follower, readings);
+    const judged = judgeFollower(follower, readings);
+    const isWritten = ({ key, leader }: JudgedKey): boolean => inPlaceWrites(key) === true || !isSameRow(leader, second.leader.get(key));
+    hasNewerWrites ||= second.followers.has(follower.node) && judged.some(isWritten);
+    mayBeRestored ||= judged.some(({ verdict }) => verdict === 'wrong unless restored');
+    return judgedRow({ ...follower, leaderKeys: first.checkpoint.count, judged });
+  });
+  return { rows, hasNewerWrites, mayBeRestored };
+}
+
+function judgeFollower({ node, watermark, differences }: FollowerRows, readings: Readings): JudgedKey[] {
+  const { first, reached, second, inPlaceWrites, last } = readings;
+  const { hasGateway, keepsTombstones, locksRows } = traitsOf(last.store);
+  const head = versionOf(first.checkpoint.head);
+  const circumstances: Circumstances = {
+    checkpoint: { epoch: first.checkpoint.epoch, head },
+    lastHead: versionOf(last.head),
+    watermark: hasGateway ? null : versionOf(watermark),
+    keepsTombstones,
+    mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0),
+  };
+  const again = second.followers.get(node);
+  // A node of kvctl's store that has lost its data since the wait has a lower watermark again.
+  const hasReached = again !== undefined && (hasGateway || !isNewer(head, versionOf(again.watermark)));
+  return [...differences].map(([key, pair]) => {
+    const secondPair = hasReached ? { leader: second.leader.get(key), follower: again.rows.get(key) } : null;
+    const verdict = judgeKey({ first: pair, second: secondPair, wasWrittenInPlace: inPlaceWrites(key) }, circumstances);
+    return { key, ...pair, verdict };
+  });
+}
+
+/** A follower that only kvctl cannot reach is judged by what it has acknowledged to the leader. */
+function withAcknowledgements(row: ParityRow, { first, last, isRemote }: Readings): ParityRow {
+  const replica = last.replicas.find(({ node }) => node === row.node);
+  if (!isRemote || row.status !== 'unreachable' || !replica?.is_up) return row;
+  return unreadRow(row.node, row.url, hasAcknowledged(replica, first.checkpoint.head));
+}
+
+/** Returns true if the leader reports that the follower has all of kvctl's writes up to the version. */
+export function hasAcknowledged({ lag_records: lag, watermark }: ReplicaStatus, version: string): boolean {
+  return lag === 0 || !isNewer(versionOf(version), versionOf(watermark));
+}

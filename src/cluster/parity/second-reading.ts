@@ -1,0 +1,100 @@
+/** The second reading of a comparison, of only the keys that differed in the first: at the followers, and then at the leader. */
+import { traitsOf } from '../../databases/traits.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { NodeStatus } from '../../store/api/api.ts';
+import type { KvClient } from '../../store/client/kv-client.ts';
+import type { ComparedRow } from '../model/key-verdict.ts';
+import type { FollowerRows, Replicas } from './first-reading.ts';
+
+export interface PickedRows {
+  readonly watermark: string;
+  readonly rows: ReadonlyMap<string, ComparedRow>;
+}
+
+export interface SecondReading {
+  /** By node. A follower that could not be read is left out. */
+  readonly followers: ReadonlyMap<string, PickedRows>;
+  readonly leader: PickedRows['rows'];
+}
+
+/** The body of an administrator's request may have 64 KiB. */
+const MAX_REQUEST_BYTES = 50_000;
+
+/** Throws if the leader cannot be read. */
+export async function readAgain({ client, leader }: Replicas, followers: readonly FollowerRows[]): Promise<SecondReading> {
+  const read = new Map<string, PickedRows>();
+  const readFollower = async (follower: FollowerRows): Promise<void> => {
+    try {
+      read.set(follower.node, await pickRows(client, follower.url, differingKeys([follower])));
+    } catch (error) {
+      if (!(error instanceof KvctlError)) throw error;
+    }
+  };
+  await Promise.all(followers.map(readFollower));
+  if (read.size === 0) return { followers: read, leader: new Map() };
+  const { rows } = await pickRows(client, leader.url, differingKeys(followers));
+  return { followers: read, leader: rows };
+}
+
+function differingKeys(followers: readonly FollowerRows[]): ReadonlySet<string> {
+  return new Set(followers.flatMap(({ differences }) => [...differences.keys()]));
+}
+
+async function pickRows(client: KvClient, url: string, keys: ReadonlySet<string>): Promise<PickedRows> {
+  const dump = await client.openDump(url);
+  try {
+    const rows = new Map<string, ComparedRow>();
+    for await (const batch of dump.batches)
+      for (const { key, version, digest } of batch) if (keys.has(key)) rows.set(key, { version, content: digest });
+    return { watermark: dump.watermark, rows };
+  } finally {
+    dump.end();
+  }
+}
+
+/** Returns `KeyReadings.wasWrittenInPlace` of a key. */
+export type InPlaceWrites = (key: string) => boolean | null;
+
+/**
+ * Begins to watch the leader for writes that leave the version of a differing key as it is, like those of a native client. The returned
+ * function ends the watch.
+ */
+export async function watchInPlaceWrites(
+  replicas: Replicas,
+  store: NodeStatus['store'],
+  followers: readonly FollowerRows[],
+): Promise<() => Promise<InPlaceWrites>> {
+  if (!traitsOf(store).writesInPlace) return async () => () => false;
+  const before = await readStamps(replicas, differingKeys(followers));
+  return async () => {
+    const after = await readStamps(replicas, before.keys());
+    return (key) => (before.get(key) || after.get(key) ? before.get(key) !== after.get(key) : null);
+  };
+}
+
+/** Returns no stamps for MariaDB, and for the gateway of an earlier version. */
+async function readStamps({ client, leader }: Replicas, keys: Iterable<string>): Promise<ReadonlyMap<string, string | undefined>> {
+  const stamps = new Map<string, string | undefined>();
+  try {
+    for (const batch of batchesOf(keys)) {
+      const found = await client.stamps(leader.url, batch);
+      for (const [index, key] of batch.entries()) stamps.set(key, found[index]);
+    }
+  } catch (error) {
+    if (!(error instanceof KvctlError && error.code === 'not_found')) throw error;
+  }
+  return stamps;
+}
+
+function* batchesOf(keys: Iterable<string>): Generator<readonly string[]> {
+  let batch: string[] = [];
+  let bytes = 0;
+  for (const key of keys) {
+    batch.push(key);
+    bytes += Buffer.byteLength(JSON.stringify(key)) + 1;
+    if (bytes < MAX_REQUEST_BYTES) continue;
+    yield batch;
+    [batch, bytes] = [[], 0];
+  }
+  if (batch.length > 0) yield batch;
+}
