@@ -40,6 +40,8 @@ await withCluster({ store: 'redis', followers: 0, quorum: 0 }, async (cluster) =
   for (const [what, [small = 0, large = 0]] of Object.entries(medians)) {
     const ratio = large / small;
     const verdict = `goal ${GOAL_RATIO}: ${ratio <= GOAL_RATIO ? 'met' : 'missed'}`;
-    console.log(`${what}: ${small.toFixed(0)} ms for ${SIZES[0]} keys, ${large.toFixed(0)} ms for ${SIZES[1]}, ratio ${ratio.toFixed(1)} (${verdict})`);
+    console.log(
+      `${what}: ${small.toFixed(0)} ms for ${SIZES[0]} keys, ${large.toFixed(0)} ms for ${SIZES[1]}, ratio ${ratio.toFixed(1)} (${verdict})`,
+    );
   }
 });

@@ -13,20 +13,11 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
 import { type EncodedLink, encodeLinks } from '../spec/runtime-settings.ts';
-import type { NodeAddress, SettingsBackup } from '../state/cluster-state.ts';
+import type { SettingsBackup } from '../state/cluster-state.ts';
+import type { AtLeader, ClusterWithLeader } from './at-leader.ts';
 import { type Benchmark, benchmarkOf, describeSuspended, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
 import { sendToFollowers, setMeasuredQuorum, settingsInForce } from './change-settings.ts';
 import { backupOfKilledRun } from './settings-backup.ts';
-
-/** A cluster, and where its settings are changed. */
-export interface ClusterWithLeader {
-  readonly cluster: Cluster;
-  readonly client: KvClient;
-  readonly leader: NodeAddress;
-}
-
-/** Calls `work` with the present leader, and again if another node takes over meanwhile. */
-export type AtLeader = <T>(work: (target: ClusterWithLeader) => Promise<T>) => Promise<T>;
 
 const POLL_MS: Ms = 100;
 /** If all followers are paused, none of them reports its link to the leader. */

@@ -231,6 +231,10 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
       await database.sendCommand(['EVAL', `for i = 1, 60000 do ${write} end`, '0']);
       await database.sendCommand(['WAIT', '2', '0']);
       database.destroy();
+      expect(await runHere(home, ['parity', '--full'])).toMatchObject({
+        stdout: expect.stringContaining('2 of 2 followers are in sync'),
+        stderr: expect.stringContaining('reading the rows of the replicas'),
+      });
       expect(await run('parity')).toContain('2 of 2 followers are in sync');
       const { items, next } = await client.list(urlOf('n2'), { prefix: 'many', after: 'many5999', limit: 3 });
       expect([items.map(({ key }) => key), next]).toEqual([['many59990', 'many59991', 'many59992'], 'many59992']);

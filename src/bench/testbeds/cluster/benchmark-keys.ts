@@ -1,6 +1,6 @@
 /** The keys of a benchmark on a cluster that others use: they have names of their own, and are removed afterwards. */
 import { randomBytes } from 'node:crypto';
-import type { AtLeader, ClusterWithLeader } from '../../../cluster/admin/settings-lease.ts';
+import type { AtLeader, ClusterWithLeader } from '../../../cluster/admin/at-leader.ts';
 import { storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 

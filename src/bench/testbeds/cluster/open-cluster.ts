@@ -6,34 +6,27 @@
  * If opening fails, everything that was started is removed first.
  */
 
+import { atLeaderOf, type ClusterWithLeader, requireOpenLeader } from '../../../cluster/admin/at-leader.ts';
 import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
 import { backupOfKilledRun } from '../../../cluster/admin/settings-backup.ts';
-import { type AtLeader, type ClusterWithLeader, SettingsLease, waitForOtherBenchmark } from '../../../cluster/admin/settings-lease.ts';
+import { SettingsLease, waitForOtherBenchmark } from '../../../cluster/admin/settings-lease.ts';
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
-import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
-import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
-import { type Leadership, waitForOpenLeader } from '../../../cluster/inspect/leader-rules.ts';
-import { isRunning, recoveryHints } from '../../../cluster/inspect/liveness.ts';
-import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
+import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
+import type { LeaderQuery } from '../../../cluster/inspect/leader.ts';
+import { recoveryHints } from '../../../cluster/inspect/liveness.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
 import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
-import { clusterPaths } from '../../../cluster/state/paths.ts';
-import { readState } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
-import { suggest } from '../../../lib/suggested-command.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
 import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
-
-const LEADER_CHANGE_TIMEOUT_MS = 5_000;
-const POLL_MS = 50;
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
@@ -136,28 +129,6 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
   return [...failures, ...cleanupErrors];
 }
 
-/** If no node leads any more, the request goes to the last leader, whose error says what has happened to it. */
-function atLeaderOf(opened: Cluster, query?: LeaderQuery): AtLeader {
-  let lastLeader: NodeAddress | null = null;
-  return (work) =>
-    retryUntilLeading(async () => {
-      const cluster = reload(opened);
-      const leader = await requireOpenLeader(cluster, query).catch((error: unknown) => {
-        if (lastLeader === null || !(error instanceof KvctlError)) throw error;
-        return lastLeader;
-      });
-      lastLeader = leader;
-      const client = new KvClient(accessTo(cluster));
-      return work({ cluster, client, leader }).finally(() => client.close());
-    });
-}
-
-/** Returns the cluster with its present processes, because another command may have restarted nodes. */
-function reload(cluster: Cluster): Cluster {
-  const state = cluster.target === 'remote' ? null : readState(clusterPaths(cluster.name));
-  return state?.token === cluster.token ? state : cluster;
-}
-
 /** A lower quorum takes effect only when a majority of the nodes has persisted it. Databases need no majority for that. */
 async function requireMajority({ cluster, client, leader }: ClusterWithLeader, quorum: number): Promise<void> {
   if (traitsOf(storeOf(cluster)).hasGateway) return;
@@ -211,27 +182,6 @@ async function readView({ cluster, client, leader }: ClusterWithLeader): Promise
     loss: Math.max(0, ...followers.map(({ link }) => link?.loss ?? 0)),
     unreachable: replicas.filter(({ is_up: isUp }) => !isUp).map(({ node }) => node),
   };
-}
-
-/** Waits for a node that is about to lead. */
-async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): Promise<NodeAddress> {
-  const hasCandidate = ({ leader }: Leadership): boolean => leader !== null;
-  const found = await waitForOpenLeader(
-    () => findLeader(cluster, query),
-    { withinMs: LEADER_CHANGE_TIMEOUT_MS, everyMs: POLL_MS },
-    hasCandidate,
-  );
-  const { leader } = found;
-  const node = cluster.nodes.find(({ id }) => id === leader?.node);
-  if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
-  if (cluster.target === 'remote') await requireLeader(cluster, found);
-  if (found.timedOut !== undefined) throw noResponseError(cluster, 'not_ready', found.timedOut);
-  const what = leader === null ? 'there is no leader' : `${leader.node} does not accept writes yet`;
-  if (cluster.target !== 'remote' && !(await isRunning(cluster))) throw new KvctlError('not_ready', `cluster "${cluster.name}" is stopped`);
-  const status = `${suggest('status', optionOf(cluster))} shows why`;
-  const advice =
-    cluster.target === 'remote' ? status : `${status}, ${suggest('down', optionOf(cluster))} lets bench use a temporary cluster`;
-  throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: ${advice}`);
 }
 
 /**

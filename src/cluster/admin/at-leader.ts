@@ -1,0 +1,68 @@
+/** Sends a benchmark's requests to whichever node leads a running cluster, while other commands may restart or promote its nodes. */
+import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
+import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../inspect/leader.ts';
+import { type Leadership, waitForOpenLeader } from '../inspect/leader-rules.ts';
+import { isRunning } from '../inspect/liveness.ts';
+import { retryUntilLeading } from '../inspect/retry-until-leading.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
+import { clusterPaths } from '../state/paths.ts';
+import { readState } from '../state/state-file.ts';
+
+/** A cluster, and where its settings are changed. */
+export interface ClusterWithLeader {
+  readonly cluster: Cluster;
+  readonly client: KvClient;
+  readonly leader: NodeAddress;
+}
+
+/** Calls `work` with the present leader, and again if another node takes over meanwhile. */
+export type AtLeader = <T>(work: (target: ClusterWithLeader) => Promise<T>) => Promise<T>;
+
+const LEADER_CHANGE_TIMEOUT_MS = 5_000;
+const POLL_MS = 50;
+
+/** If no node leads any more, the request goes to the last leader, whose error says what has happened to it. */
+export function atLeaderOf(opened: Cluster, query?: LeaderQuery): AtLeader {
+  let lastLeader: NodeAddress | null = null;
+  return (work) =>
+    retryUntilLeading(async () => {
+      const cluster = reload(opened);
+      const leader = await requireOpenLeader(cluster, query).catch((error: unknown) => {
+        if (lastLeader === null || !(error instanceof KvctlError)) throw error;
+        return lastLeader;
+      });
+      lastLeader = leader;
+      const client = new KvClient(accessTo(cluster));
+      return work({ cluster, client, leader }).finally(() => client.close());
+    });
+}
+
+/** Returns the cluster with its present processes, because another command may have restarted nodes. */
+function reload(cluster: Cluster): Cluster {
+  const state = cluster.target === 'remote' ? null : readState(clusterPaths(cluster.name));
+  return state?.token === cluster.token ? state : cluster;
+}
+
+/** Waits for a node that is about to lead. */
+export async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): Promise<NodeAddress> {
+  const hasCandidate = ({ leader }: Leadership): boolean => leader !== null;
+  const found = await waitForOpenLeader(
+    () => findLeader(cluster, query),
+    { withinMs: LEADER_CHANGE_TIMEOUT_MS, everyMs: POLL_MS },
+    hasCandidate,
+  );
+  const { leader } = found;
+  const node = cluster.nodes.find(({ id }) => id === leader?.node);
+  if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
+  if (cluster.target === 'remote') await requireLeader(cluster, found);
+  if (found.timedOut !== undefined) throw noResponseError(cluster, 'not_ready', found.timedOut);
+  const what = leader === null ? 'there is no leader' : `${leader.node} does not accept writes yet`;
+  if (cluster.target !== 'remote' && !(await isRunning(cluster))) throw new KvctlError('not_ready', `cluster "${cluster.name}" is stopped`);
+  const status = `${suggest('status', optionOf(cluster))} shows why`;
+  const advice =
+    cluster.target === 'remote' ? status : `${status}, ${suggest('down', optionOf(cluster))} lets bench use a temporary cluster`;
+  throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: ${advice}`);
+}
