@@ -21,7 +21,10 @@ export interface LogParityRow extends ParityRow {
  */
 export const LOG_GRACE_MS: Ms = 1_500;
 
-/** Returns null if the leader has no such log: it is a node of kvctl's own store, or the gateway of an earlier version. */
+/**
+ * Returns null if the leader has no such log: it is a node of kvctl's own store, or the gateway of an earlier version. Returns no
+ * follower if aborted, so that an interrupted experiment keeps its row.
+ */
 export function waitForLog(
   client: KvClient,
   leader: NodeAddress,
@@ -29,6 +32,7 @@ export function waitForLog(
   signal: AbortSignal,
 ): Promise<readonly FollowerLog[] | null> {
   return client.logStatus(leader.url, Math.min(Math.ceil(withinMs), MAX_LOG_WAIT_MS), signal).catch((error: unknown) => {
+    if (signal.aborted) return [];
     if (error instanceof KvctlError && error.code === 'not_found') return null;
     throw error;
   });
