@@ -27,6 +27,8 @@ export interface DelaySettings {
   readonly max: string;
   /** The text between the bounds of such a range in the file. */
   readonly separator?: string;
+  /** What follows the number of the least and of the greatest delay in the file, such as `ms`. Absent if both are bare numbers. */
+  readonly suffixes?: readonly [min: string, max: string];
   /** The unit, if the names or values tell it; null if it has to be measured. */
   readonly unit: Unit | null;
   /** The file sets them to these values, in that unit; null if it does not set both. */
@@ -41,8 +43,9 @@ const DELAY = /(DELAY|LATENCY|(^|_)LAG)(_|$)/i;
 const OTHER_DELAY = /BACKOFF|RETRY|RETRIES|TIMEOUT|CONNECT|ELECTION|HEARTBEAT|START|SHUTDOWN|READ|POLL/i;
 /** A greater number must be milliseconds, because replicas are not delayed by that many seconds. */
 const MAX_SECONDS = 20;
-/** Two bounds in one variable, like `0-1000` or `0.1,0.5`. */
-export const RANGE = /^(\d+(?:\.\d+)?)( ?(?:[-,: ]|\.\.) ?)(\d+(?:\.\d+)?)$/;
+/** Two bounds in one variable, like `0-1000`, `0.1,0.5` or `0ms-1s`. */
+export const RANGE = /^(\d+(?:\.\d+)?(?: ?m?s)?)( ?(?:[-,: ]|\.\.) ?)(\d+(?:\.\d+)?(?: ?m?s)?)$/;
+const SUFFIX = /(?<=\d) ?m?s$/;
 
 /**
  * Returns the leader's settings. `service` is the leader's, and `sources` are the variables that the submission's sources
@@ -75,25 +78,63 @@ export function variablesIn({ quorum, delay }: ComposeNames): string[] {
 }
 
 function delaySettingsOf(names: NonNullable<ComposeNames['delay']>, environment: ReadonlyMap<string, string>): DelaySettings {
-  const { min, max, unit } = names;
-  const [least, most] = boundsIn(environment, names);
+  const { min, max } = names;
+  const [least, most] = boundTextsIn(environment, names);
   const separator = RANGE.exec(environment.get(min) ?? '')?.[2];
-  return { min, max, ...(separator && { separator }), unit: unit ?? unitOf(max, most), range: rangeOf(least, most) };
+  const suffixes = [suffixOf(least), suffixOf(most)] as const;
+  const writtenUnit = unitOfSuffix(suffixes[1]) ?? unitOfSuffix(suffixes[0]);
+  const unit = writtenUnit ?? names.unit ?? unitOf(max, most);
+  const [low, high] = boundsIn(environment, { min, max, unit });
+  return {
+    min,
+    max,
+    ...(separator && { separator }),
+    ...(writtenUnit && { suffixes }),
+    unit,
+    range: low >= 0 && high > low ? [low, high] : null,
+  };
 }
 
-/** Returns the least and the greatest delay as these variables have them. */
-export function boundsIn(
-  environment: ReadonlyMap<string, string>,
-  { min, max }: Pick<DelaySettings, 'min' | 'max'>,
-): (string | undefined)[] {
-  if (min !== max) return [environment.get(min), environment.get(max)];
-  const [, least, , most] = RANGE.exec(environment.get(min) ?? '') ?? [];
+function boundTextsIn(environment: ReadonlyMap<string, string>, { min, max }: Pick<DelaySettings, 'min' | 'max'>): [string, string] {
+  if (min !== max) return [environment.get(min) ?? '', environment.get(max) ?? ''];
+  const [, least = '', , most = ''] = RANGE.exec(environment.get(min) ?? '') ?? [];
   return [least, most];
 }
 
-/** Returns the variables that set these bounds, which are in the program's unit. */
-export function withBounds({ min, max, separator = '-' }: DelaySettings, least: number, most: number): Variables {
-  return min === max ? { [min]: `${least}${separator}${most}` } : { [min]: `${least}`, [max]: `${most}` };
+/** Returns the least and the greatest delay of these variables, in the unit of the settings. A bound that is not set is NaN. */
+export function boundsIn(
+  environment: ReadonlyMap<string, string>,
+  settings: Pick<DelaySettings, 'min' | 'max' | 'unit'>,
+): [number, number] {
+  const { unit } = settings;
+  const numberOf = (text: string): number => convert(Number(text.replace(SUFFIX, '') || Number.NaN), unitOfSuffix(suffixOf(text)), unit);
+  const [least, most] = boundTextsIn(environment, settings);
+  return [numberOf(least), numberOf(most)];
+}
+
+/** Returns the variables that set these bounds, which are in the unit of the settings. Each bound has the form that it has in the file. */
+export function withBounds(
+  { min, max, separator = '-', suffixes = ['', ''], unit }: DelaySettings,
+  least: number,
+  most: number,
+): Variables {
+  const textOf = (bound: number, suffix: string): string => `${convert(bound, unit, unitOfSuffix(suffix))}${suffix}`;
+  const [low, high] = [textOf(least, suffixes[0]), textOf(most, suffixes[1])];
+  return min === max ? { [min]: `${low}${separator}${high}` } : { [min]: low, [max]: high };
+}
+
+function suffixOf(bound: string): string {
+  return SUFFIX.exec(bound)?.[0] ?? '';
+}
+
+function unitOfSuffix(suffix: string): Unit | null {
+  return suffix === '' ? null : (suffix.trim() as Unit);
+}
+
+/** A program may accept only whole milliseconds, and 1.001 * 1000 is not exactly 1001. So the result is rounded. */
+function convert(value: number, from: Unit | null, to: Unit | null): number {
+  if (from === null || to === null || from === to) return value;
+  return Number(((value * MS_OF[from]) / MS_OF[to]).toPrecision(12));
 }
 
 /** Returns the leader's variables with a whole number from 1 to the number of followers, except those that tell the nodes apart. */
@@ -146,11 +187,6 @@ function delayPairs(names: readonly string[]): { readonly min: string; readonly 
 /** Returns what the names of the least and the greatest of something have in common. */
 function withoutBound(name: string): string {
   return name.replace(/MIN(IMUM)?|MAX(IMUM)?/i, '');
-}
-
-function rangeOf(min: string | undefined, max: string | undefined): DelaySettings['range'] {
-  const [low, high] = [min || Number.NaN, max || Number.NaN].map(Number) as [number, number];
-  return low >= 0 && high > low ? [low, high] : null;
 }
 
 function unitOf(name: string, value: string | undefined): DelaySettings['unit'] {

@@ -23,11 +23,11 @@ export function fileSettingsOf({ quorum, delay }: ComposeSettings, environment: 
   const given = (...names: readonly (string | undefined)[]): Variables =>
     Object.fromEntries(names.flatMap((name) => [...environment].filter(([each, value]) => each === name && value !== '')));
   const [quorumVariables, delayVariables] = [given(quorum?.name), given(delay?.min, delay?.max)];
-  const [least, most] = delay === null ? [] : boundsIn(new Map(Object.entries(delayVariables)), delay);
-  const longest = Number(most ?? delay?.range?.[1]);
+  const [least, most] = delay === null ? [Number.NaN, Number.NaN] : boundsIn(new Map(Object.entries(delayVariables)), delay);
+  const longest = Number.isNaN(most) ? (delay?.range?.[1] ?? 0) : most;
   return {
     quorum: quorum !== null && quorum.name in quorumVariables ? quorum.value : null,
-    delay: delay === null ? null : rangeOf(delay, Number(least), Number(most)),
+    delay: delay === null ? null : rangeOf(delay, least, most),
     longestDelayMs: Number.isFinite(longest) && longest > 0 ? longest * MS_OF[delay?.unit ?? 's'] : 0,
     quorumVariables,
     delayVariables,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseMapping } from '../../../src/labs/api/mapping-file.ts';
 import { findComposeNodes } from '../../../src/labs/compose/services.ts';
-import { settingsOf, variablesOf, withBounds } from '../../../src/labs/compose/settings.ts';
+import { MS_OF, settingsOf, variablesOf, withBounds } from '../../../src/labs/compose/settings.ts';
 import { composeDraft } from '../../../src/labs/submission/draft.ts';
 import { fileSettingsOf } from '../../../src/labs/submission/file-settings.ts';
 import { findingsOf } from '../../../src/labs/submission/findings.ts';
@@ -34,4 +34,30 @@ test.for(['-', ', ', '..'])('a range with "%s" in one variable is read, and set 
   const settings = settingsOf(leader, [], { delay: { min: 'SPAN', max: 'SPAN' } });
   expect(fileSettingsOf(settings, variablesOf(leader))).toMatchObject({ delay: { min: 50, max: 800 }, longestDelayMs: 800 });
   expect(settings.delay && withBounds(settings.delay, 0, 150)).toEqual({ SPAN: `0${separator}150` });
+});
+
+test.for<readonly [file: Record<string, string>, set: Record<string, string>]>([
+  [
+    { MIN_DELAY: '50ms', MAX_DELAY: '2000ms' },
+    { MIN_DELAY: '1001ms', MAX_DELAY: '1500ms' },
+  ],
+  [
+    { MIN_DELAY: '0.05s', MAX_DELAY: '2s' },
+    { MIN_DELAY: '1.001s', MAX_DELAY: '1.5s' },
+  ],
+  [
+    { MIN_DELAY: '50ms', MAX_DELAY: '2s' },
+    { MIN_DELAY: '1001ms', MAX_DELAY: '1.5s' },
+  ],
+  [
+    { MIN_DELAY: '50', MAX_DELAY: '2000 ms' },
+    { MIN_DELAY: '1001', MAX_DELAY: '1500 ms' },
+  ],
+  [{ SPAN: '50ms-2s' }, { SPAN: '1001ms-1.5s' }],
+  [{ SPAN: '50-2000ms' }, { SPAN: '1001-1500ms' }],
+])('the delays %j are read with their units, and set in the same form', ([environment, set]) => {
+  const settings = settingsOf({ environment }, [], 'SPAN' in environment ? { delay: { min: 'SPAN', max: 'SPAN' } } : {});
+  expect(fileSettingsOf(settings, variablesOf({ environment }))).toMatchObject({ delay: { min: 50, max: 2000 }, longestDelayMs: 2000 });
+  const unitMs = MS_OF[settings.delay?.unit ?? 'ms'];
+  expect(settings.delay && withBounds(settings.delay, 1001 / unitMs, 1500 / unitMs)).toEqual(set);
 });
