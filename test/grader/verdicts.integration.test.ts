@@ -16,6 +16,7 @@ import { LATE_WRITES } from '../../src/grader/checks/reordering.ts';
 import { showReport } from '../../src/grader/command/view.ts';
 import type { ProbeResult } from '../../src/grader/harness/calibrate.ts';
 import { type Check, type CheckFinding, doesNotApply, failed, pass, unknown } from '../../src/grader/harness/check.ts';
+import { CAUSES, type Cause } from '../../src/grader/harness/failure-hints.ts';
 import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
 import type { Timing } from '../../src/grader/harness/measure-timing.ts';
 import type { Outage, Recovery } from '../../src/grader/harness/run-outage.ts';
@@ -339,6 +340,16 @@ test('how many writes a judge needs, and how much it forgives', { timeout: 120_0
   };
   const lines = Object.entries(texts).map(([what, changes]) => `${what}: ${changes}\n`);
   await expect(lines.join('')).toMatchFileSnapshot('golden/verdicts/limits.snap.txt');
+});
+
+test.for<readonly [mistake: Mistake, cause: Cause]>([
+  ['counts itself', 'too early'],
+  ['waits for one more', 'waits for more'],
+])('a leader that %s gets a usual cause, even if its times fit no rule', async ([mistake, cause]) => {
+  const context = contextOf({ mistake });
+  const timing = await context.timing();
+  const finding = await AT_QUORUM.run({ ...context, timing: async () => ({ ...timing, diagnosis: { ...timing.diagnosis, rule: null } }) });
+  expect(finding).toMatchObject({ verdict: 'fail', cause: CAUSES[cause] });
 });
 
 test('the page of a student, and the terminal of the teacher', async () => {

@@ -109,7 +109,7 @@ export const INTEGRATION_TEST: Check = {
   title: "The submission's integration test passes",
   about:
     'kvctl starts the servers with the settings of the Compose file, and runs the test in a container beside them. ' +
-    'The servers have the names of their services. Test files can also use the published ports on localhost.',
+    'The test reaches a server by the name of its service. A test file can also use the published ports on localhost.',
   needs: [],
   run: async ({ subject }) => {
     const { handedIn } = subject.target;

@@ -153,13 +153,12 @@ function tooEarly({ proofs, rule }: DiagnosisOf<'early'>, writes: readonly Watch
 }
 
 function tooLate(diagnosis: DiagnosisOf<'late'>, writes: readonly WatchedWrite[], followers: number): CheckFinding {
-  const { example, lateMs, quorum, waitsForAll, rule } = diagnosis;
-  const otherCause = rule?.kind === 'quorum' && rule.offset === 1 ? 'waits for more' : null;
+  const { example, lateMs, quorum, waitsForAll } = diagnosis;
   const figures = tableOf(writes);
   const whom = waitsForAll ? `all ${followers} followers` : 'more followers than the quorum asks for';
   const when = `at quorum ${quorum} it responds about ${lateMs.toFixed(0)} ms after the quorum is reached`;
   const finding = failed(
-    waitsForAll ? 'waits for all' : otherCause,
+    waitsForAll ? 'waits for all' : 'waits for more',
     `The leader waits for ${whom}: ${when}. ${latencyByQuorumText(figures)}`.trim(),
     lateRequests(example),
     figures,
@@ -197,10 +196,9 @@ function tableOf(writes: readonly WatchedWrite[]): Figures[] {
   }));
 }
 
-function earlyCauseOf(rule: Rule | null): Cause | null {
-  if (rule === null) return null;
-  if (rule.kind === 'fixed') return rule.rank === 0 ? 'no wait' : null;
-  return rule.offset < 0 ? 'too early' : null;
+/** The reads prove an early success even if the times fit no rule, as on a busy machine. */
+function earlyCauseOf(rule: Rule | null): Cause {
+  return rule?.kind === 'fixed' && rule.rank === 0 ? 'no wait' : 'too early';
 }
 
 function tooFewHint(rule: Rule | null): string {

@@ -49,8 +49,8 @@ export const ODD_KEYS_CHECK: Check = {
   part: 'beyond',
   title: 'Unusual keys and values are returned unchanged, or rejected',
   about:
-    'A key is text, not a path, a member of an object or a piece of a query. ' +
-    'A store may refuse a key; it must not crash over it or take one for another.',
+    'A key such as a/b, a&b or constructor is just text, even if it has a meaning in a URL or in your language. ' +
+    'A store may reject such a key, but must not crash or confuse it with another key.',
   needs: ['writes', 'safe copies'],
   run: async ({ subject }) => {
     const { api, leader, followers, pace } = subject;

@@ -2,9 +2,9 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import type { CommandResult, Output } from '../../cli/output/output.ts';
-import { curlOf, outcomeOf, preparationOf } from '../../labs/api/exchange.ts';
+import { curlOf, outcomeOf, preparationOf, type RequestRow } from '../../labs/api/exchange.ts';
 import { markdownRows } from '../../lib/markdown.ts';
-import { markdownText, oneLine, visible } from '../../lib/text.ts';
+import { list, markdownText, oneLine, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { PART_TITLES } from '../harness/check.ts';
 import { type CheckRow, type Counts, changesText, countsText, type GradeReport } from '../report/document.ts';
@@ -141,6 +141,7 @@ function forPeople(out: Output, report: GradeReport): string {
     ...(beyond.passed + beyond.failed + beyond.unknown === 0
       ? []
       : [out.paint('bold', `${PART_TITLES.beyond}: ${countsText(beyond)}`), ...part('beyond'), '']),
+    ...unpublishedPortsNote(report),
     ...(task.unknown + beyond.unknown === 0 ? [] : [NO_POINTS_LOST]),
     ...(notGraded.length === 0
       ? []
@@ -150,19 +151,36 @@ function forPeople(out: Output, report: GradeReport): string {
   ].join('\n');
 }
 
+/** Returns a note if a printed command calls a port that kvctl has chosen, because the Compose file publishes none for that service. */
+function unpublishedPortsNote({ checks, compose }: GradeReport): string[] {
+  const called = new Set(checks.flatMap((check) => (check.is_timed ? [] : shownRequests(check))).map(({ url }) => new URL(url).port));
+  const needed = Object.entries(compose?.ports ?? {}).flatMap(([service, ports]) =>
+    ports.filter((pair) => called.has(pair.replace(/:\d+$/, ''))).map((pair) => `${visible(service)} as ${pair}`),
+  );
+  if (needed.length === 0) return [];
+  return [
+    `The curl commands above use ports that your Compose file does not publish. Publish ${list(needed)}, ` +
+      'or run the commands that `-o md` prints, which do that for you.',
+    '',
+  ];
+}
+
+function shownRequests({ verdict, follows_from: cause, evidence }: CheckRow): readonly RequestRow[] {
+  return verdict === 'fail' && cause === null ? evidence.requests.slice(0, SHOWN_REQUESTS) : [];
+}
+
 /** Returns the checks: failed ones with their requests, unknown ones grouped by their reason, and passed ones on one line each. */
 function blocks(out: Output, checks: readonly CheckRow[]): string[] {
   const byReason = Map.groupBy(checks, ({ verdict, why, id }) => (verdict === 'unknown' ? why : id));
   return [...byReason.values()].map((group) => {
-    const [{ verdict, why, evidence, follows_from: cause, usual_cause: usual, applies = true, is_timed: isTimed = false }] = group as [
-      CheckRow,
-    ];
+    const [first] = group as [CheckRow];
+    const { verdict, why, evidence, follows_from: cause, usual_cause: usual, applies = true, is_timed: isTimed = false } = first;
     const word = applies ? verdict : 'n/a';
     const titles = group
       .map(({ title, id }) => `${applies ? out.paint(STYLE[verdict], word) : word}${INDENT.slice(word.length)}${title} (${id})`)
       .join('\n');
     if (verdict === 'pass') return titles;
-    const requests = verdict === 'fail' && cause === null ? evidence.requests.slice(0, SHOWN_REQUESTS) : [];
+    const requests = shownRequests(first);
     return [
       titles,
       // The text contains words of the server, which could imitate verdicts on lines of their own.

@@ -20,7 +20,7 @@ export const CAUSES = {
   'one write': 'The leader holds a lock while it waits for its followers: release it before the messages are sent.',
   // The quorum.
   'waits for all': 'In Python, the end of `with ThreadPoolExecutor()` waits for all tasks; in JavaScript, `Promise.all` does.',
-  'waits for more': 'The leader compares the number of responses with `>` instead of `>=`.',
+  'waits for more': 'The leader compares the number of responses with `>` instead of `>=`, or with another number than the quorum.',
   'too early': 'The leader counts itself as a follower, or it does not wait for its requests, because an `await` or a `join` is missing.',
   'no wait':
     'The leader does not wait for its requests, because an `await` or a `join` is missing, or followers confirm before they store.',

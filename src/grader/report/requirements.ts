@@ -12,7 +12,7 @@ export function checksIn(part: Check['part']): readonly Check[] {
 export function requirementsPage(): string {
   return [
     '# What is checked',
-    '`kvctl check my-lab` starts the servers of the directory `my-lab`, and makes these checks. Only those required by the assignment count.',
+    '`kvctl check my-lab` starts the servers of the directory `my-lab`, and makes these checks. Only the checks that the assignment requires decide whether it passes.',
     ...partOf('task'),
     'The Compose file needs:',
     Object.values(ASKED_OF_FILE)
