@@ -13,6 +13,9 @@ const ROOT = dirname(dirname(__dirname));
 function start() {
   process.on('exit', leaveLostTerminal);
   Object.assign(process.env, system.variables);
+  // Bun reports a version of Node, but lacks parts of Node that kvctl uses.
+  if (process.versions['bun'] !== undefined)
+    return refuse('Bun cannot run kvctl, which needs Node.js: install Node.js, and start kvctl without `--bun`');
   if (isBare())
     return refuse(`expected a clone with its packages, got one without: run \`${system.typedNpm} ci --include=dev\` in ${ROOT}`);
   if (isNewEnough()) return run();
