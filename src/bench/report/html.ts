@@ -49,8 +49,9 @@ export function paragraph(text: string, className?: string): string {
   return `<p${className === undefined ? '' : ` class="${className}"`}>${escapeHtml(text)}</p>`;
 }
 
+/** A figure can be wider than the screen, so it takes the focus, which lets the keyboard scroll it. So does the frame of a table. */
 export function figureElement(svg: string, name: string, alt: string): string {
-  return `<figure role="img" aria-label="${escapeHtml(alt)}" id="figure-${name}">${inline(svg, name)}</figure>`;
+  return `<figure role="img" tabindex="0" aria-label="${escapeHtml(alt)}" id="figure-${name}">${inline(svg, name)}</figure>`;
 }
 
 /** Returns a picture below its title, which is text of the page. */
@@ -99,7 +100,7 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
   const names = [className, hasBrief ? 'brief' : widthClass].filter((name) => name !== '').join(' ');
   const more = hasBrief ? '<label class="more"><input type="checkbox"> All columns</label>' : '';
   return (
-    `<div class="wide"><table class="${names}" aria-label="${escapeHtml(caption)}">` +
+    `<div class="wide" tabindex="0"><table class="${names}" aria-label="${escapeHtml(caption)}">` +
     `<thead><tr>${head.join('')}</tr></thead><tbody>${body.join('\n')}</tbody></table></div>${more}${below}`
   );
 }
@@ -232,5 +233,5 @@ code { font-size: .9em; overflow-wrap: anywhere; }
     td::before { content: attr(data-label); color: var(--quiet); text-align: left; }
   }
 }
-@media print { details::details-content { content-visibility: visible; block-size: auto; } summary { list-style: none; } .figures { grid-template-columns: 1fr 1fr; } body { max-width: none; padding: 0; background: #fff; color: #000; font-size: 10pt; } figure, table, tr, dl > div { break-inside: avoid; } h2, h3, summary { break-after: avoid; } table, .first table { font-size: 7.5pt; } th, td { padding: .15rem .35rem; white-space: normal; } .wide { overflow: visible; } table.dense { font-size: 5.5pt; } .dense th, .dense td { padding: .1rem .15rem; } .screen { display: none; } }
+@media print { details::details-content { content-visibility: visible; block-size: auto; } summary { list-style: none; } .figures { grid-template-columns: 1fr 1fr; } body { max-width: none; padding: 0; background: #fff; color: #000; font-size: 10pt; } figure, table, tr, dl > div { break-inside: avoid; } h2, h3, summary { break-after: avoid; } table, .first table { font-size: 7.5pt; } th, td { padding: .15rem .35rem; white-space: normal; } .wide { overflow: visible; } table.dense { font-size: 5.5pt; } .dense th, .dense td { padding: .1rem .15rem; } .screen, details:has(> .screen) { display: none; } }
 `;

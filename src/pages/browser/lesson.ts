@@ -28,7 +28,7 @@ export function lessonPanel({ state, cluster, source }: Shown, { play, begin }: 
   const go = (to: number, text: string, kind = ''): VNode =>
     button({ class: kind, onClick: () => begin({ ...progress, at: to, guess: null, isDone: false }) }, text);
   // What is new is read from its beginning, by a screen reader, too.
-  const title = { key: at, tabIndex: -1, ref: at === 0 ? null : focus };
+  const title = { key: `${lesson.name} ${at}`, tabIndex: -1, ref: focus };
   const still = state.isStill ? 'Time is paused until you answer.' : 'Make a prediction, then watch what happens.';
   const waiting = guess === null ? still : 'Running …';
   const next = lessons[lessons.findIndex(({ name }) => name === lesson.name) + 1];
@@ -82,9 +82,9 @@ export function actionsOf(step: LessonStep, leader: string): readonly PageAction
   return parsed.flatMap((action) => (action.ok ? action.value : []));
 }
 
-/** A frame that has just loaded must not scroll the page around it. */
+/** A frame that has just loaded must not take the focus from the page around it. */
 function focus(element: HTMLElement | null): void {
-  element?.focus({ preventScroll: !document.hasFocus() });
+  if (document.hasFocus()) element?.focus();
 }
 
 /** A click on the current lesson restarts it. The browser itself ignores such a click. */

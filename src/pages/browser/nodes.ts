@@ -110,7 +110,8 @@ function act(what: NodeAct, node: ShownNode, kind: 'power' | 'way-out' | 'candid
   const isBusy = pending === node.id;
   return button(
     {
-      key: what,
+      // The button beside the name changes from Kill to Restart, and keeps the focus because it stays the same element.
+      key: kind === 'power' || kind === 'way-out' ? 'main' : `${kind} ${what}`,
       class: `act ${kind}`,
       title: name,
       'aria-label': name,

@@ -40,6 +40,7 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
   );
 }
 
+/** The button shows only the number, because its name must contain all that it shows. The style sheet extends it over the row. */
 function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost, { act }: Controls): VNode {
   if (isQuestionOpen(state)) return hidden(cost, cluster.quorum, { act });
   const { isPossible, measuredMs, predictedMs } = cost;
@@ -49,19 +50,26 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
   const withoutPrediction = isPossible ? 'latency unknown' : 'every write fails';
   const price = predictedMs === null ? withoutPrediction : `about ${ms(predictedMs)} ms`;
   const expected = predictedMs === null ? withoutPrediction : `${ms(predictedMs)} ms expected from the delays`;
-  return button(
+  const choice = button(
+    {
+      class: 'choice',
+      disabled: source === 'recorded',
+      'aria-pressed': cost.quorum === cluster.quorum,
+      'aria-label': `Quorum ${cost.quorum}: ${price}, ${factsOf(cost)}`,
+      onClick: () => act({ kind: 'quorum', quorum: cost.quorum }),
+    },
+    cost.quorum,
+  );
+  return el(
+    'div',
     {
       class: `quorum${isPossible ? '' : ' impossible'}`,
-      disabled: source === 'recorded',
       // The label begins after both the bar and the mark of the prediction.
       style: { '--part': ((shownMs ?? 0) / most).toFixed(3), '--end': (Math.max(shownMs ?? 0, predictedMs ?? 0) / most).toFixed(3) },
       title: `${measuredMs === null ? '' : 'measured; '}${expected}`,
-      'aria-pressed': cost.quorum === cluster.quorum,
-      'aria-label': `Quorum ${cost.quorum}: ${price}, ${factsOf(cost)}`,
       'data-quorum': `${cost.quorum}`,
-      onClick: () => act({ kind: 'quorum', quorum: cost.quorum }),
     },
-    el('b', {}, cost.quorum),
+    choice,
     el('i', { class: 'cost' }),
     predictedMs === null ? null : el('i', { class: 'expected', style: { '--part': (predictedMs / most).toFixed(3) } }),
     el(
@@ -69,7 +77,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
       { class: 'price' },
       ...(shownMs === null ? [isPossible ? '?' : 'fails'] : [ms(shownMs), el('span', { class: 'unit' }, ' ms')]),
     ),
-    ...FACTS.map(([fact]) => el('span', { class: 'fact' }, cost[fact])),
+    ...FACTS.map(([fact]) => el('span', { class: 'fact', 'aria-hidden': 'true' }, cost[fact])),
   );
 }
 
@@ -82,13 +90,21 @@ function factsOf({ copies, mayBeDown, safeFailoverAfter }: Cost): string {
 /** The costs and benefits may be what a lesson asks for. */
 function hidden({ quorum: each, measuredMs }: Cost, present: number, { act }: Pick<Controls, 'act'>): VNode {
   const price = each === present && measuredMs !== null ? `${ms(measuredMs)} ms` : '?';
-  const attributes = { 'aria-pressed': each === present, 'aria-label': `Quorum ${each}`, 'data-quorum': `${each}` };
-  return button(
-    { class: 'quorum', style: { '--part': 0 }, ...attributes, onClick: () => act({ kind: 'quorum', quorum: each }) },
-    el('b', {}, each),
+  return el(
+    'div',
+    { class: 'quorum', style: { '--part': 0 }, 'data-quorum': `${each}` },
+    button(
+      {
+        class: 'choice',
+        'aria-pressed': each === present,
+        'aria-label': `Quorum ${each}`,
+        onClick: () => act({ kind: 'quorum', quorum: each }),
+      },
+      each,
+    ),
     el('i', { class: 'cost' }),
     el('span', { class: 'price' }, price),
-    ...FACTS.map(() => el('span', { class: 'fact' }, '?')),
+    ...FACTS.map(() => el('span', { class: 'fact', 'aria-hidden': 'true' }, '?')),
   );
 }
 

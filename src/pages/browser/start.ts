@@ -283,12 +283,22 @@ function frame(): void {
   const newMatrixKey = matrix.columns.map(({ write, fate, has }) => `${write.version}${fate}${has.map(Number).join('')}`).join();
   if (isOutdated || newMatrixKey !== matrixKey) {
     matrixKey = newMatrixKey;
-    render(view(shown, matrix, controls), page);
+    keepingFocus(() => render(view(shown, matrix, controls), page));
     // The text of a lesson, for example, moves the nodes.
     places = null;
   }
   if (cluster !== null) paint({ ...shown, cluster }, matrix);
   announceHeadline();
+}
+
+/** An action can remove or move its own button, which drops the focus. The focus then stays in the box of that node. */
+function keepingFocus(change: () => void): void {
+  const focused = document.activeElement;
+  const box = focused?.closest('[data-node]');
+  change();
+  if (!box || document.activeElement !== document.body) return;
+  const next = focused instanceof HTMLElement && focused.isConnected ? focused : box.querySelector('button');
+  next?.focus({ preventScroll: true });
 }
 
 function paint(known: Parameters<typeof paintMinute>[1], matrix: Matrix): void {

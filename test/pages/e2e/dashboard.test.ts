@@ -13,6 +13,7 @@ import { findProcess } from '../../../src/io/process.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { sharedHome } from '../../e2e/home-per-test.ts';
+import { seriousViolations } from '../../support/accessibility.ts';
 import { put } from '../../support/raw-http.ts';
 import { CHROME, hasBrowser, requireBrowser } from '../../support/require.ts';
 import { findNews, followAgain } from './browser.ts';
@@ -115,6 +116,10 @@ describe('the dashboard', () => {
     expect(tree).toMatch(/slider "Moment that is shown"/);
     expect(tree).toMatch(/button "Quorum 3: .*" \[pressed\]/);
     expect(tree.split('\n').filter((line) => /- (?:button|slider|textbox|img|group)(?! ")/.test(line))).toEqual([]);
+  });
+
+  test('axe-core finds no serious violation', async () => {
+    expect(await seriousViolations(tab)).toEqual([]);
   });
 
   test('a screen reader is told what happens, and not every new number', async () => {

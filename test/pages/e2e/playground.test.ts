@@ -13,6 +13,7 @@ import { Recording } from '../../../src/pages/dashboard/recording.ts';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { randomRun, readRun } from '../../cluster/simulation/random-run.ts';
+import { seriousViolations } from '../../support/accessibility.ts';
 import { clusterLine, makeWrite } from '../browser/lines.ts';
 import { button, FILE, says, useBrowser } from './browser.ts';
 
@@ -85,7 +86,7 @@ test('the space bar pauses after any click, and “Continue” is there in each 
   await page.keyboard.press('Escape');
   await button(page, 'Pause').click();
   await button(page, 'Continue').waitFor();
-  expect(await page.locator('[data-quorum="3"]').getAttribute('aria-pressed')).toBe('true');
+  expect(await page.locator('[data-quorum="3"] button').getAttribute('aria-pressed')).toBe('true');
   expect(complaints).toEqual([]);
 });
 
@@ -129,6 +130,33 @@ test('browsers of 2022 show it: nothing needs what came later', async () => {
   expect(complaints).toEqual([]);
 });
 
+test('the keyboard keeps its place after an action on a node, and after the choice of a lesson', async () => {
+  const page = await open();
+  const focusedName = () => page.locator(':focus').getAttribute('aria-label');
+  await button(page, 'Kill n6').press('Enter');
+  await button(page, 'Restart n6').waitFor();
+  expect(await focusedName()).toBe('Restart n6');
+  // This button is in a menu, which closes.
+  await page.locator('[data-node="n5"] .name').press('Enter');
+  await page.locator('[data-node="n5"] .menu button').first().press('Enter');
+  await page.locator('[data-node="n5"].away').waitFor();
+  expect(await page.locator('[data-node="n5"] :focus').count()).toBe(1);
+
+  await page.getByRole('link', { name: 'Why followers have gaps' }).press('Enter');
+  await page.locator('.lesson').waitFor();
+  await page.keyboard.press('Tab');
+  expect(await page.locator('.lesson :focus').count()).toBe(1);
+});
+
+test.for([
+  { hash: '', colorScheme: 'light' },
+  { hash: '#lesson=holes', colorScheme: 'dark' },
+] as const)('axe-core finds no serious violation in playground.html$hash, in the $colorScheme theme', async ({ hash, colorScheme }) => {
+  const page = await open(hash, { colorScheme });
+  await page.locator('.quorum').first().waitFor();
+  expect(await seriousViolations(page)).toEqual([]);
+});
+
 test('docs/index.html shows three runs, and leads to the playground if something stands behind its #', async () => {
   const page = await newPage();
   const article = pathToFileURL(join(packageRoot, 'docs/index.html')).href;
@@ -137,9 +165,9 @@ test('docs/index.html shows three runs, and leads to the playground if something
     await page.locator('iframe').nth(index).scrollIntoViewIfNeeded();
     await page.frameLocator('iframe').nth(index).getByRole('heading', { name: heading }).waitFor();
   }
-  const links = await page.locator('a[href*=".md"]').evaluateAll((found) => found.map((link) => link.getAttribute('href')?.split('#')[0]));
-  expect(links).toEqual(['installation.md', 'first-cluster.md']);
-  for (const link of links) expect(existsSync(join(packageRoot, 'docs', `${link}`))).toBe(true);
+  // A static host serves Markdown as plain text, so every link leads to a page.
+  const links = await page.locator('a').evaluateAll((found) => found.map((link) => link.getAttribute('href')?.split('#')[0]));
+  expect(new Set(links)).toEqual(new Set(['', 'playground.html']));
   const picture = await page.locator('meta[property="og:image"]').getAttribute('content');
   expect(existsSync(join(packageRoot, 'docs', `${picture}`))).toBe(true);
   await page.goto('about:blank');

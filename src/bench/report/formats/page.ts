@@ -28,7 +28,8 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
     headline.reason === '' ? '' : paragraph(headline.reason, 'finding'),
     verdict === null || headlineAt === 'verdict' ? '' : paragraph(verdict.text, verdict.tone),
     '</header>',
-    `<main class="first${layout}">${[...parts.map((part) => partHtml(part, pictures)), ...blocks].join('\n')}</main>`,
+    '<main>',
+    `<div class="first${layout}">${[...parts.map((part) => partHtml(part, pictures)), ...blocks].join('\n')}</div>`,
     ...(isAdviceFolded ? [] : adviceHtml),
     `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`,
     isAdviceFolded ? foldedSection('Recommended quorum', false, ...adviceHtml) : '',
@@ -36,6 +37,7 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
       foldedSection(name, isOpen, ...own.map((block) => blockHtml(block, pictures, 'h3'))),
     ),
     foldedSection('Data', false, data),
+    '</main>',
   ]);
 }
 

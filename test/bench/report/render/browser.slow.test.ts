@@ -17,6 +17,7 @@ import { documentOf } from '../../../../src/bench/report/report.ts';
 import { tableOf } from '../../../../src/bench/report/table.ts';
 import { judgeHistory } from '../../../../src/history/judge.ts';
 import { parseHistory } from '../../../../src/history/read.ts';
+import { seriousViolations } from '../../../support/accessibility.ts';
 import { CHROME, hasBrowser, requireOrSkip } from '../../../support/require.ts';
 import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, quorumSweep, RUNS, singleLoad } from '../run-fixture.ts';
 
@@ -131,7 +132,7 @@ test('a window of 1366 × 768 px shows the first part of a benchmark, whose plot
     expect(replicas).toMatch(/^Do the replicas match.*all 5 matched.*higher version.*in sync after/s);
     expect(await tab.locator('details[open]').count()).toBe(0);
     expect(await tab.evaluate<number>("document.querySelector('.part').getBoundingClientRect().bottom")).toBeLessThan(700);
-    expect(await tab.locator('main .wide').evaluateAll((all) => all.map((box) => box.scrollWidth - box.clientWidth))).toEqual([0, 0]);
+    expect(await tab.locator('.first .wide').evaluateAll((all) => all.map((box) => box.scrollWidth - box.clientWidth))).toEqual([0, 0]);
     await tab.evaluate(OPEN_ALL);
     const pictures = await tab.evaluate<{ area: number; sizes: number[] }[]>(`
       [...document.querySelectorAll('figure svg')].filter((svg) => svg.checkVisibility()).map((svg) => {
@@ -176,7 +177,7 @@ test.for([1000, 390])(
   },
 );
 
-test('everything that is folded on the screen is printed', async (ctx) => {
+test('everything that is folded on the screen is printed, except the download', async (ctx) => {
   requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
   const { html } = pageOf(makeBenchRun().input, '');
   const tab = await browser.newPage();
@@ -186,6 +187,7 @@ test('everything that is folded on the screen is printed', async (ctx) => {
     expect(await isShown()).toBe(false);
     await tab.emulateMedia({ media: 'print' });
     expect(await isShown()).toBe(true);
+    expect(await tab.getByText('Data', { exact: true }).isVisible(), 'the heading of a link that paper cannot show').toBe(false);
   } finally {
     await tab.close();
   }
@@ -246,6 +248,8 @@ async function opensOffline({ charts, forPhones = [], html, title, own = 0 }: Pa
       expect(complaints).toEqual([]);
       expect(requests.filter((url) => !url.startsWith('data:'))).toEqual([pathToFileURL(file).href]);
       if (own === 0) await fitsPhone(tab);
+      // After that, the window is narrow, so tables and charts may scroll.
+      expect(await seriousViolations(tab)).toEqual([]);
       await context.close();
     }
   } finally {
