@@ -1,28 +1,32 @@
-// Runs `kvctl check` on a submission as a student hands it in: a Python program, a Dockerfile and a Compose file, in real containers.
-// `npm run test:grade` runs all checks on a right one, and other runs only those that take seconds.
+// Runs `kvctl check` on a submission as a student hands it in: the sample in examples/lab, with a Dockerfile and a Compose file, in real containers.
+// check-sample.test.ts runs all checks on it.
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { packageRoot } from '#entry';
 import { imageNameOf } from '../../../src/cluster/drivers/compose/submission-projects.ts';
-import type { GradeReport } from '../../../src/grader/report/document.ts';
 import type { LabNode } from '../../../src/labs/servers.ts';
 import { Submission } from '../../../src/labs/submission/submission.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { docker, leftByCheck, whyNoDocker } from '../../support/docker.ts';
 import { requireOrSkip } from '../../support/require.ts';
 import { WHOLE } from '../grade.ts';
+import { correct, keepTwoFollowers, replaceIn, SAMPLE } from '../sample.ts';
 
-const HANDED_IN = join(packageRoot, 'test', 'grader', 'testdata', 'submission');
-/**
- * Replaces python:3.11-slim with Flask and requests. It is made of Debian's packages,
- * because the test machine may reach no other registry.
- */
+/** An image for a submission whose test is in Python. It is made of Debian's packages, because the test machine may reach no other registry. */
 const IMAGE = 'kvctl-test-python';
 const DOCKERFILE = `FROM node:24-slim
-RUN apt-get update && apt-get install -y --no-install-recommends python3-flask python3-requests && rm -rf /var/lib/apt/lists/*
-WORKDIR /app
+RUN apt-get update && apt-get install -y --no-install-recommends python3 && rm -rf /var/lib/apt/lists/*
+`;
+const PYTHON_TEST = `import unittest, urllib.request
+
+class StoreTest(unittest.TestCase):
+    def test_a_written_value_can_be_read(self):
+        urllib.request.urlopen("http://localhost:8080/write", b'{"key": "colour", "value": "blue"}')
+        self.assertIn(b"blue", urllib.request.urlopen("http://localhost:8080/read?key=colour").read())
+
+if __name__ == "__main__":
+    unittest.main()
 `;
 
 const missing = whyNoDocker();
@@ -39,25 +43,12 @@ beforeAll(() => {
 }, 300_000);
 afterAll(() => home[Symbol.dispose]());
 
-/** Each container costs seconds. */
-const TWO_FOLLOWERS = [
-  [',http://f3:5000,http://f4:5000,http://f5:5000\n      WRITE_QUORUM: 5', '\n      WRITE_QUORUM: 2'],
-  [', f3, f4, f5', ''],
-  ['  f3: *follower\n  f4: *follower\n  f5: *follower\n', ''],
-] as const;
-
-/** Copies the submission, with one text in one of its files replaced. */
-function handIn(name: string, file = 'app.py', before = '', after = ''): string {
+/** Copies the sample, and corrects its mistake. */
+function handIn(name: string): string {
   const directory = join(home.path, name);
-  cpSync(HANDED_IN, directory, { recursive: true });
-  const exchange = (path: string, from: string, to: string) => {
-    const text = readFileSync(join(directory, path), 'utf8');
-    expect(text).toContain(from);
-    writeFileSync(join(directory, path), text.replace(from, to));
-  };
-  exchange('Dockerfile', 'FROM python:3.11-slim', `FROM ${IMAGE}`);
-  exchange(file, before, after);
-  if (!WHOLE) for (const [from, to] of TWO_FOLLOWERS) exchange('docker-compose.yml', from, to);
+  cpSync(SAMPLE, directory, { recursive: true });
+  correct(directory);
+  if (!WHOLE) keepTwoFollowers(directory);
   return directory;
 }
 
@@ -91,40 +82,25 @@ exec ${real} "$@"
   return directory;
 }
 
-/** The checks of the task whose verdict does not depend on times, so that no machine is too busy for them. */
-const TOLD_ANYWHERE = ['leader-only', 'round-trip', 'quorum-enforced'];
-
-if (WHOLE) {
-  test('a right submission passes without any option, and nothing of it is left', { timeout: 600_000 }, async () => {
-    const directory = handIn('right');
-    const { stdout, stderr, exitCode } = await home.kvctl(['check', '-o', 'json'], { cwd: directory });
-    expect(exitCode, `${stdout}${stderr}`).toBe(0);
-    const { checks, task } = JSON.parse(stdout) as GradeReport;
-    const verdicts = checks.map(({ id, verdict, why }) => `${id}: ${verdict} (${why})`).join('\n');
-    expect(task.failed, verdicts).toBe(0);
-    const passed = checks.filter(({ verdict }) => verdict === 'pass').map(({ id }) => id);
-    expect(passed, verdicts).toEqual(expect.arrayContaining(TOLD_ANYWHERE));
-    expect(leftByCheck(directory, home.path)).toEqual([]);
-  });
-}
-
 test('several submissions: a table of who has what, a page for each, and none keeps the others from being graded', {
   timeout: 600_000,
 }, async () => {
-  const anna = handIn(
-    'anna',
-    'app.py',
-    '    with lock:\n        if key not in store:',
-    '    time.sleep(0.06)\n    with lock:\n        if key not in store:',
-  );
-  const boris = handIn('boris', 'app.py', 'if ROLE != "leader":', 'if ROLE == "nobody":');
+  const [anna, boris, dan] = [handIn('anna'), handIn('boris'), handIn('dan')];
+  replaceIn(anna, 'server.js', 'function read(key) {', 'async function read(key) {\n  await sleep(60);');
+  replaceIn(anna, 'Dockerfile', 'FROM node:24-slim', `FROM ${IMAGE}`);
+  writeFileSync(join(anna, 'test_store.py'), PYTHON_TEST);
+  rmSync(join(anna, 'store.test.js'));
+  replaceIn(boris, 'server.js', 'if (!IS_LEADER) return [403', 'if (false) return [403');
   mkdirSync(join(boris, 'data'));
   writeFileSync(join(boris, 'data', 'notes'), 'his');
-  const exchange = (file: string, from: string, to: string) =>
-    writeFileSync(join(boris, file), readFileSync(join(boris, file), 'utf8').replace(from, to));
-  exchange('docker-compose.yml', 'container_name: leader', 'restart: "no"\n    volumes: [./data:/app/data]');
-  exchange('app.py', 'app = Flask(__name__)', 'app = Flask(__name__)\nif ROLE == "leader":\n    open("data/notes", "r+").write("!")');
-  handIn('dan', 'docker-compose.yml', 'container_name: leader', 'privileged: true');
+  replaceIn(boris, 'compose.yaml', '  leader:\n', '  leader:\n    restart: "no"\n    volumes: [./data:/app/data]\n');
+  replaceIn(
+    boris,
+    'server.js',
+    'let lastVersion',
+    "if (IS_LEADER) (await import('node:fs')).writeFileSync('data/notes', '!', { flag: 'r+' });\nlet lastVersion",
+  );
+  replaceIn(dan, 'compose.yaml', '  leader:\n', '  leader:\n    privileged: true\n');
   const args = ['check', 'anna', 'boris', 'dan', '--only', 'leader-only,round-trip,integration-test'];
   const ran = await home.kvctl(args, { env: { PATH: `${troubledDocker(anna)}:${process.env['PATH']}` } });
   expect(ran.exitCode, ran.stderr).toBe(1);
@@ -138,7 +114,7 @@ test('several submissions: a table of who has what, a page for each, and none ke
   // Her reads are slow, so that it takes long delays to tell her followers apart.
   const page = readFileSync(join(home.path, 'check-pages', 'anna.md'), 'utf8');
   expect(page).toContain('- delays: 0-1000 ms');
-  expect(page).toContain('- set for the checks: WRITE_QUORUM, MIN_DELAY, MAX_DELAY');
+  expect(page).toContain('- set for the checks: WRITE_QUORUM, MIN_DELAY_MS, MAX_DELAY_MS');
   for (const name of ['anna', 'boris', 'dan']) expect(leftByCheck(join(home.path, name), home.path), name).toEqual([]);
 });
 
