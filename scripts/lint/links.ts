@@ -2,7 +2,8 @@
 import { dirname, join } from 'node:path';
 import { exists, filesLike, textOf } from './project-files.ts';
 
-const LOCAL_LINK = /\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)/g;
+/** A link of Markdown, or a picture in HTML, which can have a width. */
+const LOCAL_LINK = /(?:\]\(|<img src=")(?!https?:)([^)#\s"]*)(?:#([^)]*))?[)"]/g;
 
 export function brokenLinks(): string[] {
   return filesLike('*.md', 'docs/*.md', 'test/*.md', 'test/perf/*.md').flatMap(brokenLinksIn);

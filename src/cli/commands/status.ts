@@ -63,8 +63,8 @@ outdated: it lost stored writes, and no leader fills it yet; \
 blocked: a session on a database's replica stops its replay; \
 stuck: a database's replica cannot catch up without a repair; \
 replaced: an old leader that was cut off and does not know the new one
-version  of the newest write that the node knows of. 2.17 is write 17 of epoch 2; \
-each new leader, and each restart of a leader, starts an epoch
+version  of the newest write that the node knows of. 2.17 is the 17th write of the cluster, made in epoch 2. \
+Each new leader, and each restart of a leader, starts an epoch
 lag      number of writes that the node has not stored yet
 
 With --wide also:
