@@ -5,7 +5,7 @@
  *
  * The registries have no defaults, so a rehearsal cannot reach a public one by omission.
  *
- * Invariant: nothing is published unless all checks and tests have passed. The package goes last, because only its version cannot be published
+ * Invariant: nothing is published unless all checks and tests have passed, here or, with `--tested`, in the jobs of the workflow. The package goes last, because only its version cannot be published
  * twice. So a release that failed at any step can be repeated.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -18,12 +18,12 @@ import { type ReleaseOptions, readOptions } from './release/options.ts';
 import { makePackage } from './release/package.ts';
 import { output, run } from './release/programs.ts';
 
-function release({ registry, image, repository, isDryRun }: ReleaseOptions, directory: string): string {
+function release({ registry, image, repository, isDryRun, isTested }: ReleaseOptions, directory: string): string {
   const version = checkCommit();
   checkRegistry(registry, version);
   // Fails before the tests if there is no Docker engine.
   output('docker', ['version'], packageRoot);
-  run(join(packageRoot, '.ci', 'run'), ['--release'], packageRoot);
+  if (!isTested) run(join(packageRoot, '.ci', 'run'), ['--release'], packageRoot);
   // The tests take long, and files may have changed meanwhile.
   checkCommit();
 

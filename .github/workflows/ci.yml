@@ -14,30 +14,16 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  check:
-    strategy:
-      fail-fast: false
-      matrix:
-        part: [core, databases, containers, browser]
-    # Later versions confine MariaDB with AppArmor, so that it cannot use the directories of the tests.
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          # The tests of upgrades install earlier commits.
-          fetch-depth: 0
-      # Without the official images of the databases, the tests of containers use stand-ins.
-      - run: .ci/images | xargs -n 1 docker pull
-        shell: bash
-        if: matrix.part == 'containers'
-      - run: .ci/run ${{ matrix.part }}
+  parts:
+    uses: ./.github/workflows/parts.yml
+    with:
+      list: .ci/run --list
 
   test:
     strategy:
       fail-fast: false
       matrix:
-        system: [macos-latest, ubuntu-latest, windows-latest]
+        system: [macos-latest, windows-latest]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     steps:

@@ -6,26 +6,31 @@ on:
 
 permissions:
   contents: read
-  packages: write
-  # npm's trusted publishing, which needs no token.
-  id-token: write
 
 # A release that has begun is completed.
 concurrency:
   group: release
 
 jobs:
+  parts:
+    uses: ./.github/workflows/parts.yml
+    with:
+      list: .ci/run --list --release
+
   publish:
-    # As in ci.yml.
+    needs: parts
+    permissions:
+      contents: read
+      packages: write
+      # npm's trusted publishing, which needs no token.
+      id-token: write
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 20
     # npm trusts this environment, which can require an approval.
     environment: release
     steps:
       - uses: actions/checkout@v5
         with:
-          # The tests of upgrades install earlier commits.
-          fetch-depth: 0
           persist-credentials: false
       # Trusted publishing needs npm 11.5.1, which is newer than that of the runner.
       - uses: actions/setup-node@v5
@@ -33,9 +38,6 @@ jobs:
           node-version: 24
           check-latest: true
           package-manager-cache: false
-      # Without the official images of the databases, the tests of containers use stand-ins.
-      - run: .ci/images | xargs -n 1 docker pull
-        shell: bash
       - run: npm ci
       - name: Log in and release
         env:
@@ -43,5 +45,5 @@ jobs:
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
           unset GITHUB_TOKEN
-          npm run release -- --registry https://registry.npmjs.org --image "ghcr.io/$GITHUB_REPOSITORY_OWNER/kvctl-node" \
+          npm run release -- --tested --registry https://registry.npmjs.org --image "ghcr.io/$GITHUB_REPOSITORY_OWNER/kvctl-node" \
             --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"

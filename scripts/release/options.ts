@@ -9,6 +9,8 @@ export interface ReleaseOptions {
   /** The URL of the sources. npm's trusted publishing compares it with the repository of the workflow. */
   readonly repository: string | undefined;
   readonly isDryRun: boolean;
+  /** True if this commit has passed all parts of a release elsewhere. */
+  readonly isTested: boolean;
 }
 
 /** Docker takes the first part of a name for a registry only if it has a dot or a port. Otherwise it would push to Docker Hub. */
@@ -22,12 +24,13 @@ export function readOptions(args: readonly string[]): ReleaseOptions {
     .requiredOption('--image <name>', 'image with its registry, for example ghcr.io/OWNER/kvctl-node', parseImage)
     .option('--repository <url>', 'repository for package.json, for example https://github.com/OWNER/kvctl', parseUrl)
     .option('--dry-run', 'check, test and build, and publish nothing', false)
+    .option('--tested', 'skip `.ci/run --release`, because this commit has passed it', false)
     .showHelpAfterError()
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? EXIT.ok : EXIT.usage));
-  const { registry, image, repository, dryRun } = command
+  const { registry, image, repository, dryRun, tested } = command
     .parse(args, { from: 'user' })
-    .opts<Omit<ReleaseOptions, 'isDryRun'> & { dryRun: boolean }>();
-  return { registry, image, repository, isDryRun: dryRun };
+    .opts<Omit<ReleaseOptions, 'isDryRun' | 'isTested'> & { dryRun: boolean; tested: boolean }>();
+  return { registry, image, repository, isDryRun: dryRun, isTested: tested };
 }
 
 function parseUrl(text: string): string {

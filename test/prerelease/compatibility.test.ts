@@ -10,10 +10,12 @@ import { expect, test } from 'vitest';
 import { parseJson } from '../../src/lib/text.ts';
 import { finished, Home, NODE } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
+import { releasedSince } from '../released/commits.ts';
 import { hasCommit, pack, packOfToday, unpack } from '../support/packed.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
 
-const RELEASED = ['108c129', 'de57c11', '7dde95c', '43dcb5b'];
+/** Earlier commits lack some of these stores. */
+const RELEASED = releasedSince('108c129');
 const STORES = ['sqlite', 'postgres', 'mariadb', 'redis', 'etcd'] as const;
 type Store = (typeof STORES)[number];
 

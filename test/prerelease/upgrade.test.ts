@@ -2,13 +2,15 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../cluster/sandbox.ts';
+import { RELEASED, releasedSince } from '../released/commits.ts';
 import { Installation } from '../support/installation.ts';
 import { hasCommit, pack, packOfToday } from '../support/packed.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
 
-const RELEASED = ['9ffc147', '73e7965', '86ef929', 'e8ae87c', 'b4417dc', '108c129', 'de57c11', '7dde95c', '43dcb5b'];
+/** The first commit that kept copies did not number them. */
+const [UNNUMBERED, ...NUMBERED] = releasedSince('7dde95c');
 /** By commit: the name of the first copy of n1. */
-const COPIES = { '7dde95c': /n1\.replaced$/, '43dcb5b': /n1\.replaced\.1$/ };
+const COPIES = { [`${UNNUMBERED}`]: /n1\.replaced$/, ...Object.fromEntries(NUMBERED.map((commit) => [commit, /n1\.replaced\.1$/])) };
 
 test.for(RELEASED)('a running cluster of %s survives the upgrade, and its data a restart of all nodes', async (commit, ctx) => {
   requireOrSkip(ctx, 'history', hasCommit(commit), `this clone lacks the commit ${commit}`);

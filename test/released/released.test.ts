@@ -3,11 +3,13 @@
  * Its cluster is opened by test/e2e/released.test.ts.
  */
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
+import { readBackup } from '../../src/cluster/admin/backup-store.ts';
+import type { Cluster } from '../../src/cluster/inspect/cluster-ref.ts';
 import { Leadership } from '../../src/databases/gateway/leadership.ts';
 import { openRecords } from '../../src/databases/gateway/records.ts';
 import { readTerm } from '../../src/databases/gateway/term.ts';
@@ -15,12 +17,15 @@ import { Gaps } from '../../src/databases/mariadb/gaps.ts';
 import { readAppendOnlyFile } from '../../src/databases/redis/append-only-file.ts';
 import { Logs } from '../../src/databases/redis/logs.ts';
 import { listCopies } from '../../src/databases/replaced-data.ts';
+import { thisProcess } from '../../src/io/process.ts';
+import { readMapping } from '../../src/labs/api/mapping-file.ts';
+import { Home } from '../cli/kvctl.ts';
 import { surface } from './surface.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 const runs = join(testdata, 'runs');
 
-test('every verb, option, choice, member, error and scenario field is still there', async () => {
+test('every verb, option, choice, member, error and scenario field is still there', { timeout: 120_000 }, async () => {
   const released = readFileSync(join(testdata, 'surface.txt'), 'utf8').trimEnd().split('\n');
   expect(released.length).toBeGreaterThan(1_000);
   const today = new Set(await surface());
@@ -54,6 +59,34 @@ test('the quorum and the numbered copy that a gateway of 43dcb5b wrote keep thei
   const copy = join(dataRoot, 'n1.replaced.1');
   expect(listCopies(join(dataRoot, 'n1'))).toEqual([copy]);
   expect((await readAppendOnlyFile(copy, new Set(['incr'])))?.sections.at(-1)).toMatchObject({ epoch: 1, writes: 1 });
+});
+
+test('the backup of a remote cluster that a benchmark of 508242e wrote is found, and has its settings', () => {
+  const file = 'c41f1b928c5d90ec.json';
+  const sample = JSON.parse(readFileSync(join(testdata, 'backups', file), 'utf8'));
+  using home = new Home();
+  // A backup counts only while its benchmark runs, so this process takes its place.
+  mkdirSync(join(home.path, 'backups'));
+  writeFileSync(
+    join(home.path, 'backups', file),
+    JSON.stringify({ ...sample, ...thisProcess() }),
+  );
+  vi.stubEnv('KVCTL_HOME', home.path);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const cluster = { target: 'remote', name: 'remote', lineage: 'f0cb05bda4b88179', nodes: [] } as unknown as Cluster;
+  expect(readBackup(cluster)).toMatchObject({ leader: 'n1', quorum: 2, seed: 1, links: sample.links });
+});
+
+test('the mapping that 508242e wrote keeps its meaning', async () => {
+  const { parts } = await readMapping(join(testdata, 'mapping', 'kvctl-mapping.yaml'));
+  expect(parts).toEqual({
+    leader: 'primary',
+    followers: ['a', 'b'],
+    quorum: 'ACKS',
+    delay: { min: 'LAG_MIN', max: 'LAG_MAX', unit: 's' },
+    write: { method: 'POST', path: '/set', body: { k: '{key}', v: '{value}' }, ok: { status: 201, body: { done: true } } },
+    read: { method: 'GET', path: '/get/{key}', ok: { status: 200, body: { v: '{value}' } } },
+  });
 });
 
 test.each(readdirSync(runs))('a run of the kind "%s" opens whole', async (name) => {

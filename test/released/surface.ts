@@ -1,6 +1,6 @@
 /**
  * Lists what programs and files may use of kvctl: verbs with their arguments, options and choices, the members of every answer and document, errors
- * with their codes, and the fields of a scenario. `testdata/surface.txt` has the list of 43dcb5b, which includes those of the earlier releases.
+ * with their codes, and the fields of a scenario. `testdata/surface.txt` has the list of 508242e, which includes those of the earlier releases.
  *
  *   node test/released/surface.ts > test/released/testdata/surface.txt
  */

@@ -1,14 +1,10 @@
 // For tests that need something which a machine may lack, such as Docker or a browser. They are skipped, and the summary lists the
 // reason, unless KVCTL_TEST_REQUIRE (a comma list, e.g. `docker,browser`) names it: then the test fails.
-import { existsSync } from 'node:fs';
 import type { TestContext } from 'vitest';
 import { findProgram } from '../../src/databases/programs.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
+import { CHROME, hasBrowser } from './browser-path.ts';
 import { whyNoDocker } from './docker.ts';
-
-/** The browser of the tests: Debian's Chromium, or the one that CHROME_PATH names. */
-export const CHROME = process.env['CHROME_PATH'] ?? '/usr/bin/chromium';
-export const hasBrowser = existsSync(CHROME);
 
 type Requirement =
   | 'docker'

@@ -3,7 +3,8 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
 import { until } from '../../cluster/sandbox.ts';
-import { CHROME, hasBrowser, requireBrowser } from '../../support/require.ts';
+import { CHROME, hasBrowser } from '../../support/browser-path.ts';
+import { requireBrowser } from '../../support/require.ts';
 
 export const FILE = pathToFileURL(PLAYGROUND_FILE).href;
 /** Longer than a busy machine needs for a few steps. */

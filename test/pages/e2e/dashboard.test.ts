@@ -14,8 +14,9 @@ import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { sharedHome } from '../../e2e/home-per-test.ts';
 import { seriousViolations } from '../../support/accessibility.ts';
+import { CHROME, hasBrowser } from '../../support/browser-path.ts';
 import { put } from '../../support/raw-http.ts';
-import { CHROME, hasBrowser, requireBrowser } from '../../support/require.ts';
+import { requireBrowser } from '../../support/require.ts';
 import { findNews, followAgain } from './browser.ts';
 import { urlOf } from './url-of.ts';
 

@@ -8,6 +8,7 @@
  * for a while: a new window keeps the browser itself busy for most of a second.
  * Options: --rounds 20, --seconds 1. Short windows, because on a shared machine what others do changes slowly.
  */
+
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -19,6 +20,7 @@ import type { DashboardLine } from '../../../src/cluster/model/dashboard-protoco
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
 import { autocannon } from '../../perf/autocannon.ts';
 import { median, WRITE_CONNECTIONS, withCluster } from '../../perf/cluster.ts';
+import { CHROME } from '../../support/browser-path.ts';
 
 const GOAL_RATIO = 0.95;
 const GOAL_SHOWN = 100;
@@ -26,7 +28,6 @@ const GOAL_FIRST_MS = 1_000;
 const OPENINGS = 5;
 const WARM_UP_MS = 3_000;
 const BIN = fileURLToPath(new URL('../../../bin/kvctl', import.meta.url));
-const CHROME = process.env.CHROME_PATH ?? '/usr/bin/chromium';
 
 const { values: options } = parseArgs({
   options: { rounds: { type: 'string', default: '20' }, seconds: { type: 'string', default: '1' } },

@@ -5,6 +5,7 @@
  * Then an hour of the same cluster goes by in Node as fast as it can, with a look at it ten times a second, and the heap after ten minutes is held against that
  * after an hour. Options: --minutes 60.
  */
+
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
@@ -15,6 +16,7 @@ import { Session } from '../../../src/cluster/simulation/session.ts';
 import { parseRun } from '../../../src/cluster/simulation/session-text.ts';
 import { lookAt, traceOf } from '../../../src/pages/browser/look.ts';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
+import { CHROME } from '../../support/browser-path.ts';
 
 /** Each with the pictures a second that are wanted of it. */
 const RUNS = [
@@ -25,7 +27,6 @@ const SECONDS = 5;
 const LOOKS_PER_MINUTE = 600;
 const EARLY_MINUTES = 10;
 const MAX_GROWTH = 1.1;
-const CHROME = process.env.CHROME_PATH ?? '/usr/bin/chromium';
 
 const { values: options } = parseArgs({ options: { minutes: { type: 'string', default: '60' } } });
 const judge = (isMet: boolean) => (isMet ? 'met' : 'missed');

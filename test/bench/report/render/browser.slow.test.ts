@@ -18,7 +18,8 @@ import { tableOf } from '../../../../src/bench/report/table.ts';
 import { judgeHistory } from '../../../../src/history/judge.ts';
 import { parseHistory } from '../../../../src/history/read.ts';
 import { seriousViolations } from '../../../support/accessibility.ts';
-import { CHROME, hasBrowser, requireOrSkip } from '../../../support/require.ts';
+import { CHROME, hasBrowser } from '../../../support/browser-path.ts';
+import { requireOrSkip } from '../../../support/require.ts';
 import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, quorumSweep, RUNS, singleLoad } from '../run-fixture.ts';
 
 interface Page {

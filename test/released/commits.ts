@@ -1,0 +1,9 @@
+import { readFileSync } from 'node:fs';
+
+/** The released commits, the oldest first. */
+export const RELEASED: readonly string[] = readFileSync(new URL('commits.txt', import.meta.url), 'utf8').match(/^[\da-f]{7}/gm) ?? [];
+
+/** Returns this commit, which brought a feature, and the later ones. */
+export function releasedSince(commit: string): readonly string[] {
+  return RELEASED.slice(RELEASED.indexOf(commit));
+}
