@@ -1,0 +1,43 @@
+/** The rows of a scenario's sweep begin alike on real databases, and a load follows a change of the quorum. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { requireEngine } from '../../support/require.ts';
+import { homeOfTest } from '../home-per-test.ts';
+
+async function run(text: string): Promise<RunResult> {
+  const home = homeOfTest();
+  const file = join(home.path, 'rows.yaml');
+  writeFileSync(file, `name: rows\naccept_inconclusive: true\n${text}`);
+  const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--no-report', '-o', 'json']);
+  expect(exitCode, stderr).toBe(0);
+  return JSON.parse(stdout);
+}
+
+test('the second row on PostgreSQL begins with the old primary and both standbys', { timeout: 300_000 }, async (context) => {
+  requireEngine(context, 'postgres');
+  const { sweeps, steps } = await run(`cluster: { store: postgres, followers: 2, delay: 5 }
+steps:
+  - sweep: { quorum: [1, 2] }
+    load: { rate: 20, duration: 1s }
+    during: [{ at: 2s, promote: n2 }]
+`);
+  expect(steps.find(({ kind }) => kind === 'undo')?.detail).toBe('restart n1; promote n1; restart n2');
+  expect(sweeps[0]?.results.map(({ leaders = [], successes }) => [leaders[0], successes > 0])).toEqual([
+    ['n1', true],
+    ['n1', true],
+  ]);
+});
+
+test('a load on Redis asks for the quorum that an action has set', async (context) => {
+  requireEngine(context, 'redis');
+  // Writes at quorum 2 wait for the partitioned replica until they fail. Those at quorum 1 succeed.
+  const { sweeps } = await run(`cluster: { store: redis, followers: 2, quorum: 2, delay: 5 }
+steps:
+  - partition: n3
+  - load: { rate: 5, duration: 6s }
+    during: [{ at: 200ms, quorum: 1 }]
+`);
+  expect(sweeps[0]?.results.at(-1)).toMatchObject({ quorum: 1, fails: 0 });
+});
