@@ -85,6 +85,7 @@ describe('steps', () => {
       `const { Output } = await import(${outputModule});
       const write = process.stderr.write.bind(process.stderr);
       let drawn = () => {};
+      setTimeout(() => process.exit(1), 60_000).unref();
       process.stderr.write = (text, ...rest) => (drawn(), write(text, ...rest));
       const run = ({ detail }, number) => new Promise((resolve) => ((drawn = resolve), detail('working on ' + number + '.')));
       const steps = Array.from({ length: 40 }, (_, i) => ({ title: 'step ' + i, run: async (progress) => i % 20 === 0 && run(progress, i) }));
