@@ -27,7 +27,7 @@ import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { parseWriteBody } from '../../store/api/value.ts';
 import { PROOF_PATH, Prover } from '../../store/handshake/proof.ts';
 import { createApiApp } from '../../store/node/api-app.ts';
-import { createApiServer } from '../../store/node/api-server.ts';
+import { createApiServer, waitForSlowReader } from '../../store/node/api-server.ts';
 import { type Authorize, authorizer, hostChecker, proofFor } from '../../store/node/auth.ts';
 import { Bodies } from '../../store/node/body.ts';
 import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
@@ -47,8 +47,6 @@ const MAX_WRITE_BYTES = 8 * MAX_VALUE_BYTES;
 const MAX_BODIES_BYTES = 64 * 1024 * 1024;
 const CATCH_UP_MS = 10_000;
 const MAX_DUMPS = 16;
-/** How long a client may read nothing of a dump that waits for it, before the connection is closed. */
-const STALLED_DUMP_MS = 30_000;
 const REQUEST_TIMEOUT_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
 const STAMPS_MS = 20_000;
 const HOST = '127.0.0.1';
@@ -69,7 +67,7 @@ export function createServers(gateway: Gateway, { token, log, cluster = null, ro
   const authorize = authorizer(token, prover, cluster);
   const checkHost = hostChecker({ publicUrl: `http://${HOST}`, publicUrls: new Map(), members: [], allowedHosts: [] });
   return gateway.config.members.map((_, node) => {
-    const router = createRouter({ gateway, rolePorts, node }, prover, authorize);
+    const router = createRouter({ gateway, rolePorts, node, log }, prover, authorize);
     const serve = createApiApp(router, { authorize, errorFor: (thrown) => logAndTranslate(thrown, gateway, node, log) }).callback();
     // Pipelined requests must not overlap: they would use different database connections, and could be reordered there.
     return createApiServer({ serve, checkHost, requestTimeoutMs: REQUEST_TIMEOUT_MS });
@@ -87,6 +85,7 @@ interface RouteContext {
   readonly router: Router;
   readonly gateway: Gateway;
   readonly rolePorts: RolePorts | null;
+  readonly log: Log;
   readonly metrics: CommonMetrics;
   readonly node: number;
   readonly id: string;
@@ -96,7 +95,7 @@ interface RouteContext {
 }
 
 function createRouter(
-  { gateway, rolePorts, node }: Pick<RouteContext, 'gateway' | 'rolePorts' | 'node'>,
+  { gateway, rolePorts, node, log }: Pick<RouteContext, 'gateway' | 'rolePorts' | 'node' | 'log'>,
   prover: Prover,
   authorize: Authorize,
 ): Router {
@@ -106,6 +105,7 @@ function createRouter(
     router,
     gateway,
     rolePorts,
+    log,
     metrics: new CommonMetrics(),
     node,
     id: gateway.servers.idOf(node),
@@ -182,7 +182,7 @@ function addKeyRoutes({ router, gateway, node, id, bodies, metrics, lacksToken }
   });
 }
 
-function addStatusRoutes({ router, gateway, metrics, node, id, lacksToken }: RouteContext, prover: Prover): void {
+function addStatusRoutes({ router, gateway, log, metrics, node, id, lacksToken }: RouteContext, prover: Prover): void {
   router.get(PROOF_PATH, (context) => {
     context.type = 'application/json';
     context.body = proofFor(prover, context.querystring, () => id);
@@ -225,7 +225,7 @@ function addStatusRoutes({ router, gateway, metrics, node, id, lacksToken }: Rou
     // Read the first chunk before sending headers, so that an early failure gets an error response. A later one aborts the stream.
     const { value: first } = await text.next();
     const body = Readable.from(prepend(first, text)).once('error', () => context.res.destroy());
-    context.res.setTimeout(STALLED_DUMP_MS, () => context.res.destroy());
+    waitForSlowReader(context.res, log);
     context.type = 'application/x-ndjson';
     context.body = body;
   });
