@@ -3,16 +3,24 @@
  * keys, and without it, as released versions have left their data.
  */
 import { createClient } from '@redis/client';
-import { median, withCluster, writeKeys } from './cluster.ts';
+import { median, withCluster } from './cluster.ts';
 import { kvctl } from './command.ts';
 
 const SIZES = [6_000, 60_000] as const;
 const ROUNDS = 5;
 const GOAL_RATIO = 12;
+/** Writes a range of keys as released versions did, without the index. */
+const WRITE_KEYS = `
+for i = ARGV[1] + 1, ARGV[2] + 0 do
+  redis.call('SET', 'key' .. i, i)
+  redis.call('HSET', 'kvctl:versions', 'key' .. i, redis.call('INCR', 'kvctl:seq'))
+end`;
 
 await withCluster({ store: 'redis', followers: 0, quorum: 0 }, async (cluster) => {
   const { nodes, token } = cluster.state;
-  const redis = await createClient({ socket: { host: '127.0.0.1', port: nodes[0]!.port + nodes.length }, password: token }).connect();
+  const socket = { host: '127.0.0.1', port: nodes[0]!.port + nodes.length, reconnectStrategy: false } as const;
+  const redis = createClient({ socket, password: token }).on('error', () => undefined);
+  await redis.connect();
   const usedMs = async (): Promise<number> => {
     const seconds = (await redis.info('cpu')).matchAll(/^used_cpu_(?:sys|user):([\d.]+)/gm);
     return [...seconds].reduce((sum, [, value]) => sum + 1000 * Number(value), 0);
@@ -26,7 +34,7 @@ await withCluster({ store: 'redis', followers: 0, quorum: 0 }, async (cluster) =
   };
   const medians = { 'present data': [] as number[], 'first list of released data': [] as number[] };
   for (const [index, keys] of SIZES.entries()) {
-    await writeKeys(cluster, SIZES[index - 1] ?? 0, keys);
+    await redis.sendCommand(['EVAL', WRITE_KEYS, '0', `${SIZES[index - 1] ?? 0}`, `${keys}`]);
     const [present, released]: [number[], number[]] = [[], []];
     for (let round = 0; round < ROUNDS; round += 1) {
       await redis.del('kvctl:keys');
