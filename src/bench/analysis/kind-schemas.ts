@@ -17,6 +17,8 @@ export const staleReadsSchema = z.object({
   quorum: count,
   followers: count,
   delay: z.string(),
+  /** The followers that were read; absent if all were. */
+  nodes: z.array(z.string()).optional(),
   points: z.array(
     z.object({
       /** `after=50ms` with the name of the step in front, unique in the run. */

@@ -8,6 +8,8 @@ const phase = z.object({
   from_ms: z.number(),
   /** The simultaneous marks that begin it; none for the first phase. */
   events: z.array(z.object({ kind: z.string(), text: z.string() })),
+  /** When all of them had taken effect. A restart or a promotion can take seconds. */
+  done_ms: z.number(),
   /** The write quorum, the leader, and the killed or paused nodes, once these events had taken effect. */
   quorum: count,
   leader: z.string(),
@@ -33,6 +35,8 @@ const outage = z.object({
 export const timelineSchema = z.object({
   /** The name of the row or, for a load with several rows, of the step. */
   load: z.string(),
+  /** When its last request ended. */
+  ended_ms: z.number(),
   phases: z.array(phase),
   /** At most one for each phase: the longest that began with it. */
   outages: z.array(outage),

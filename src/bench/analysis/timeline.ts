@@ -55,7 +55,7 @@ function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples
   const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => measuredFrom(samples.get(row) ?? [], beganMs - originMs));
   if (boundaries.length === 1 || requests.length === 0) return null;
   const byPhase = Map.groupBy(requests, ({ intendedMs }) => phaseAt(boundaries, intendedMs));
-  const phases = boundaries.map(({ marks: own, fromMs }, index): Phase => {
+  const phases = boundaries.map(({ marks: own, fromMs, effectMs: doneMs }, index): Phase => {
     const past = boundaries.slice(0, index + 1);
     const events = past.flatMap((each) => each.marks);
     const effectMs = Math.max(originMs, ...events.map(({ at_ms: atMs }) => atMs));
@@ -63,6 +63,7 @@ function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples
     return {
       from_ms: fromMs,
       events: [...new Map(own.map(eventOf).map((event) => [event.text, event])).values()],
+      done_ms: Number(doneMs.toFixed(3)),
       quorum: events.findLast(({ quorum }) => quorum !== undefined)?.quorum ?? load.rows[0].quorum,
       leader: elected.at(-1)?.nodes[0] ?? first.leaders?.[0] ?? load.sweep.cluster.leader,
       down: downNodes(faultsAt(marks, effectMs).filter((mark) => beginningOf(mark) < originMs || events.includes(mark))),
@@ -70,7 +71,8 @@ function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples
     };
   });
   const writes = requests.filter(({ op }) => op === 'put');
-  return { load: load.name, phases, outages: outagesOf(writes, boundaries) };
+  const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
+  return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, boundaries) };
 }
 
 /** The text of a quorum's mark also has the previous quorum, which differs between the rows of a sweep. */

@@ -316,9 +316,10 @@ function spreadNotes(loads: readonly LoadParity[], isByPosition: boolean): strin
     const { match, lag, unknown = 0 } = load.row.parity_at_last_ack;
     return hasAck(load) && isExact(load) && lag > 0 && match + unknown < load.row.quorum && load.row.quorum < followersOf(load.row);
   };
-  const row = varied.find(hasFewer)?.row;
+  const { row, name } = varied.find(hasFewer) ?? {};
   if (row === undefined) return [];
-  return [`Quorum ${row.quorum} left ${row.parity_at_last_ack.match} in sync, because the fastest followers differ between writes.`];
+  const subject = loads.filter((load) => load.row.quorum === row.quorum).length === 1 ? `Quorum ${row.quorum}` : `"${name}"`;
+  return [`${subject} left ${row.parity_at_last_ack.match} in sync, because the fastest followers differ between writes.`];
 }
 
 /** Says what the final comparisons found, if the data of all followers that responded were read and matched every time, or that some were not read. */

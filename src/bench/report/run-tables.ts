@@ -52,14 +52,16 @@ export function responsesTable({ steps }: RunResult, { isComplete }: { readonly 
   const shown = steps.filter(
     ({ kind, status, detail }) => status !== 'skipped' && (isComplete || (RESPONDING_KINDS.includes(kind) && detail !== '')),
   );
-  const responseOf = ({ title, detail }: StepResult): string =>
-    detail.startsWith(title) ? detail.slice(title.length).replace(/^: /, '') : detail;
   const columns: readonly ColumnDefinition<StepResult>[] = [
     { heading: 'step', value: ({ step }) => step },
     { heading: 'what', value: ({ title }) => short(title, MAX_TITLE) },
     { heading: 'response', isBrief: true, value: (step) => responseOf(step) || null, isBad: ({ status }) => status === 'failed' },
   ];
   return shown.length === 0 ? null : { title: 'Steps and their responses', table: tableOf(columns, shown) };
+}
+
+export function responseOf({ title, detail }: StepResult): string {
+  return detail.startsWith(title) ? detail.slice(title.length).replace(/^: /, '') : detail;
 }
 
 function seconds(atMs: number | null): string | null {

@@ -22,7 +22,7 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
   [/^\d\d % of the reads at a follower miss the write right after its ack/, run({ sweeps: [], staleReads: [makeStale().stale] }), run({})],
   [/^The load had ended 900 ms before "kill n4", so it does not show the effect: use a longer load\.$/, late(900), run({})],
   [
-    /^No write failed, and the mean latency was \d+ ms at the start and \d+ ms after "kill n6"\.$/,
+    /^The mean latency was \d+ ms at the start and \d+ ms after "kill n6"\.$/,
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 1e8, until_ms: 1e9 }] }),
   ],
@@ -32,6 +32,11 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '50'], each: (delay) => ({ delay }) })] }),
   ],
   [/^The scenario ran to its end, and met 1 expectation\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ sweeps: [], steps })],
+  [
+    /^The responses to the reads were "new" \(get a at leader\) and "old" \(get a at n3\)\.$/,
+    run({ sweeps: [], steps: [read('leader', '"new"'), read('n3', '"old"')] }),
+    run({ sweeps: [], steps: [read('leader', '"new"'), { ...read('n3', ''), status: 'skipped' }] }),
+  ],
   [/^The scenario ran to its end\.$/, run({ sweeps: [], steps }), run({ sweeps: [], steps, expectations: [met] })],
   [
     /^Expectation not met: mean<9 at a, which got 12\.$/,
@@ -41,6 +46,10 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
   [/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
+
+function read(node: string, detail: string): RunResult['steps'][number] {
+  return stepOf(node, 'get', 0, 1, { title: `get a at ${node}`, detail });
+}
 
 function late(ms: number): RunResult {
   const reliability = reliabilityOf([{ code: 'late_fault', action: 'kill n4', late_ms: ms }]);

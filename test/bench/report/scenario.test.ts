@@ -27,14 +27,17 @@ function samplesOf(writes: string, template: Sample): Sample[] {
   });
 }
 
-/** An action takes 150 ms. `isOld` leaves out when it began, as older versions did. */
+/** An action takes 150 ms, or 5 s with the word `slowly`. `isOld` leaves out when it began, as older versions did. */
 function markOf(line: string, beganMs: number, isOld: boolean): Mark {
   const [time, ...words] = line.trim().split(' ');
   const [kind = '', operand = ''] = words;
   const atMs = beganMs + Number(time);
   if (operand === 'took') return { kind: 'takeover', text: words.join(' '), nodes: [kind], at_ms: atMs, until_ms: null };
   const operands = { ...(kind === 'quorum' && { quorum: Number(operand) }), ...(words.includes('force') && { is_forced: true }) };
-  const times = { at_ms: atMs + 150, until_ms: ['kill', 'pause'].includes(kind) ? beganMs + ROW_MS - 1 : null };
+  const times = {
+    at_ms: atMs + (words.includes('slowly') ? 5000 : 150),
+    until_ms: ['kill', 'pause'].includes(kind) ? beganMs + ROW_MS - 1 : null,
+  };
   return { kind, text: words.join(' '), nodes: operand.split(','), ...operands, ...times, ...(isOld ? {} : { began_ms: atMs }) };
 }
 

@@ -102,6 +102,17 @@ const CLAIMS: readonly (readonly [pattern: string, check: Check])[] = [
         return named.length > 0 && named.every(({ length }) => length > 0) && hasEnd(lowest) && hasEnd(high);
       }),
   ],
+  [
+    String.raw`The load ended${WHERE} before (${EVENTS}) had finished: use a longer load\.`,
+    ([where = '', action = ''], run) =>
+      someTopic(run, (loads) => {
+        const isUnfinished = (load: RawLoad): boolean => {
+          const endMs = Math.max(...load.writes.map((write) => write.endMs));
+          return phasesOf(load).some((phase) => isNamed(phase, action) && phase.events.some(({ doneMs }) => doneMs > endMs));
+        };
+        return loadsAt(where, loads).length > 0 && loadsAt(where, loads).every(isUnfinished);
+      }),
+  ],
   [String.raw`The table shows \d+ more outages?\.`, () => true],
   [
     String.raw`(?:All|(\d+) of) (\d+) writes? failed${WHERE}\.`,
@@ -112,7 +123,7 @@ const CLAIMS: readonly (readonly [pattern: string, check: Check])[] = [
       }),
   ],
   [
-    String.raw`No write failed${WHERE}, and the mean latency was (.*)\.`,
+    String.raw`The mean latency${WHERE} was (.*)\.`,
     ([where = '', figures = ''], run) =>
       someTopic(run, (loads) => {
         const [load] = loadsAt(where, loads);
@@ -167,11 +178,11 @@ const CLAIMS: readonly (readonly [pattern: string, check: Check])[] = [
       }),
   ],
   [
-    String.raw`Throughput ranges from ([\d.]+) writes/s${WHERE} to ([\d.]+) writes/s${WHERE}\.`,
-    ([from = '', first = '', to = '', last = ''], run) =>
+    String.raw`${CONTEXT}[Tt]hroughput ranges from ([\d.]+) writes/s${WHERE} to ([\d.]+) writes/s${WHERE}\.`,
+    ([context = '', from = '', first = '', to = '', last = ''], run) =>
       hasFigures(
         run,
-        '',
+        context,
         [
           [from, first],
           [to, last],

@@ -145,7 +145,7 @@ function latencyCells(load: RawLoad, { followers }: RawRun): Cells {
 
 function phaseCells(load: RawLoad, index: number, row: Row): Cells {
   const phases = phasesOf(load);
-  const { fromMs = Number.NaN, writes = [] } = phases[index] ?? {};
+  const { fromMs = Number.NaN, writes = [], events = [] } = phases[index] ?? {};
   const past = phases.slice(0, index + 1).flatMap(({ events }) => events);
   const down = new Set(load.down);
   for (const { kind, nodes } of past)
@@ -162,6 +162,7 @@ function phaseCells(load: RawLoad, index: number, row: Row): Cells {
     ...labelsOf(load),
     'from s': fromMs / 1000,
     after: (cell) => phaseNamed(load, cell).includes(index),
+    'done s': index === 0 ? '-' : Math.max(...events.map(({ doneMs }) => doneMs)) / 1000,
     ['quorum in force' in row ? 'quorum in force' : 'quorum']: quorum,
     leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',
     down: [...down].sort().join(' ') || '-',

@@ -1,4 +1,5 @@
 /** The charts of stale reads: the share of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum. */
+import { list } from '../../../lib/text.ts';
 import type { StalePoint, StaleReads } from '../../analysis/result-schema.ts';
 import { figure, ms, percent, short } from '../format.ts';
 import { quorumAxis, roundUp } from './axes.ts';
@@ -48,8 +49,10 @@ export function staleLinesChart(steps: readonly LabelledReads[], cluster: string
 }
 
 function namesAbove(series: readonly Series[], top: number, height: number): ChartSpec[] {
+  const gap = 0.04 * top;
+  // Without room above its line, a name stands below it.
   const firsts = series.flatMap(({ points: [first], ...line }) =>
-    first === undefined ? [] : [{ ...line, ...first, ms: first.ms + 0.04 * top }],
+    first === undefined ? [] : [{ ...line, ...first, ms: first.ms + (first.ms + gap > top ? -gap : gap) }],
   );
   return namesBeside(firsts, { top, height }, 8);
 }
@@ -100,11 +103,12 @@ export function staleFinding(reads: StaleReads): string {
   const points = answered(reads);
   const first = points[0];
   if (first === undefined) return 'No read was answered';
+  const place = reads.nodes === undefined ? 'a follower' : list(reads.nodes);
   const gone = points.findIndex((_, i) => points.slice(i).every((point) => point.stale === 0));
   const start =
-    `${percent(first.share)} of the reads at a follower miss the write ` +
+    `${percent(first.share)} of the reads at ${place} miss the write ` +
     `${first.after_ms === 0 ? 'right' : ms(first.after_ms)} after its ack`;
-  if (first.stale === 0 && gone === 0) return 'No read at a follower missed the write';
+  if (first.stale === 0 && gone === 0) return `No read at ${place} missed the write`;
   if (gone === -1) {
     const last = points.at(-1) ?? first;
     return first === last ? start : `${start}, and still ${percent(last.share)} after ${ms(last.after_ms)}`;

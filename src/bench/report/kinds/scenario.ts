@@ -2,18 +2,19 @@
  * The report of `run`. It shows what was recorded, as the topics of ../scenario. The topic with the most important finding gives the
  * headline, the first table and the first chart.
  */
-import { count } from '../../../lib/text.ts';
+import { count, list } from '../../../lib/text.ts';
 import type { BenchResult, RunResult, StaleReads } from '../../analysis/result-schema.ts';
 import type { Chart } from '../charts/chart.ts';
 import { timeChart } from '../charts/time.ts';
 import { chartBlocks, type Headline, headlineFrom, listBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency, explainStale } from '../explain/run.ts';
+import { short } from '../format.ts';
 import type { ReportInput } from '../input.ts';
 import { loadsTable } from '../latency-tables.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
-import { marksTable, responsesTable, staleTable, stepsTable } from '../run-tables.ts';
+import { marksTable, responseOf, responsesTable, staleTable, stepsTable } from '../run-tables.ts';
 import { ComparedLoads } from '../scenario/labels.ts';
 import { phasesTable, phasesTopic } from '../scenario/phases.ts';
 import { rowsTopic } from '../scenario/rows.ts';
@@ -28,6 +29,9 @@ import { sweepParts } from './parts.ts';
 
 /** The phases of sweeps are a detail if their table has more lines. */
 const MAX_SHOWN_PHASES = 12;
+const MAX_NAMED_READS = 4;
+/** Longest response or request in a sentence, in characters. */
+const MAX_RESPONSE = 40;
 
 export function scenarioReport(recorded: RunResult): ReportKind {
   const result = withoutFailureCaveats(recorded);
@@ -67,7 +71,15 @@ function headlineOf(result: RunResult, [first, ...others]: readonly Topic[]): He
   if (shows !== undefined && areAllMet) return headlineFrom([shows, ...found.slice(0, 1)]);
   if (found.length > 0 || steps.length === 0) return headlineFrom(found);
   const met = expectations.length === 0 || !areAllMet ? '' : `, and met ${count(expectations.length, 'expectation')}`;
-  return headlineFrom([`The scenario ran to its end${met}.`]);
+  return headlineFrom([...readSentences(result), `The scenario ran to its end${met}.`]);
+}
+
+/** Returns a sentence with the responses of the `get` steps; none if only the table has room for them. */
+function readSentences({ steps }: RunResult): string[] {
+  const reads = steps.filter(({ kind, status }) => kind === 'get' && status === 'done');
+  const responses = reads.map((step) => `${short(responseOf(step), MAX_RESPONSE)} (${short(step.title, MAX_RESPONSE)})`);
+  if (reads.length === 0 || reads.length > MAX_NAMED_READS) return [];
+  return [`${reads.length === 1 ? 'The response to the read was' : 'The responses to the reads were'} ${list(responses)}.`];
 }
 
 function bodyOf(input: ReportInput, topics: readonly Topic[]): ReportBody {

@@ -5,6 +5,7 @@ import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { Outage, Timeline } from '../../analysis/result-schema.ts';
 import { msRange } from '../format.ts';
 import { type ComparedLoads, type LabelledLoad, nameEvents } from './labels.ts';
+import { hasFaults } from './settings.ts';
 import type { Finding } from './topic.ts';
 
 /** The table has the other outages. */
@@ -21,9 +22,29 @@ export function failureFindings(compared: ComparedLoads): Finding[] {
   const findings: readonly Finding[] = [
     { kind: 'lost', sentences: lost },
     { kind: 'failed', sentences: failed.length > 0 && isNoneLost ? [...failed, 'No acknowledged write was found to be lost.'] : failed },
-    { kind: 'late', sentences: late.map((reason) => `${capitalised(reason)}.`) },
+    { kind: 'late', sentences: late.length > 0 ? late.map((reason) => `${capitalised(reason)}.`) : unfinishedSentences(compared) },
   ];
   return findings.filter(({ sentences }) => sentences.length > 0);
+}
+
+/** Returns the finding that no write failed, unless some did, or nothing disturbed the loads. It follows all other findings. */
+export function successFindings({ loads }: ComparedLoads): Finding[] {
+  const rows = loads.flatMap((load) => load.rows);
+  const isDisturbed = loads.some(({ timeline, settings }) => timeline !== undefined || hasFaults(settings) || Number(settings.loss) > 0);
+  const isSuccess = totalOf(rows, 'fails') === 0 && totalOf(rows, 'requests') > 0;
+  return isDisturbed && isSuccess ? [{ kind: 'figure', sentences: ['No write failed.'] }] : [];
+}
+
+/** An action that was still in progress when a load ended does not show its effect. */
+function unfinishedSentences(compared: ComparedLoads): string[] {
+  const unfinished = compared.loads.flatMap((load) => {
+    const { phases = [], ended_ms: endedMs = 0 } = load.timeline ?? {};
+    const phase = phases.find(({ from_ms: fromMs, done_ms: doneMs }) => fromMs < endedMs && doneMs > endedMs);
+    return phase === undefined ? [] : [{ load, action: nameEvents(phase.events) }];
+  });
+  return [...Map.groupBy(unfinished, ({ action }) => action)].map(
+    ([action, own]) => `The load ended${compared.where(own.map(({ load }) => load))} before ${action} had finished: use a longer load.`,
+  );
 }
 
 function lostSentences(compared: ComparedLoads): string[] {
@@ -40,7 +61,7 @@ function outageSentences(compared: ComparedLoads): string[] {
   const outages = compared.loads.flatMap((load) =>
     (load.timeline?.outages ?? []).map((outage) => ({ load, outage, ...wordsOf(load, outage) })),
   );
-  const inOrder = outages.toSorted((a, b) => a.outage.began_in - b.outage.began_in);
+  const inOrder = outages.toSorted((a, b) => a.outage.began_in - b.outage.began_in || b.outage.ms - a.outage.ms);
   const groups = [...Map.groupBy(inOrder, ({ began, ended }) => `${began}${ended}`).values()];
   const sentences = groups.map((own) => {
     const { began, ended, outage } = own[0] as (typeof own)[number];

@@ -122,6 +122,10 @@ export class ComparedLoads {
   }
 }
 
+export function hasOutage({ timeline }: LabelledLoad): boolean {
+  return (timeline?.outages.length ?? 0) > 0;
+}
+
 type Events = Timeline['phases'][number]['events'];
 
 /** Returns the cell of the events that begin a phase. */

@@ -9,40 +9,43 @@ import { ms } from '../format.ts';
 import { loadNotes } from '../latency-tables.ts';
 import { amountText, paceText } from '../sweep.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
-import { failureFindings } from './failures.ts';
-import { type ComparedLoads, eventsText, type LabelledLoad, nameEvents } from './labels.ts';
+import { failureFindings, successFindings } from './failures.ts';
+import { type ComparedLoads, eventsText, hasOutage, type LabelledLoad, nameEvents } from './labels.ts';
 import { byImportance, type Finding, spreadOf, type Topic } from './topic.ts';
 
 /** With more phases, a sentence names only the fastest and the slowest one. */
 const MAX_NAMED_PHASES = 4;
+
+/** The table says when actions finished if one took at least this long. */
+const SLOW_ACTION_MS = 500;
 
 export const OPEN_NOTE = `${OPEN_MARK} the load ended before a write succeeded`;
 
 export function phasesTopic(compared: ComparedLoads): Topic {
   const lost = compared.loads.flatMap((load) => (lostIn(load) ? [`Lost writes${compared.where([load])}: at least ${lostIn(load)}.`] : []));
   return {
-    findings: [...failureFindings(compared), ...phaseFindings(compared)],
+    findings: [...failureFindings(compared), ...phaseFindings(compared), ...successFindings(compared)],
     tables: titledBlocks(phasesTable(compared, [...lost, ...loadNotes(compared.sweeps)])),
     charts: ({ result, requests }) => [timeChart(result, requests)],
   };
 }
 
-/** Returns the means of the phases of each load without failed writes, the one with the largest difference first. */
+/** Returns the means of the phases of each load without failed writes or an outage, the one with the largest difference first. */
 export function phaseFindings(compared: ComparedLoads): Finding[] {
   return compared.loads.flatMap((load) => meansFinding(compared, load) ?? []).sort(byImportance);
 }
 
-/** Returns null if writes failed, or none was made. */
+/** Returns null if writes failed or stopped, or none was made. */
 function meansFinding(compared: ComparedLoads, load: LabelledLoad): Finding | null {
   const measured = (load.timeline?.phases ?? []).flatMap(({ events, mean_ms: mean }) => (mean === null ? [] : [{ events, mean }]));
-  if (measured.length === 0 || totalOf(load.rows, 'fails') > 0) return null;
+  if (measured.length === 0 || totalOf(load.rows, 'fails') > 0 || hasOutage(load)) return null;
   const means = measured.map(({ mean }) => mean);
   const extremes = [Math.min(...means), Math.max(...means)];
   const named = measured.length > MAX_NAMED_PHASES ? measured.filter(({ mean }) => extremes.includes(mean)) : measured;
   const figures = named.map(({ events, mean }) => `${ms(mean)} ${events.length === 0 ? 'at the start' : `after ${nameEvents(events)}`}`);
   return {
     kind: 'figure',
-    sentences: [`No write failed${compared.where([load])}, and the mean latency was ${list(figures)}.`],
+    sentences: [`The mean latency${compared.where([load])} was ${list(figures)}.`],
     spread: spreadOf(means),
   };
 }
@@ -76,6 +79,13 @@ export function phasesTable(compared: ComparedLoads, remarks: readonly string[] 
     ...labels,
     { heading: 'from', unit: 's', isNumber: true, value: ({ phase }) => (phase.from_ms / 1000).toFixed(1) },
     { heading: 'after', isBrief: true, value: ({ phase }) => eventsText(phase.events) || 'start' },
+    ...ifAny(({ phase }) => phase.done_ms - phase.from_ms >= SLOW_ACTION_MS, {
+      heading: 'done',
+      unit: 's',
+      isNumber: true,
+      priority: 'high',
+      value: ({ phase }) => (phase.events.length === 0 ? null : (phase.done_ms / 1000).toFixed(1)),
+    }),
     ...ifAny(() => hasNewQuorum, {
       heading: inForce,
       wrapAt: 8,
@@ -108,7 +118,9 @@ export function phasesTable(compared: ComparedLoads, remarks: readonly string[] 
   ];
   const notes = [
     ...compared.notes().map((note) => note.replace(/^Cluster:/, 'Cluster at the start:')),
-    ...(lines.some(({ phase }) => phase.failed > 0) ? ['A write counts in the phase in which it was due.'] : []),
+    ...(lines.some(({ phase, outage }) => phase.failed > 0 || outage !== undefined)
+      ? ['A write counts in the phase in which it was due.']
+      : []),
     ...(lines.some(({ outage }) => outage?.ended_in === null) ? [OPEN_NOTE] : []),
     ...remarks,
   ];

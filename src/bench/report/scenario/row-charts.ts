@@ -1,17 +1,17 @@
 /** Charts of one figure by the swept value: bars for a single sweep, and a line for each of several. */
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
-import { fromZero, sweptAxis } from '../charts/axes.ts';
+import { fromZero, fromZeroWithFigures, sweptAxis } from '../charts/axes.ts';
 import { barChart, gaps, throughput } from '../charts/bars.ts';
 import { type Chart, type ChartSpec, COLOR, COLORS, chart, lineColor, type Panel, TEXT } from '../charts/chart.ts';
 import { latencyVsQuorum } from '../charts/latency.ts';
 import { endLabels, lines, type Point, type Series } from '../charts/series.ts';
 import { chartPrefix } from '../charts/sweep.ts';
 import { figure, ms, short, slug } from '../format.ts';
-import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
+import { nameRows, PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
 import { type Facts, factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import type { ComparedLoads } from './labels.ts';
-import { clusterNote } from './settings.ts';
+import { clusterNote, isSwept } from './settings.ts';
 
 export type FigureName = 'lost' | 'outage' | 'throughput' | 'latency';
 
@@ -57,6 +57,9 @@ const FIGURES: Readonly<Record<FigureName, Figure>> = {
 
 /** Longest label of a line, in characters. */
 const MAX_LABEL = 32;
+/** Height of a horizontal bar with its label, in px. */
+const BAR_HEIGHT = 56;
+const UNRELIABLE_SIGN = `${CAVEAT_MARK} a mean that is not reliable`;
 
 /** All compared sweeps vary the same parameter. */
 export function rowChart(result: RunResult, compared: ComparedLoads, name: FigureName): Chart {
@@ -64,6 +67,46 @@ export function rowChart(result: RunResult, compared: ComparedLoads, name: Figur
   if (other !== undefined) return chart(`${name}-by-${slug(first.sweep.parameter)}`, linesPanel(compared, FIGURES[name]));
   const [own, panel] = FIGURES[name].single(factsOf(first));
   return chart(`${chartPrefix(result, first)}${own}`, panel);
+}
+
+/** Returns a horizontal bar with the mean of each load, for loads that are not rows of a sweep. */
+export function meansChart(compared: ComparedLoads): Chart {
+  const { title, axis } = FIGURES.latency;
+  const bars = compared.loads.map(({ sweep, row }, place) => ({
+    place,
+    label: `${compared.lineLabel(sweep)}${isSwept(sweep) ? `, ${nameRows(sweep.sweep.parameter, [row])}` : ''}`,
+    ms: row.avg_latency_ms ?? 0,
+    text: row.avg_latency_ms === null ? '-' : `${ms(row.avg_latency_ms)}${row.verdict === 'ok' ? '' : ` ${CAVEAT_MARK}`}`,
+  }));
+  const { encoding } = fromZeroWithFigures(
+    bars.map((bar) => bar.ms),
+    axis,
+    'ms',
+  );
+  const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };
+  return chart(
+    'latency-by-load',
+    {
+      title,
+      subtitle: [
+        clusterNote(compared.loads.map(({ settings }) => settings)),
+        ...(compared.loads.some(({ row }) => row.verdict !== 'ok') ? [UNRELIABLE_SIGN] : []),
+      ],
+      alt: `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join('; ')}.`,
+      draw: () => ({
+        data: { values: bars.map((bar) => ({ ...bar, text: `${short(bar.label, 2 * MAX_LABEL)}: ${bar.text}` })) },
+        encoding: { y: { field: 'place', type: 'ordinal', axis: null } },
+        layer: [
+          {
+            mark: { type: 'bar', color: COLORS.measured, height: 18, yOffset: 9 },
+            encoding: { x: { ...encoding, axis: { title: axis } } },
+          },
+          { mark: { ...textMark, baseline: 'bottom', dx: 4, dy: -4 }, encoding: { ...TEXT, x: { value: 0 } } },
+        ],
+      }),
+    },
+    BAR_HEIGHT * bars.length,
+  );
 }
 
 function lostBars(facts: Facts): Panel {
@@ -112,7 +155,7 @@ function linesPanel(compared: ComparedLoads, { title, axis, format, pointOf }: F
   const signs = [
     ...(crosses.length === 0 ? [] : ['× every write failed']),
     ...(points.some(({ isOpen }) => isOpen) ? ['△ longer: the load ended first'] : []),
-    ...(points.some(({ mark }) => mark) ? [`${CAVEAT_MARK} a mean that is not reliable`] : []),
+    ...(points.some(({ mark }) => mark) ? [UNRELIABLE_SIGN] : []),
   ];
   const said = series.map(
     (each) =>

@@ -1,5 +1,5 @@
 /** The topic of sweeps, and of single loads without actions: their rows, and the figure that differs most between them. */
-import { list } from '../../../lib/text.ts';
+import { capitalised, list } from '../../../lib/text.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import { halfInterval } from '../../analysis/metrics.ts';
 import type { BenchResult, Outage, RunResult } from '../../analysis/result-schema.ts';
@@ -9,13 +9,14 @@ import { explainConclusion } from '../explain/latency.ts';
 import { figure, ms, msRange } from '../format.ts';
 import { labelledTable, loadNotes } from '../latency-tables.ts';
 import { quorumLegend } from '../quorum-tables.ts';
+import { nameRows } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
-import { failureFindings } from './failures.ts';
-import { ComparedLoads, eventsText, type LabelledLoad, nameEvents } from './labels.ts';
+import { failureFindings, successFindings } from './failures.ts';
+import { ComparedLoads, eventsText, hasOutage, type LabelledLoad, nameEvents } from './labels.ts';
 import { OPEN_NOTE, outageText, phaseFindings } from './phases.ts';
-import { type FigureName, rowChart } from './row-charts.ts';
-import { isSwept, settingColumn } from './settings.ts';
+import { type FigureName, meansChart, rowChart } from './row-charts.ts';
+import { settingColumn } from './settings.ts';
 import { byImportance, type Finding, spreadOf, type Topic } from './topic.ts';
 
 /** In a closed loop, throughput is the inverse of latency. It is the finding only if its spread exceeds this power of the latency's. */
@@ -38,24 +39,20 @@ export function rowsTopic(result: RunResult, sweeps: readonly BenchResult[]): To
     ...(hasFailures ? [] : phaseFindings(all).slice(0, 1)),
   ];
   return {
-    findings: [...failureFindings(all), ...figures.sort(byImportance)],
+    findings: [...failureFindings(all), ...figures.sort(byImportance), ...successFindings(all)],
     tables: titledBlocks(
       disrupted.length === 0 ? null : outageTable(new ComparedLoads(result, disrupted)),
       steady.length === 0 ? null : rowsTable(new ComparedLoads(result, steady)),
     ),
-    charts: (input) =>
-      swept.length === 0
-        ? [timeChart(input.result, input.requests)]
-        : comparisons.map((each) => rowChart(result, each.compared, each.figure)),
+    charts: (input) => {
+      if (swept.length > 0) return comparisons.map((each) => rowChart(result, each.compared, each.figure));
+      return [sweeps.length === 1 || hasFailures ? timeChart(input.result, input.requests) : meansChart(all)];
+    },
   };
 }
 
 function hasLoss(load: LabelledLoad): boolean {
   return (lostIn(load) ?? 0) > 0;
-}
-
-function hasOutage({ timeline }: LabelledLoad): boolean {
-  return (timeline?.outages.length ?? 0) > 0;
 }
 
 /** Sweeps of the same parameter, with the figure that tells most about them. */
@@ -80,22 +77,22 @@ function differsMostInThroughput(loads: readonly LabelledLoad[]): boolean {
   return spreadOf(loads.map(({ row }) => row.writes_per_s)) > Math.max(MIN_THROUGHPUT_SPREAD, latency ** THROUGHPUT_EXPONENT);
 }
 
+/** A few sweeps get a sentence each, the one with the largest spread first. Otherwise a sentence names the extremes of all. */
 function figureFinding(compared: ComparedLoads, isThroughput: boolean): Finding {
   const { loads, sweeps } = compared;
+  const spreadIn = (own: readonly LabelledLoad[]): number =>
+    spreadOf(own.map(({ row }) => (isThroughput ? row.writes_per_s : (row.avg_latency_ms ?? 0))));
   const isOne = sweeps.length === 1;
-  const described = isOne || (sweeps.length <= MAX_DESCRIBED_SWEEPS && sweeps.every(isSwept)) ? sweeps : [];
+  const isEachDescribed = isOne || (sweeps.length <= MAX_DESCRIBED_SWEEPS && sweeps.every(({ results }) => results.length > 1));
+  const groups = isEachDescribed ? [...Map.groupBy(loads, ({ sweep }) => sweep)].sort(([, a], [, b]) => spreadIn(b) - spreadIn(a)) : [];
   const reads = loads.flatMap(({ row }) => row.reads?.avg_latency_ms ?? []);
   const sentences = [
-    ...(isThroughput ? [throughputSentence(compared)] : []),
-    ...(isOne ? [] : [latencySentence(compared)]),
-    ...described.flatMap((sweep) => conclusionOf(compared, sweep).slice(0, isOne ? undefined : 1)),
+    ...(isThroughput ? (isEachDescribed ? groups.map(([, own]) => own) : [loads]).map((own) => throughputSentence(compared, own)) : []),
+    ...(isEachDescribed ? [] : [latencySentence(compared)]),
+    ...groups.flatMap(([sweep]) => conclusionOf(compared, sweep).slice(0, isOne ? undefined : 1)),
     ...(reads.length === 0 ? [] : [`A read takes ${msRange(reads)} on average.`]),
   ];
-  return {
-    kind: 'figure',
-    sentences,
-    spread: spreadOf(loads.map(({ row }) => (isThroughput ? row.writes_per_s : (row.avg_latency_ms ?? 0)))),
-  };
+  return { kind: 'figure', sentences, spread: spreadIn(loads) };
 }
 
 function conclusionOf(compared: ComparedLoads, sweep: BenchResult): readonly string[] {
@@ -112,9 +109,14 @@ function extremesOf(loads: readonly LabelledLoad[], pick: (load: LabelledLoad) =
   return [...new Set([...sorted.slice(0, 1), ...sorted.slice(-1)])];
 }
 
-function throughputSentence(compared: ComparedLoads): string {
-  const ends = extremesOf(compared.loads, ({ row }) => row.writes_per_s);
-  return `Throughput ranges from ${ends.map((load) => `${figure(load.row.writes_per_s)} writes/s${compared.where([load])}`).join(' to ')}.`;
+function throughputSentence(compared: ComparedLoads, loads: readonly LabelledLoad[]): string {
+  const [sweep, other] = new Set(loads.map((load) => load.sweep));
+  const context = sweep === undefined || other !== undefined ? '' : compared.context(sweep);
+  const ends = extremesOf(loads, ({ row }) => row.writes_per_s).map((load) => {
+    const where = context === '' ? compared.where([load]) : ` at ${nameRows(load.sweep.sweep.parameter, [load.row])}`;
+    return `${figure(load.row.writes_per_s)} writes/s${where}`;
+  });
+  return capitalised(`${context === '' ? '' : `${context}, `}throughput ranges from ${ends.join(' to ')}.`);
 }
 
 /** Claims a difference only if it is larger than the noise of the two means. */

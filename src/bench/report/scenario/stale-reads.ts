@@ -14,6 +14,8 @@ interface StaleRow {
   readonly settings: Settings;
   /** The settings in which it differs from the others, or else its name. */
   readonly label: string;
+  /** Its name in a sentence, like `with quorum 2` or `in "healed"`. */
+  readonly where: string;
 }
 
 /** With more rows, a sentence names only the first and the last one. */
@@ -28,9 +30,11 @@ export function staleTopic({ stale_reads: all, steps, marks }: RunResult): Topic
   const differences = differencesOf(settings);
   const labels = settings.map((own) => describeSettings(own, differences));
   const isDistinct = new Set(labels).size === all.length;
-  const rows = all.map(
-    (reads, i): StaleRow => ({ reads, settings: settings[i] as Settings, label: isDistinct ? (labels[i] as string) : reads.name }),
-  );
+  const rows = all.map((reads, i): StaleRow => {
+    const label = isDistinct ? (labels[i] as string) : reads.name;
+    const where = isDistinct ? `with ${label || `quorum ${reads.quorum}`}` : `in "${label}"`;
+    return { reads, settings: settings[i] as Settings, label, where };
+  });
   const cluster = clusterNote(settings);
   const times = [...new Set(all.flatMap(({ points }) => points.map(({ after_ms: afterMs }) => afterMs)))].sort((a, b) => a - b);
   const [first] = all as [StaleReads];
@@ -44,6 +48,7 @@ export function staleTopic({ stale_reads: all, steps, marks }: RunResult): Topic
   const others = differences.filter((name) => name !== 'quorum');
   const columns: readonly ColumnDefinition<StaleRow>[] = [
     ...(isDistinct ? [] : [{ heading: 'step', value: ({ reads }: StaleRow) => reads.name }]),
+    ...(all.some(({ nodes }) => nodes) ? [{ heading: 'read at', value: ({ reads }: StaleRow) => placeOf(reads) }] : []),
     ...[...others, 'quorum' as const].map((name) => settingColumn(name, (row: StaleRow) => row.settings[name])),
   ];
   const lineOf = (row: StaleRow): string => (isDistinct ? describeSettings(row.settings, others) : row.label);
@@ -65,20 +70,26 @@ export function staleChart(reads: StaleReads): ReturnType<typeof staleReadsChart
   return staleReadsChart(`${slug(reads.name)}-stale-reads`, reads);
 }
 
+function placeOf({ nodes }: StaleReads): string {
+  return nodes === undefined ? 'followers' : list(nodes);
+}
+
 function pointAt({ reads }: StaleRow, afterMs: number | undefined): StalePoint | undefined {
   return reads.points.find((point) => point.after_ms === afterMs);
 }
 
 /** The first sentence compares the rows at the earliest time. The second one says when no read was stale any more. */
 function sentencesOf(rows: readonly StaleRow[], times: readonly number[]): string[] {
+  const [place = 'followers', other] = new Set(rows.map(({ reads }) => placeOf(reads)));
   const at = (afterMs: number): string[] => {
     const shares = rows.flatMap((row) => {
       const share = pointAt(row, afterMs)?.share ?? null;
-      return share === null ? [] : [`${percent(share)} with ${row.label || `quorum ${row.reads.quorum}`}`];
+      return share === null ? [] : [`${percent(share)} ${row.where}`];
     });
     if (shares.length === 0) return [];
     const figures = shares.length > MAX_NAMED_ROWS ? `${shares[0]}, and ${shares.at(-1)}` : list(shares);
-    return [`${afterMs === 0 ? 'Right' : ms(afterMs)} after the acknowledgement, the share of stale reads at followers was ${figures}.`];
+    const when = `${afterMs === 0 ? 'Right' : ms(afterMs)} after the acknowledgement`;
+    return [`${when}, the share of stale reads at ${other === undefined ? place : 'followers'} was ${figures}.`];
   };
   const sentences = [...new Set([...times.slice(0, 1), ...times.slice(-1)])].flatMap(at);
   return sentences.length === 0 ? ['No read at a follower succeeded.'] : sentences;

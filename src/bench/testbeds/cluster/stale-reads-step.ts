@@ -59,7 +59,15 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   if (signal.aborted) return null;
   const points = stalePoints(step.step, reads, trace, found.facts.loss > 0);
   const { facts } = found;
-  context.recorder.recordStaleReads({ name: step.step, quorum, followers: facts.followers, delay: formatDelayMap(found.delays), points });
+  const nodes = readNodes(cluster, step).map(({ id }) => id);
+  context.recorder.recordStaleReads({
+    name: step.step,
+    quorum,
+    followers: facts.followers,
+    delay: formatDelayMap(found.delays),
+    ...(nodes.length < cluster.followers.length && { nodes }),
+    points,
+  });
   const [first] = points;
   const made = reads.filter((read) => read.isStale !== null).length;
   return first?.share == null ? `${made} reads` : `${first.stale} of ${first.reads} reads after ${first.after_ms} ms were stale`;
@@ -75,11 +83,11 @@ function constantTrace(version: string, need: number, up: ReadonlyMap<string, Di
 function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: number, quorum: number) {
   // There are never more writers than keys, so every writer has a key.
   const own = Array.from({ length: step.keys }, (_, index) => index).filter((index) => index % writersOf(step) === place);
-  const ids = idsOf(cluster, step.nodes).filter((id) => id !== cluster.leader.id);
   const leader = new LoadConnection(cluster.leader.url, GIVE_UP_MS);
-  const followers = cluster.followers
-    .filter(({ id }) => ids.includes(id))
-    .map(({ id, url }) => ({ id, connections: step.afterMs.map(() => new LoadConnection(url, GIVE_UP_MS)) }));
+  const followers = readNodes(cluster, step).map(({ id, url }) => ({
+    id,
+    connections: step.afterMs.map(() => new LoadConnection(url, GIVE_UP_MS)),
+  }));
   let made = 0;
   return {
     /**
@@ -104,6 +112,11 @@ function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: n
       await Promise.all([leader, ...followers.flatMap(({ connections }) => connections)].map((connection) => connection.close()));
     },
   };
+}
+
+function readNodes(cluster: StepContext['cluster'], { nodes }: StaleStep): StepContext['cluster']['followers'] {
+  const ids = idsOf(cluster, nodes);
+  return cluster.followers.filter(({ id }) => ids.includes(id));
 }
 
 function writersOf({ keys, writes }: StaleStep): number {
