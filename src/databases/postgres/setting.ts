@@ -11,7 +11,7 @@ export function postgresSetting(setting: Setting, topology: Topology): string {
 export function postgresLines(setting: Setting, topology: Topology): readonly ConfigLine[] {
   if (topology.source === 'given') {
     const names = standbyNames(setting, topology).includes('*')
-      ? '; * also counts WAL archives and logical subscribers, so list the standbys if you have those'
+      ? '; replace * with the names of the standbys if you have WAL archives or logical subscribers'
       : ', with the application_name of each standby';
     return [{ place: `postgresql.conf of the primary${names}`, text: postgresSetting(setting, topology) }];
   }
