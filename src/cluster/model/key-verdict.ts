@@ -48,7 +48,10 @@ export interface Circumstances {
   readonly watermark: DumpedVersion | null;
   /** False for etcd, where a deleted key has no row. */
   readonly keepsTombstones: boolean;
-  /** True if the follower may show a commit that the leader hides, because it still waits for its quorum. */
+  /**
+   * True if the follower may show a commit that the leader hides, because it still waits for its quorum. That explains only a newer
+   * version: a waiting commit that keeps the version counts as `wasWrittenInPlace`.
+   */
   readonly mayShowPendingCommit: boolean;
 }
 
@@ -75,7 +78,8 @@ export function judgeKey({ first, second, wasWrittenInPlace }: KeyReadings, circ
 
   // Any other row may come from a write that the leader's readings do not show.
   if (!isSameRow(row, first.follower)) return 'unverified';
-  if (isWrittenSinceCheckpoint(row, circumstances) || circumstances.mayShowPendingCommit) return 'unverified';
+  if (isWrittenSinceCheckpoint(row, circumstances)) return 'unverified';
+  if (circumstances.mayShowPendingCommit && compareRowVersions(row, second.leader) > 0) return 'unverified';
   if (row !== undefined && isNewer(row.version, circumstances.lastHead)) return 'wrong';
   if (!isSameRow(first.leader, second.leader) || wasWrittenInPlace) return 'unverified';
 

@@ -5,7 +5,7 @@ import { type Circumstances, isNewer, isSameRow, judgeKey, versionOf } from '../
 import type { ParityRow } from '../model/parity-schema.ts';
 import { type JudgedKey, judgedRow, unreadRow } from '../model/replica-diff.ts';
 import { type FirstReading, type FollowerRows, isParityRow } from './first-reading.ts';
-import type { InPlaceWrites, SecondReading } from './second-reading.ts';
+import type { InPlaceWrites, PickedRows, SecondReading } from './second-reading.ts';
 
 export interface Readings {
   readonly first: FirstReading;
@@ -44,14 +44,14 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
   const { first, reached, second, inPlaceWrites, last } = readings;
   const { hasGateway, keepsTombstones, locksRows } = traitsOf(last.store);
   const head = versionOf(first.checkpoint.head);
+  const again = second.followers.get(node);
   const circumstances: Circumstances = {
     checkpoint: { epoch: first.checkpoint.epoch, head },
     lastHead: versionOf(last.head),
     watermark: hasGateway ? null : versionOf(watermark),
     keepsTombstones,
-    mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0),
+    mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0) && !isComplete(again),
   };
-  const again = second.followers.get(node);
   // A node of kvctl's store that has lost its data since the wait has a lower watermark again.
   const hasReached = again !== undefined && (hasGateway || !isNewer(head, versionOf(again.watermark)));
   return [...differences].map(([key, pair]) => {
@@ -59,6 +59,11 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
     const verdict = judgeKey({ first: pair, second: secondPair, wasWrittenInPlace: inPlaceWrites(key) }, circumstances);
     return { key, ...pair, verdict };
   });
+}
+
+/** The dump of a database has a watermark only if the replica had applied the primary's log, and no commit was waiting. */
+function isComplete(dump: PickedRows | undefined): boolean {
+  return dump !== undefined && dump.watermark !== '0.0';
 }
 
 /** A follower that only kvctl cannot reach is judged by what it has acknowledged to the leader. */

@@ -308,12 +308,16 @@ export class PostgresEngine implements Engine {
     return { head, isComplete: isPrimary || (isCaughtUp && (await isTrueInTime(this.#hasNoWaitingCommits(primary)))) };
   }
 
-  /** `xmin` is the transaction that wrote a row. A key without a row has none. */
+  /**
+   * `xmin` is the transaction that wrote a row. A key without a row has none. `xmax` is the transaction that replaces the row: while its
+   * commit waits for the quorum, only replicas show the new row, so the key gets another stamp each time.
+   */
   async stamps(primary: number, keys: readonly string[]): Promise<readonly string[]> {
     for (const key of keys) rejectNul(key);
-    const text = 'select key, xmin::text from kv where key = any($1)';
-    const { rows } = await this.#connections.use(primary, ({ client }) => client.query<{ key: string; xmin: string }>(text, [keys]));
-    const stamps = new Map(rows.map(({ key, xmin }) => [key, xmin]));
+    const isReplaced = `xmax in (select backend_xid from pg_stat_activity where wait_event = 'SyncRep')`;
+    const text = `select key, case when ${isReplaced} then random()::text else xmin::text end as stamp from kv where key = any($1)`;
+    const { rows } = await this.#connections.use(primary, ({ client }) => client.query<{ key: string; stamp: string }>(text, [keys]));
+    const stamps = new Map(rows.map(({ key, stamp }) => [key, stamp]));
     return keys.map((key) => stamps.get(key) ?? '');
   }
 

@@ -61,6 +61,8 @@ test.each<Case>([
   ['the same, while the key is being rewritten', 'database', '2.5a 2.99b', '2.15c 2.99b', null, 'wrong'],
   ['the same, while a commit waits', 'database without quorum', '2.5a 2.21b', '2.5a 2.21b', false, 'unverified'],
   ['an older row, while a commit waits', 'database without quorum', '2.5b 2.1a', '2.5b 2.1a', false, 'wrong'],
+  ['another value, while a commit waits', 'database without quorum', '2.5a 2.5b', '2.5a 2.5b', false, 'wrong'],
+  ['no row, while a commit waits', 'database without quorum', '2.5a -', '2.5a -', false, 'wrong'],
   ['another value of a key that has not changed', 'database', '2.5a 2.5b', '2.5a 2.5b', false, 'wrong'],
   ['another value of a key that has changed', 'database', '2.5a 2.5b', '2.5c 2.5b', null, 'unverified'],
   ['another value of a key that has changed and returned', 'database', '2.5a 2.5b', '2.5a 2.5b', true, 'unverified'],

@@ -144,3 +144,20 @@ test('etcd: the comparison starts again after an election', async (ctx) => {
   const { rows } = await checkParity(cluster, { withinMs: 60_000, waitsForAll: true, read, signal: ctx.signal });
   expect(rows.map(({ status }) => status).sort()).toEqual(['match', 'match']);
 });
+
+test('postgres: without a quorum, a waiting commit is unverified and a planted difference is found', async (ctx) => {
+  requireEngine(ctx, 'postgres');
+  await start('postgres', '--quorum', '2', '--delay', '0');
+  for (const key of [...PLANTED_KEYS, 'pending']) await put(key, '1');
+  await plantDifferences(loadState('default', home.path), home.path);
+  await killNode('n3');
+  const compare = async (): Promise<ParityRow> => JSON.parse((await runHere(home, ['parity', '-o', 'json'])).stdout).parity[0];
+  expect(reasonsOf(await compare())).toEqual(PLANTED_REASONS);
+
+  const commit = sendTo('postgres', 'n1', `update kv set value = '2' where key = 'pending'; insert into kv values ('new', '1', 1000)`);
+  await expect.poll(() => run('get', 'pending', '--node', 'n2')).toMatch(/^2$/m);
+  const row = await compare();
+  await restartNodes('n3');
+  await commit;
+  expect([reasonsOf(row), row.unverified_keys]).toEqual([PLANTED_REASONS, 2]);
+});
