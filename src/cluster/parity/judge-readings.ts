@@ -35,7 +35,10 @@ export function judgeReadings(readings: Readings): Judgement {
     const isWritten = ({ key, leader }: JudgedKey): boolean => inPlaceWrites(key) === true || !isSameRow(leader, second.leader.get(key));
     hasNewerWrites ||= second.followers.has(follower.node) && judged.some(isWritten);
     mayBeRestored ||= judged.some(({ verdict }) => verdict === 'wrong unless restored');
-    return judgedRow({ ...follower, leaderKeys: first.checkpoint.count, judged });
+    const row = judgedRow({ ...follower, leaderKeys: first.checkpoint.count, judged });
+    const failure = second.failures.get(follower.node);
+    // A fault that the first reading has proven needs no second one.
+    return failure === undefined || row.status === 'mismatch' ? row : withAcknowledgements(failure, readings);
   });
   return { rows, hasNewerWrites, mayBeRestored };
 }

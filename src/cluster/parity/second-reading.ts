@@ -4,7 +4,8 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { ComparedRow } from '../model/key-verdict.ts';
-import type { FollowerRows, Replicas } from './first-reading.ts';
+import type { ParityRow } from '../model/parity-schema.ts';
+import { type FollowerRows, type Replicas, rowForReadFailure } from './first-reading.ts';
 
 export interface PickedRows {
   readonly watermark: string;
@@ -12,8 +13,9 @@ export interface PickedRows {
 }
 
 export interface SecondReading {
-  /** By node. A follower that could not be read is left out. */
+  /** By node: the followers that were read, and the final rows of those that could not be read. */
   readonly followers: ReadonlyMap<string, PickedRows>;
+  readonly failures: ReadonlyMap<string, ParityRow>;
   readonly leader: PickedRows['rows'];
 }
 
@@ -23,17 +25,19 @@ const MAX_REQUEST_BYTES = 50_000;
 /** Throws if the leader cannot be read. */
 export async function readAgain({ client, leader }: Replicas, followers: readonly FollowerRows[]): Promise<SecondReading> {
   const read = new Map<string, PickedRows>();
+  const failures = new Map<string, ParityRow>();
   const readFollower = async (follower: FollowerRows): Promise<void> => {
     try {
       read.set(follower.node, await pickRows(client, follower.url, differingKeys([follower])));
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
+      failures.set(follower.node, await rowForReadFailure({ id: follower.node, url: follower.url }, error));
     }
   };
   await Promise.all(followers.map(readFollower));
-  if (read.size === 0) return { followers: read, leader: new Map() };
+  if (read.size === 0) return { followers: read, failures, leader: new Map() };
   const { rows } = await pickRows(client, leader.url, differingKeys(followers));
-  return { followers: read, leader: rows };
+  return { followers: read, failures, leader: rows };
 }
 
 function differingKeys(followers: readonly FollowerRows[]): ReadonlySet<string> {

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { checkParity } from '../../../src/cluster/parity/check-parity.ts';
 import { type FirstReader, readAllRows } from '../../../src/cluster/parity/first-reading.ts';
+import { KvctlError } from '../../../src/lib/errors.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { HELD } from '../../support/gate.ts';
 import { startHere } from '../../support/nodes-here.ts';
@@ -67,4 +68,21 @@ test('the comparison starts again with the node that is promoted meanwhile', asy
   };
   const { rows, version } = await checkParity({ client, leader, followers }, QUERY);
   expect([version, ...rows.map(({ node, status }) => `${node} ${status}`)]).toEqual(['2.1', 'n1 match', 'n3 match']);
+});
+
+test('a follower whose second reading fails is unknown', async () => {
+  await using nodes = await startHere({ followers: 1, quorum: 1 });
+  const { leader, followers } = nodes;
+  let dumps = 0;
+  class FailingClient extends KvClient {
+    override async openDump(url: string): ReturnType<KvClient['openDump']> {
+      dumps += 1;
+      if (dumps === 3) throw new KvctlError('overloaded', 'too many requests');
+      await this.put(leader.url, 'a', '1');
+      return super.openDump(url);
+    }
+  }
+  const cluster = { client: new FailingClient({ token: TOKEN }), leader, followers };
+  const { rows } = await checkParity(cluster, { ...QUERY, withinMs: 0, waitsForAll: true });
+  expect(rows).toMatchObject([{ status: 'unknown', why: 'too many requests' }]);
 });
