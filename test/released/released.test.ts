@@ -67,10 +67,7 @@ test('the backup of a remote cluster that a benchmark of 508242e wrote is found,
   using home = new Home();
   // A backup counts only while its benchmark runs, so this process takes its place.
   mkdirSync(join(home.path, 'backups'));
-  writeFileSync(
-    join(home.path, 'backups', file),
-    JSON.stringify({ ...sample, ...thisProcess() }),
-  );
+  writeFileSync(join(home.path, 'backups', file), JSON.stringify({ ...sample, ...thisProcess() }));
   vi.stubEnv('KVCTL_HOME', home.path);
   onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = { target: 'remote', name: 'remote', lineage: 'f0cb05bda4b88179', nodes: [] } as unknown as Cluster;
