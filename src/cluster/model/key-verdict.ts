@@ -29,7 +29,7 @@ export interface RowPair {
 
 export interface KeyReadings {
   readonly first: RowPair;
-  /** Null if the follower has not reached the checkpoint. */
+  /** Null if the follower was not read again, because it was not seen to reach the checkpoint. */
   readonly second: RowPair | null;
   /** Whether a client wrote the key between the readings without changing its version; null if the database cannot tell. */
   readonly wasWrittenInPlace: boolean | null;
@@ -46,6 +46,8 @@ export interface Circumstances {
    * down"). Null for a database, where commits become visible in another order than their versions.
    */
   readonly watermark: DumpedVersion | null;
+  /** True if the follower was read again without the checkpoint, because it has stopped to apply the log for good. */
+  readonly isStuckBehind: boolean;
   /** False for etcd, where a deleted key has no row. */
   readonly keepsTombstones: boolean;
   /**
@@ -74,6 +76,7 @@ export function judgeKey({ first, second, wasWrittenInPlace }: KeyReadings, circ
 
   const row = second.follower;
   if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
+  if (circumstances.isStuckBehind && compareRowVersions(row, first.leader) < 0) return 'lag';
   if (isOlderThanCheckpoint(row, first.leader, second.leader, circumstances)) return 'wrong';
 
   // Any other row may come from a write that the leader's readings do not show.
@@ -85,6 +88,12 @@ export function judgeKey({ first, second, wasWrittenInPlace }: KeyReadings, circ
 
   // Neither row has changed, although the follower has applied everything.
   return wasWrittenInPlace === null ? 'wrong unless restored' : 'wrong';
+}
+
+/** Returns true if kvctl's own writes cannot explain a difference, however far the follower lags or leads. */
+export function isSuspect({ leader, follower }: RowPair, head: DumpedVersion, keepsTombstones: boolean): boolean {
+  if (follower === undefined || (leader === undefined && !keepsTombstones)) return false;
+  return compareRowVersions(follower, leader) >= 0 && !isNewer(follower.version, head);
 }
 
 /** In kvctl's store, one reading can prove a fault, because a version has only one value and a watermark is a promise. */

@@ -9,9 +9,10 @@ import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { findLeaderAmong, type Leadership, waitForOpenLeader } from '../inspect/leader-rules.ts';
+import { isSuspect, versionOf } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import { hasCaughtUp } from '../model/replica-diff.ts';
-import { type FirstReader, type FollowerReading, isParityRow, type Replicas, readRowsIfFew, rowForReadFailure } from './first-reading.ts';
+import { type FirstReader, type FirstReading, type FollowerReading, type FollowerRows, isParityRow, type Replicas, readRowsIfFew, rowForReadFailure } from './first-reading.ts';
 import { hasAcknowledged, type Judgement, judgeReadings } from './judge-readings.ts';
 import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from './log-parity.ts';
 import { readAgain, watchInPlaceWrites } from './second-reading.ts';
@@ -29,7 +30,10 @@ export interface ParityQuery {
   readonly read?: FirstReader;
   /** Nodes that a fault keeps from catching up. They are not waited for. */
   readonly gone?: ReadonlySet<string>;
-  /** True to wait also for followers that are down or cut off, and for the part of a database's log that other clients wrote. */
+  /**
+   * True for the `parity` command, which asks about the whole cluster: it also waits for followers that are down or cut off, and a replica
+   * of a database must have applied the log. An experiment asks only about kvctl's keys, and polls faster because it measures the wait.
+   */
   readonly waitsForAll?: boolean;
 }
 
@@ -51,6 +55,12 @@ interface Progress {
   readonly reached: ReadonlySet<string>;
   /** Null unless a database was asked for its log. */
   readonly logs: readonly FollowerLog[] | null;
+}
+
+interface Wait {
+  readonly waitMs: Ms;
+  /** The shortest wait for the log of a database. */
+  readonly graceMs: Ms;
 }
 
 /** The timeout of a leader that may be paused. */
@@ -128,24 +138,25 @@ class ParityCheck {
     const waitMs = this.#leftMs;
     const firstReadAtMs = this.#elapsedMs;
     const first = await read(this.#cluster);
-    const unproven = first.followers.filter(isUnproven);
 
-    const awaited = status.replicas.filter(
-      (replica) => unproven.some(({ node }) => node === replica.node) && this.#isAwaited(replica, waitMs),
-    );
-    const differing = unproven.flatMap((each) => (isParityRow(each) || !awaited.some(({ node }) => node === each.node) ? [] : [each]));
-    const endWatch = await watchInPlaceWrites(this.#cluster, status.store, differing);
-    const { reached, logs } = await this.#waitForCheckpoint(status, first.checkpoint.head, awaited, waitMs);
+    const suspects = suspectsOf(first, status);
+    const unproven = new Set(first.followers.filter(isUnproven).map(({ node }) => node));
+    const awaited = status.replicas.filter((each) => unproven.has(each.node) && this.#isAwaited(each, waitMs, suspects));
+    const endWatch = await watchInPlaceWrites(this.#cluster, status.store, rowsOf(first, awaited));
+    // Only a native client's write or a fault explains a suspect row, and only the log tells them apart.
+    const graceMs = waitsForAll || suspects.size > 0 ? LOG_GRACE_MS : 0;
+    const { reached, logs } = await this.#waitForCheckpoint(status, first.checkpoint.head, awaited, { waitMs, graceMs });
 
     const secondReadAtMs = this.#elapsedMs;
-    const caughtUp = differing.filter(({ node }) => reached.has(node));
-    const second = await readAgain(this.#cluster, caughtUp);
+    const hasFailed = (node: string): boolean => logs?.some((log) => log.node === node && log.state === 'failed') === true;
+    const arrived = awaited.filter(({ node }) => reached.has(node) || hasFailed(node));
+    const second = await readAgain(this.#cluster, rowsOf(first, arrived));
     const inPlaceWrites = await endWatch();
     const last = await this.#leaderStatus();
 
     const judgement = judgeReadings({ first, reached, second, inPlaceWrites, last, isRemote: this.#cluster.isRemote === true });
     const rows = withLog(judgement.rows, waitsForAll ? logs : null);
-    const comparedAtMs = unproven.length === 0 ? firstReadAtMs : secondReadAtMs;
+    const comparedAtMs = unproven.size === 0 ? firstReadAtMs : secondReadAtMs;
     return {
       ...judgement,
       rows,
@@ -175,13 +186,13 @@ class ParityCheck {
   }
 
   /** A database reports which followers have applied its log. For kvctl's store, their acknowledgements show that. */
-  async #waitForCheckpoint(status: NodeStatus, head: string, awaited: readonly ReplicaStatus[], waitMs: Ms): Promise<Progress> {
+  async #waitForCheckpoint(status: NodeStatus, head: string, awaited: readonly ReplicaStatus[], { waitMs, graceMs }: Wait): Promise<Progress> {
     const { client, leader } = this.#cluster;
     const { signal, waitsForAll } = this.#query;
     if (traitsOf(status.store).hasGateway && (waitsForAll || awaited.length > 0)) {
       // The gateway waits for every follower, also for those that an experiment has given up.
-      const limitedMs = status.replicas.every((replica) => this.#mayCatchUp(replica)) ? waitMs : Math.min(waitMs, LOG_GRACE_MS);
-      const logs = await waitForLog(client, leader, waitsForAll ? Math.max(waitMs, LOG_GRACE_MS) : limitedMs, signal);
+      const isLimited = !waitsForAll && !status.replicas.every((replica) => this.#mayCatchUp(replica));
+      const logs = await waitForLog(client, leader, Math.max(graceMs, isLimited ? Math.min(waitMs, LOG_GRACE_MS) : waitMs), signal);
       if (logs !== null) return { reached: new Set(logs.filter(({ state }) => state === 'applied').map(({ node }) => node)), logs };
     }
     if (awaited.length === 0) return { reached: new Set(), logs: null };
@@ -192,9 +203,11 @@ class ParityCheck {
     return { reached: new Set(replicas.filter((replica) => hasAcknowledged(replica, head)).map(({ node }) => node)), logs: null };
   }
 
-  /** An experiment without time to wait asks for the lag of this moment, which a second reading would hide. */
-  #isAwaited(replica: ReplicaStatus, waitMs: Ms): boolean {
-    return this.#query.waitsForAll === true || (this.#mayCatchUp(replica) && (waitMs > 0 || replica.lag_records === 0));
+  /** Returns true if a follower gets a second reading, once it has reached the checkpoint or has failed to apply the log. */
+  #isAwaited(replica: ReplicaStatus, waitMs: Ms, suspects: ReadonlySet<string>): boolean {
+    if (this.#query.waitsForAll || replica.stuck) return true;
+    // An experiment without time to wait asks for the lag of this moment, which a second reading would hide.
+    return this.#mayCatchUp(replica) && (waitMs > 0 || replica.lag_records === 0 || suspects.has(replica.node));
   }
 
   #mayCatchUp({ node, is_up: isUp, stuck }: ReplicaStatus): boolean {
@@ -272,6 +285,18 @@ class ParityCheck {
 
 function isUnproven(follower: FollowerReading): boolean {
   return isParityRow(follower) ? follower.status !== 'match' : follower.differences.size > 0;
+}
+
+/** Returns the readings of those of the replicas whose rows were read. */
+function rowsOf({ followers }: FirstReading, replicas: readonly ReplicaStatus[]): FollowerRows[] {
+  return followers.flatMap((each) => (!isParityRow(each) && replicas.some(({ node }) => node === each.node) ? [each] : []));
+}
+
+/** Returns the followers that have a suspect row. */
+function suspectsOf(first: FirstReading, { store, replicas }: NodeStatus): ReadonlySet<string> {
+  const [head, { keepsTombstones }] = [versionOf(first.checkpoint.head), traitsOf(store)];
+  const hasSuspectRow = ({ differences }: FollowerRows): boolean => differences.values().some((pair) => isSuspect(pair, head, keepsTombstones));
+  return new Set(rowsOf(first, replicas).filter(hasSuspectRow).map(({ node }) => node));
 }
 
 function isMismatch({ status }: ParityRow): boolean {

@@ -52,13 +52,14 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
     checkpoint: { epoch: first.checkpoint.epoch, head },
     lastHead: versionOf(last.head),
     watermark: hasGateway ? null : versionOf(watermark),
+    isStuckBehind: !reached.has(node) && !isComplete(again),
     keepsTombstones,
     mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0) && !isComplete(again),
   };
   // A node of kvctl's store that has lost its data since the wait has a lower watermark again.
-  const hasReached = again !== undefined && (hasGateway || !isNewer(head, versionOf(again.watermark)));
+  const isUsable = again !== undefined && (hasGateway || !isNewer(head, versionOf(again.watermark)));
   return [...differences].map(([key, pair]) => {
-    const secondPair = hasReached ? { leader: second.leader.get(key), follower: again.rows.get(key) } : null;
+    const secondPair = isUsable ? { leader: second.leader.get(key), follower: again.rows.get(key) } : null;
     const verdict = judgeKey({ first: pair, second: secondPair, wasWrittenInPlace: inPlaceWrites(key) }, circumstances);
     return { key, ...pair, verdict };
   });

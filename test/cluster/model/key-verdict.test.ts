@@ -14,6 +14,7 @@ const DATABASE: Circumstances = {
   checkpoint: { epoch: 2, head: versionOf('2.10') },
   lastHead: versionOf('2.20'),
   watermark: null,
+  isStuckBehind: false,
   keepsTombstones: true,
   mayShowPendingCommit: false,
 };
@@ -22,6 +23,7 @@ const STORES = {
   'store in an old epoch': { ...DATABASE, watermark: versionOf('1.9') },
   database: DATABASE,
   'database without quorum': { ...DATABASE, mayShowPendingCommit: true },
+  'stuck database': { ...DATABASE, isStuckBehind: true },
   etcd: { ...DATABASE, keepsTombstones: false },
 } satisfies Record<string, Circumstances>;
 
@@ -63,6 +65,8 @@ test.each<Case>([
   ['an older row, while a commit waits', 'database without quorum', '2.5b 2.1a', '2.5b 2.1a', false, 'wrong'],
   ['another value, while a commit waits', 'database without quorum', '2.5a 2.5b', '2.5a 2.5b', false, 'wrong'],
   ['no row, while a commit waits', 'database without quorum', '2.5a -', '2.5a -', false, 'wrong'],
+  ['an older row', 'stuck database', '2.9b 2.5a', '2.9b 2.5a', false, 'lag'],
+  ['another value of the same version', 'stuck database', '2.5a 2.5b', '2.5a 2.5b', false, 'wrong'],
   ['another value of a key that has not changed', 'database', '2.5a 2.5b', '2.5a 2.5b', false, 'wrong'],
   ['another value of a key that has changed', 'database', '2.5a 2.5b', '2.5c 2.5b', null, 'unverified'],
   ['another value of a key that has changed and returned', 'database', '2.5a 2.5b', '2.5a 2.5b', true, 'unverified'],

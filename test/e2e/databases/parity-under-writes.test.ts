@@ -9,6 +9,7 @@ import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { runHere } from '../../cli/here.ts';
 import { MEASURED } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { HELD } from '../../support/gate.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
 import { writeNatively } from '../in-use/native-writer.ts';
@@ -160,4 +161,28 @@ test('postgres: without a quorum, a waiting commit is unverified and a planted d
   await restartNodes('n3');
   await commit;
   expect([reasonsOf(row), row.unverified_keys]).toEqual([PLANTED_REASONS, 2]);
+});
+
+test('mariadb: an experiment finds an altered row beside a writer, and on a replica that has stopped to apply the log', async (ctx) => {
+  requireEngine(ctx, 'mariadb');
+  await start('mariadb', '--quorum', '0', '--delay', '0');
+  await put('a', '1');
+  await run('parity', '--wait', '60s');
+  const { nodes, token } = loadState('default', home.path);
+  const [leader, ...followers] = nodes as [NodeState, ...NodeState[]];
+  const client = new KvClient({ token });
+  const compare = async (read: FirstReader) =>
+    (await checkParity({ client, leader, followers }, { withinMs: 0, read, signal: ctx.signal })).rows.map(reasonsOf);
+
+  await sendTo('mariadb', 'n2', `set sql_log_bin = 0; update kv set value = '0'`);
+  await sendTo('mariadb', 'n3', `update kv set value = '0'`);
+  await client.setNetwork(leader.url, { nodes: { n2: { delay: HELD } } });
+  await put('b', '1');
+  const readAndRelease: FirstReader = async (replicas) => {
+    const reading = await readAllRows(replicas);
+    await client.setNetwork(leader.url, { nodes: { n2: { delay: '0' } } });
+    await client.catchUp(leader.url, 60_000, ctx.signal).catch(() => 'n3 is stuck');
+    return reading;
+  };
+  expect(await compare(readAndRelease)).toEqual([['a corruption'], ['a corruption', 'b lag']]);
 });
