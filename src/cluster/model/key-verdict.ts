@@ -39,6 +39,11 @@ export interface KeyReadings {
 export interface Circumstances {
   /** The leader's epoch and newest version in the first reading. */
   readonly checkpoint: { readonly epoch: number; readonly head: DumpedVersion };
+  /**
+   * The leader's newest version at the start, if the follower has acknowledged it. The checkpoint may be later, and the follower may get
+   * too little time for the writes in between, so it does not lag by those.
+   */
+  readonly acknowledgedStart: DumpedVersion | null;
   /** The leader's newest version after all readings. */
   readonly lastHead: DumpedVersion;
   /**
@@ -62,7 +67,7 @@ export type Verdict =
   | 'verified'
   /** The rows differ, and the follower has not reached the checkpoint. */
   | 'lag'
-  /** The rows differ, and a write after the checkpoint may be the reason. */
+  /** The rows differ, and a write during the comparison may be the reason. */
   | 'unverified'
   /** No lag and no write explains the follower's row. */
   | 'wrong'
@@ -72,7 +77,7 @@ export type Verdict =
 export function judgeKey({ first, second, wasWrittenInPlace }: KeyReadings, circumstances: Circumstances): Verdict {
   if (isSameRow(first.follower, first.leader)) return 'verified';
   if (contradictsWatermark(first, circumstances)) return 'wrong';
-  if (second === null) return isWrittenSinceCheckpoint(first.follower, circumstances) ? 'unverified' : 'lag';
+  if (second === null) return isWrittenSinceStart(first, circumstances) ? 'unverified' : 'lag';
 
   const row = second.follower;
   if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
@@ -105,6 +110,12 @@ function contradictsWatermark({ leader, follower }: RowPair, circumstances: Circ
   if (order < 0) return leader !== undefined && !isNewer(leader.version, watermark);
   // A follower that is still in an older epoch has writes that it will roll back (docs/protocol.md, "Opening an epoch").
   return !isWrittenSinceCheckpoint(follower, circumstances) && watermark.epoch >= checkpoint.epoch;
+}
+
+/** Returns true if a write during the comparison explains why the rows of the first reading differ. */
+function isWrittenSinceStart({ leader, follower }: RowPair, circumstances: Circumstances): boolean {
+  const { acknowledgedStart: start } = circumstances;
+  return isWrittenSinceCheckpoint(follower, circumstances) || (leader !== undefined && start !== null && isNewer(leader.version, start));
 }
 
 /** Returns true if the leader gave out the version of this row during the comparison. */

@@ -12,9 +12,18 @@ import { findLeaderAmong, type Leadership, waitForOpenLeader } from '../inspect/
 import { isSuspect, versionOf } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import { hasCaughtUp } from '../model/replica-diff.ts';
-import { type FirstReader, type FirstReading, type FollowerReading, type FollowerRows, isParityRow, type Replicas, readRowsIfFew, rowForReadFailure } from './first-reading.ts';
+import {
+  type FirstReader,
+  type FirstReading,
+  type FollowerReading,
+  type FollowerRows,
+  isParityRow,
+  type Replicas,
+  readRowsIfFew,
+  rowForReadFailure,
+} from './first-reading.ts';
 import { hasAcknowledged, type Judgement, judgeReadings } from './judge-readings.ts';
-import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from './log-parity.ts';
+import { LOG_GRACE_MS, type LogParityRow, orAppliedEarlier, waitForLog, withLog } from './log-parity.ts';
 import { readAgain, watchInPlaceWrites } from './second-reading.ts';
 
 export interface ComparedCluster extends Replicas {
@@ -48,6 +57,16 @@ export interface ParityAtVersion extends Parity, Omit<Judgement, 'rows'> {
   readonly version: string;
   /** True if the log of a database has grown since: by the writes of native clients, or by records of the database itself. */
   readonly hasLogGrown: boolean;
+}
+
+/**
+ * What a follower must have to be in sync: the writes before the comparison began. The checkpoint, whose rows are compared, is later if a
+ * client writes before the first reading.
+ */
+interface Start {
+  readonly version: string;
+  /** Whether the replicas of a database have applied the log of that moment; null if that is not asked. */
+  readonly logs: Promise<readonly FollowerLog[] | null> | null;
 }
 
 /** The result of a wait for the checkpoint. */
@@ -123,16 +142,32 @@ class ParityCheck {
     // The health check throws if the leader's store has failed.
     const [initial] = await Promise.all([this.#leaderStatus(), this.#statusClient.health(this.#cluster.leader.url)]);
     this.#initial = initial;
-    for (let pauseMs = SLOW_POLL_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
-      const status = this.#leftMs === 0 ? initial : await this.#waitWhileIdle();
-      const parity = await this.#compare(status, initial.head);
-      if (parity.rows.some(isMismatch)) await this.#requireNotReplaced(initial);
-      if (await this.#isFinal(parity.rows)) return parity;
-      await sleep(Math.min(pauseMs, this.#leftMs), this.#query.signal);
+    const ended = new AbortController();
+    const start = this.#startAt(initial, ended.signal);
+    try {
+      for (let pauseMs = SLOW_POLL_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+        const status = this.#leftMs === 0 ? initial : await this.#waitWhileIdle();
+        const parity = await this.#compare(status, start);
+        if (parity.rows.some(isMismatch)) await this.#requireNotReplaced(initial);
+        if (await this.#isFinal(parity.rows)) return parity;
+        await sleep(Math.min(pauseMs, this.#leftMs), this.#query.signal);
+      }
+    } finally {
+      ended.abort();
     }
   }
 
-  async #compare(status: NodeStatus, version: string): Promise<ParityAtVersion> {
+  /** A gateway can only wait for its log as it is now, so that wait begins at once. Without time to wait, the checkpoint is the start. */
+  #startAt({ head, store }: NodeStatus, ended: AbortSignal): Start {
+    const { client, leader } = this.#cluster;
+    const { signal, waitsForAll } = this.#query;
+    const isAsked = waitsForAll && traitsOf(store).hasGateway && this.#leftMs > 0;
+    // A failure leaves the decision to the wait for the checkpoint, which asks the same gateway and reports its errors.
+    const logs = isAsked ? waitForLog(client, leader, this.#leftMs, AbortSignal.any([signal, ended])).catch(() => null) : null;
+    return { version: head, logs };
+  }
+
+  async #compare(status: NodeStatus, start: Start): Promise<ParityAtVersion> {
     const { read = readRowsIfFew, waitsForAll } = this.#query;
     // Reading much data must not use up the time that followers get.
     const waitMs = this.#leftMs;
@@ -154,8 +189,10 @@ class ParityCheck {
     const inPlaceWrites = await endWatch();
     const last = await this.#leaderStatus();
 
-    const judgement = judgeReadings({ first, reached, second, inPlaceWrites, last, isRemote: this.#cluster.isRemote === true });
-    const rows = withLog(judgement.rows, waitsForAll ? logs : null);
+    const { version } = start;
+    const isRemote = this.#cluster.isRemote === true;
+    const judgement = judgeReadings({ startVersion: version, first, reached, second, inPlaceWrites, last, isRemote });
+    const rows = withLog(judgement.rows, waitsForAll ? await orAppliedEarlier(logs, start.logs) : null);
     const comparedAtMs = unproven.size === 0 ? firstReadAtMs : secondReadAtMs;
     return {
       ...judgement,
@@ -186,7 +223,12 @@ class ParityCheck {
   }
 
   /** A database reports which followers have applied its log. For kvctl's store, their acknowledgements show that. */
-  async #waitForCheckpoint(status: NodeStatus, head: string, awaited: readonly ReplicaStatus[], { waitMs, graceMs }: Wait): Promise<Progress> {
+  async #waitForCheckpoint(
+    status: NodeStatus,
+    head: string,
+    awaited: readonly ReplicaStatus[],
+    { waitMs, graceMs }: Wait,
+  ): Promise<Progress> {
     const { client, leader } = this.#cluster;
     const { signal, waitsForAll } = this.#query;
     if (traitsOf(status.store).hasGateway && (waitsForAll || awaited.length > 0)) {
@@ -295,8 +337,13 @@ function rowsOf({ followers }: FirstReading, replicas: readonly ReplicaStatus[])
 /** Returns the followers that have a suspect row. */
 function suspectsOf(first: FirstReading, { store, replicas }: NodeStatus): ReadonlySet<string> {
   const [head, { keepsTombstones }] = [versionOf(first.checkpoint.head), traitsOf(store)];
-  const hasSuspectRow = ({ differences }: FollowerRows): boolean => differences.values().some((pair) => isSuspect(pair, head, keepsTombstones));
-  return new Set(rowsOf(first, replicas).filter(hasSuspectRow).map(({ node }) => node));
+  const hasSuspectRow = ({ differences }: FollowerRows): boolean =>
+    differences.values().some((pair) => isSuspect(pair, head, keepsTombstones));
+  return new Set(
+    rowsOf(first, replicas)
+      .filter(hasSuspectRow)
+      .map(({ node }) => node),
+  );
 }
 
 function isMismatch({ status }: ParityRow): boolean {

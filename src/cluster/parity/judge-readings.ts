@@ -8,6 +8,8 @@ import { type FirstReading, type FollowerRows, isParityRow } from './first-readi
 import type { InPlaceWrites, PickedRows, SecondReading } from './second-reading.ts';
 
 export interface Readings {
+  /** The leader's newest version when the comparison began. */
+  readonly startVersion: string;
   readonly first: FirstReading;
   /** The followers that had applied everything up to the checkpoint before the second reading. */
   readonly reached: ReadonlySet<string>;
@@ -44,12 +46,14 @@ export function judgeReadings(readings: Readings): Judgement {
 }
 
 function judgeFollower({ node, watermark, differences }: FollowerRows, readings: Readings): JudgedKey[] {
-  const { first, reached, second, inPlaceWrites, last } = readings;
+  const { startVersion, first, reached, second, inPlaceWrites, last } = readings;
   const { hasGateway, keepsTombstones, locksRows } = traitsOf(last.store);
   const head = versionOf(first.checkpoint.head);
   const again = second.followers.get(node);
+  const hasStart = last.replicas.some((replica) => replica.node === node && hasAcknowledged(replica, startVersion));
   const circumstances: Circumstances = {
     checkpoint: { epoch: first.checkpoint.epoch, head },
+    acknowledgedStart: hasStart ? versionOf(startVersion) : null,
     lastHead: versionOf(last.head),
     watermark: hasGateway ? null : versionOf(watermark),
     isStuckBehind: !reached.has(node) && !isComplete(again),
@@ -71,10 +75,10 @@ function isComplete(dump: PickedRows | undefined): boolean {
 }
 
 /** A follower that only kvctl cannot reach is judged by what it has acknowledged to the leader. */
-function withAcknowledgements(row: ParityRow, { first, last, isRemote }: Readings): ParityRow {
+function withAcknowledgements(row: ParityRow, { startVersion, last, isRemote }: Readings): ParityRow {
   const replica = last.replicas.find(({ node }) => node === row.node);
   if (!isRemote || row.status !== 'unreachable' || !replica?.is_up) return row;
-  return unreadRow(row.node, row.url, hasAcknowledged(replica, first.checkpoint.head));
+  return unreadRow(row.node, row.url, hasAcknowledged(replica, startVersion));
 }
 
 /** Returns true if the leader reports that the follower has all of kvctl's writes up to the version. */

@@ -38,6 +38,16 @@ export function waitForLog(
   });
 }
 
+/** Returns the states, in which a follower that is behind counts as `applied` if an earlier wait has found it so. */
+export async function orAppliedEarlier(
+  logs: readonly FollowerLog[] | null,
+  earlierWait: Promise<readonly FollowerLog[] | null> | null,
+): Promise<readonly FollowerLog[] | null> {
+  if (!logs?.some(({ state }) => state === 'behind')) return logs;
+  const applied = (await earlierWait)?.filter(({ state }) => state === 'applied') ?? [];
+  return logs.map((log) => (log.state === 'behind' ? (applied.find(({ node }) => node === log.node) ?? log) : log));
+}
+
 export function withLog(rows: readonly ParityRow[], logs: readonly FollowerLog[] | null): LogParityRow[] {
   return rows.map((row) => {
     const log = logs?.find(({ node }) => node === row.node);

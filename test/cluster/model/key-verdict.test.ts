@@ -12,6 +12,7 @@ import { Prng } from '../../../src/lib/prng.ts';
 /** The checkpoint is at 2.10, and the leader writes up to 2.20. */
 const DATABASE: Circumstances = {
   checkpoint: { epoch: 2, head: versionOf('2.10') },
+  acknowledgedStart: null,
   lastHead: versionOf('2.20'),
   watermark: null,
   isStuckBehind: false,
@@ -23,6 +24,7 @@ const STORES = {
   'store in an old epoch': { ...DATABASE, watermark: versionOf('1.9') },
   database: DATABASE,
   'database without quorum': { ...DATABASE, mayShowPendingCommit: true },
+  'database that has the start': { ...DATABASE, acknowledgedStart: versionOf('2.9') },
   'stuck database': { ...DATABASE, isStuckBehind: true },
   etcd: { ...DATABASE, keepsTombstones: false },
 } satisfies Record<string, Circumstances>;
@@ -65,6 +67,8 @@ test.each<Case>([
   ['an older row, while a commit waits', 'database without quorum', '2.5b 2.1a', '2.5b 2.1a', false, 'wrong'],
   ['another value, while a commit waits', 'database without quorum', '2.5a 2.5b', '2.5a 2.5b', false, 'wrong'],
   ['no row, while a commit waits', 'database without quorum', '2.5a -', '2.5a -', false, 'wrong'],
+  ['a write after the start', 'database that has the start', '2.10b 2.5a', null, null, 'unverified'],
+  ['a write before the start', 'database that has the start', '2.9b 2.5a', null, null, 'lag'],
   ['an older row', 'stuck database', '2.9b 2.5a', '2.9b 2.5a', false, 'lag'],
   ['another value of the same version', 'stuck database', '2.5a 2.5b', '2.5a 2.5b', false, 'wrong'],
   ['another value of a key that has not changed', 'database', '2.5a 2.5b', '2.5a 2.5b', false, 'wrong'],

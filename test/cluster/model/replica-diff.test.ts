@@ -45,6 +45,8 @@ function compare(leader: Dump, follower: Dump, lastHead = leader.head) {
     checkpoint: { epoch: leader.epoch, head: versionOf(leader.head) },
     lastHead: versionOf(lastHead),
     watermark: versionOf(follower.watermark),
+    acknowledgedStart: null,
+    isStuckBehind: false,
     keepsTombstones: true,
     mayShowPendingCommit: false,
   };

@@ -86,3 +86,16 @@ test('a follower whose second reading fails is unknown', async () => {
   const { rows } = await checkParity(cluster, { ...QUERY, withinMs: 0, waitsForAll: true });
   expect(rows).toMatchObject([{ status: 'unknown', why: 'too many requests' }]);
 });
+
+test('a follower does not lag by a write between the start and the first reading', async () => {
+  await using nodes = await startHere({ followers: 1, quorum: 1 });
+  const { leader, followers } = nodes;
+  const client = new InterruptedClient({ token: TOKEN });
+  await client.put(leader.url, 'a', '1');
+  client.act = async () => {
+    await client.setNetwork(leader.url, { nodes: { n2: { delay: HELD } } });
+    await client.put(leader.url, 'b', '1', { quorum: 0 });
+  };
+  const parity = await checkParity({ client, leader, followers }, { ...QUERY, withinMs: 100 });
+  expect(parity).toMatchObject({ version: '1.1', rows: [{ status: 'match', compared_keys: 1, unverified_keys: 1 }] });
+});

@@ -186,3 +186,29 @@ test('mariadb: an experiment finds an altered row beside a writer, and on a repl
   };
   expect(await compare(readAndRelease)).toEqual([['a corruption'], ['a corruption', 'b lag']]);
 });
+
+test('redis: the log counts as applied if a follower lacks only what was written after the start', async (ctx) => {
+  requireEngine(ctx, 'redis');
+  await start('redis', '--followers', '1', '--quorum', '0', '--delay', '0');
+  await put('a', '1');
+  await run('parity', '--wait', '60s');
+  const { nodes, token } = loadState('default', home.path);
+  const [leader, ...followers] = nodes as [NodeState, ...NodeState[]];
+  let asked: Promise<unknown> | undefined;
+  class WatchedClient extends KvClient {
+    override logStatus(...args: Parameters<KvClient['logStatus']>): ReturnType<KvClient['logStatus']> {
+      const logs = super.logStatus(...args);
+      asked ??= logs;
+      return logs;
+    }
+  }
+  const client = new WatchedClient({ token });
+  const read: FirstReader = async (replicas) => {
+    await asked;
+    await client.setNetwork(leader.url, { nodes: { n2: { delay: HELD } } });
+    await put('a', '2');
+    return readAllRows(replicas);
+  };
+  const { rows } = await checkParity({ client, leader, followers }, { withinMs: 1_000, waitsForAll: true, read, signal: ctx.signal });
+  expect(rows).toMatchObject([{ status: 'match', log: 'applied', unverified_keys: 1 }]);
+});
