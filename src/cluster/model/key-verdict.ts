@@ -31,8 +31,10 @@ export interface KeyReadings {
   readonly first: RowPair;
   /** Null if the follower was not read again, because it was not seen to reach the checkpoint. */
   readonly second: RowPair | null;
-  /** Whether a client wrote the key between the readings without changing its version; null if the database cannot tell. */
+  /** Whether a client may have written the key between the readings without changing its version; null if the database cannot tell. */
   readonly wasWrittenInPlace: boolean | null;
+  /** True if the leader was seen without a row between the readings, as after a native client has deleted it. */
+  readonly wasAbsent?: boolean;
 }
 
 /** What holds for all keys of one follower. */
@@ -71,24 +73,29 @@ export type Verdict =
   | 'unverified'
   /** No lag and no write explains the follower's row. */
   | 'wrong'
-  /** The same, unless a client changed the value and restored it between the readings. */
+  /** The same, unless a native client changed or removed the row, and it was written again between the readings. */
   | 'wrong unless restored';
 
-export function judgeKey({ first, second, wasWrittenInPlace }: KeyReadings, circumstances: Circumstances): Verdict {
+export function judgeKey({ first, second, wasWrittenInPlace, wasAbsent }: KeyReadings, circumstances: Circumstances): Verdict {
   if (isSameRow(first.follower, first.leader)) return 'verified';
   if (contradictsWatermark(first, circumstances)) return 'wrong';
   if (second === null) return isWrittenSinceStart(first, circumstances) ? 'unverified' : 'lag';
 
   const row = second.follower;
   if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
+  if (row === undefined && wasAbsent) return 'unverified';
   if (circumstances.isStuckBehind && compareRowVersions(row, first.leader) < 0) return 'lag';
-  if (isOlderThanCheckpoint(row, first.leader, second.leader, circumstances)) return 'wrong';
+  // Versions begin again after FLUSHDB of Redis, so the row must be older than both.
+  if (row !== undefined && compareRowVersions(row, first.leader) < 0 && compareRowVersions(row, second.leader) < 0) return 'wrong';
 
   // Any other row may come from a write that the leader's readings do not show.
   if (!isSameRow(row, first.follower)) return 'unverified';
   if (isWrittenSinceCheckpoint(row, circumstances)) return 'unverified';
   if (circumstances.mayShowPendingCommit && compareRowVersions(row, second.leader) > 0) return 'unverified';
   if (row !== undefined && isNewer(row.version, circumstances.lastHead)) return 'wrong';
+  // The follower has no row of a key that kvctl keeps writing. Only a native client could have removed the row in between.
+  if (row === undefined && isRewrittenByKvctl(first.leader, second.leader, circumstances))
+    return wasWrittenInPlace === false ? 'wrong' : 'wrong unless restored';
   if (!isSameRow(first.leader, second.leader) || wasWrittenInPlace) return 'unverified';
 
   // Neither row has changed, although the follower has applied everything.
@@ -124,17 +131,9 @@ function isWrittenSinceCheckpoint(row: ComparedRow | undefined, { checkpoint, la
   return isNewer(row.version, checkpoint.head) && !isNewer(row.version, lastHead);
 }
 
-/** Returns true if the follower lacks the write that the leader had at the checkpoint, whatever was written later. */
-function isOlderThanCheckpoint(
-  row: ComparedRow | undefined,
-  atCheckpoint: ComparedRow | undefined,
-  afterwards: ComparedRow | undefined,
-  { keepsTombstones }: Circumstances,
-): boolean {
-  // Versions begin again after FLUSHDB of Redis, so the row must be older than both.
-  if (row !== undefined) return compareRowVersions(row, atCheckpoint) < 0 && compareRowVersions(row, afterwards) < 0;
-  // A native client may have removed the row and inserted it again. A new version shows that kvctl writes the key instead.
-  return keepsTombstones && atCheckpoint !== undefined && compareRowVersions(atCheckpoint, afterwards) < 0;
+/** Returns true if the leader's row has got a new version, and none of kvctl's writes can have removed it meanwhile. */
+function isRewrittenByKvctl(before: ComparedRow | undefined, after: ComparedRow | undefined, { keepsTombstones }: Circumstances): boolean {
+  return keepsTombstones && before !== undefined && compareRowVersions(before, after) < 0;
 }
 
 export function isSameRow(a: ComparedRow | undefined, b: ComparedRow | undefined): boolean {

@@ -34,7 +34,8 @@ export function judgeReadings(readings: Readings): Judgement {
   const rows = first.followers.map((follower) => {
     if (isParityRow(follower)) return withAcknowledgements(follower, readings);
     const judged = judgeFollower(follower, readings);
-    const isWritten = ({ key, leader }: JudgedKey): boolean => inPlaceWrites(key) === true || !isSameRow(leader, second.leader.get(key));
+    const isWritten = ({ key, leader }: JudgedKey): boolean =>
+      inPlaceWrites(key).wasWrittenInPlace === true || !isSameRow(leader, second.leader.get(key));
     hasNewerWrites ||= second.followers.has(follower.node) && judged.some(isWritten);
     mayBeRestored ||= judged.some(({ verdict }) => verdict === 'wrong unless restored');
     const row = judgedRow({ ...follower, leaderKeys: first.checkpoint.count, judged });
@@ -64,7 +65,7 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
   const isUsable = again !== undefined && (hasGateway || !isNewer(head, versionOf(again.watermark)));
   return [...differences].map(([key, pair]) => {
     const secondPair = isUsable ? { leader: second.leader.get(key), follower: again.rows.get(key) } : null;
-    const verdict = judgeKey({ first: pair, second: secondPair, wasWrittenInPlace: inPlaceWrites(key) }, circumstances);
+    const verdict = judgeKey({ first: pair, second: secondPair, ...inPlaceWrites(key) }, circumstances);
     return { key, ...pair, verdict };
   });
 }

@@ -3,7 +3,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
-import type { ComparedRow } from '../model/key-verdict.ts';
+import type { ComparedRow, KeyReadings } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import { type FollowerRows, type Replicas, rowForReadFailure } from './first-reading.ts';
 
@@ -56,8 +56,11 @@ async function pickRows(client: KvClient, url: string, keys: ReadonlySet<string>
   }
 }
 
-/** Returns `KeyReadings.wasWrittenInPlace` of a key. */
-export type InPlaceWrites = (key: string) => boolean | null;
+/** Returns what the leader has shown of a key between the readings. */
+export type InPlaceWrites = (key: string) => Pick<KeyReadings, 'wasWrittenInPlace' | 'wasAbsent'>;
+
+/** The stamp of a key without a row in PostgreSQL. It is the same after a client has inserted the row and deleted it again. */
+const NO_ROW = '';
 
 /**
  * Begins to watch the leader for writes that leave the version of a differing key as it is, like those of a native client. The returned
@@ -68,11 +71,15 @@ export async function watchInPlaceWrites(
   store: NodeStatus['store'],
   followers: readonly FollowerRows[],
 ): Promise<() => Promise<InPlaceWrites>> {
-  if (!traitsOf(store).writesInPlace) return async () => () => false;
+  if (!traitsOf(store).writesInPlace) return async () => () => ({ wasWrittenInPlace: false });
   const before = await readStamps(replicas, differingKeys(followers));
   return async () => {
     const after = await readStamps(replicas, before.keys());
-    return (key) => (before.get(key) || after.get(key) ? before.get(key) !== after.get(key) : null);
+    return (key) => {
+      const [first, last] = [before.get(key), after.get(key)];
+      const canTell = [first, last].some((stamp) => stamp !== undefined && stamp !== NO_ROW);
+      return { wasWrittenInPlace: canTell ? first !== last : null, wasAbsent: first === NO_ROW };
+    };
   };
 }
 

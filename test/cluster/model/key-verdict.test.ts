@@ -57,7 +57,9 @@ test.each<Case>([
   ['an older row of a key that is being rewritten', 'store', '2.10b 2.5a', '2.15c 2.5a', false, 'wrong'],
   ['any difference before the checkpoint is reached', 'database', '2.5a 2.5b', null, null, 'lag'],
   ['an older row of a key that is being rewritten', 'database', '2.10b 2.1a', '2.15c 2.1a', null, 'wrong'],
-  ['no row of a key that is being rewritten', 'database', '2.10b -', '2.15c -', null, 'wrong'],
+  ['no row of a key that is being rewritten', 'database', '2.10b -', '2.15c -', null, 'wrong unless restored'],
+  ['no row of a key that is being rewritten', 'store', '2.10b -', '2.15c -', false, 'wrong'],
+  ['a row that a native client deletes before kvctl writes it', 'database', '2.5a 2.4a', '2.15c -', true, 'unverified'],
   ['no row of a key that is being deleted and written', 'etcd', '2.10b -', '2.15c -', false, 'unverified'],
   ['no row of a key that has not changed', 'etcd', '2.10b -', '2.10b -', false, 'wrong'],
   ['a key that is created and deleted meanwhile', 'etcd', '- 2.12a', '- 2.12a', false, 'unverified'],
@@ -81,6 +83,11 @@ test.each<Case>([
 ])('%s (%s): %s, then %s', (_what, store, first, second, wasWrittenInPlace, verdict) => {
   const readings = { first: pairOf(first), second: second === null ? null : pairOf(second), wasWrittenInPlace };
   expect(judgeKey(readings, STORES[store])).toBe(verdict);
+});
+
+test('a follower may lack a row that the leader also lacked between its readings', () => {
+  const readings = { first: pairOf('2.5a -'), second: pairOf('2.15b -'), wasWrittenInPlace: true, wasAbsent: true };
+  expect(judgeKey(readings, DATABASE)).toBe('unverified');
 });
 
 interface Model {
