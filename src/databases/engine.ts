@@ -139,14 +139,18 @@ export interface EngineStatus {
 export interface Origins {
   /** The id of the server that has this log. */
   readonly self: number;
-  /** By the id of a server: the number of its last transaction. */
-  readonly last: ReadonlyMap<number, number>;
+  /** The last transaction of each server in each domain. Every domain has its own numbers. */
+  readonly last: readonly { readonly domain: number; readonly server: number; readonly number: number }[];
 }
 
 /** Returns true if a replica has logged a transaction of its own that the primary lacks. Its position does not show that. */
 export function hasErrantTransaction(replica: Origins | undefined, primary: Origins | undefined): boolean {
   if (replica === undefined || primary === undefined) return false;
-  return (replica.last.get(replica.self) ?? 0) > (primary.last.get(replica.self) ?? 0);
+  return replica.last.some(
+    ({ domain, server, number }) =>
+      server === replica.self &&
+      !primary.last.some((known) => known.domain === domain && known.server === server && known.number >= number),
+  );
 }
 
 /** Returns true if a node has applied all that its source had. Positions that cannot be compared never count. */

@@ -287,7 +287,7 @@ export class MariadbEngine implements Engine {
   /** The primary is asked only about a replica that has ever made a transaction. The candidate of a promotion may still catch up. */
   async #hasErrantTransaction(node: number, primary: number): Promise<boolean> {
     const origins = await this.#connections.withControl(node, originsOf);
-    if (!origins.last.has(origins.self)) return false;
+    if (!origins.last.some(({ server }) => server === origins.self)) return false;
     const ofPrimary = await tryWithin(SOURCE_MS, this.#originsIfLeading(primary));
     return hasErrantTransaction(origins, ofPrimary ?? undefined);
   }

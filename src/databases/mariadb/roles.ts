@@ -144,9 +144,9 @@ function numberOf(gtids: string): number {
 /** The log records the last transaction of each server that has made one, also after later transactions of other servers. */
 export async function originsOf(server: Connection): Promise<Origins> {
   const [row] = await server.query<{ id: number; state: string }>('select @@server_id as id, @@gtid_binlog_state as state');
-  const gtids = (row?.state ?? '').split(',').map((gtid) => gtid.split('-'));
-  const last = gtids.filter(([domain]) => domain === '0').map(([, id, number]) => [Number(id), Number(number)] as const);
-  return { self: Number(row?.id), last: new Map(last) };
+  const gtids = (row?.state ? row.state.split(',') : []).map((gtid) => gtid.split('-'));
+  const last = gtids.map(([domain, id, number]) => ({ domain: Number(domain), server: Number(id), number: Number(number) }));
+  return { self: Number(row?.id), last };
 }
 
 async function lastLoggedBy(server: Connection): Promise<number> {

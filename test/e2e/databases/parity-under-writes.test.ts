@@ -187,6 +187,16 @@ test('mariadb: an experiment finds an altered row beside a writer, and on a repl
   expect(await compare(readAndRelease)).toEqual([['a corruption'], ['a corruption', 'b lag']]);
 });
 
+test('mariadb: a transaction of a replica is found in every domain', async (ctx) => {
+  requireEngine(ctx, 'mariadb');
+  await start('mariadb', '--delay', '0');
+  await sendTo('mariadb', 'n3', 'set gtid_domain_id = 1; create table app.errant (id int)');
+  const { exitCode, stderr } = await runHere(home, ['parity', '--wait', '60s']);
+  expect([exitCode, stderr]).toEqual([3, expect.stringContaining('n3 has a transaction of its own, which n1 lacks')]);
+  await restartNodes('n3');
+  await run('parity', '--wait', '60s');
+});
+
 test('redis: the log counts as applied if a follower lacks only what was written after the start', async (ctx) => {
   requireEngine(ctx, 'redis');
   await start('redis', '--followers', '1', '--quorum', '0', '--delay', '0');
