@@ -22,17 +22,19 @@ export function failureFindings(compared: ComparedLoads): Finding[] {
   const findings: readonly Finding[] = [
     { kind: 'lost', sentences: lost },
     { kind: 'failed', sentences: failed.length > 0 && isNoneLost ? [...failed, 'No acknowledged write was found to be lost.'] : failed },
-    { kind: 'late', sentences: late.length > 0 ? late.map((reason) => `${capitalised(reason)}.`) : unfinishedSentences(compared) },
+    { kind: 'late', sentences: late.map((reason) => `${capitalised(reason)}.`) },
   ];
   return findings.filter(({ sentences }) => sentences.length > 0);
 }
 
-/** Returns the finding that no write failed, unless some did, or nothing disturbed the loads. It follows all other findings. */
-export function successFindings({ loads }: ComparedLoads): Finding[] {
+/** Returns the remarks that follow all other findings: that no write failed although something disturbed the loads, and late actions. */
+export function closingFindings(compared: ComparedLoads): Finding[] {
+  const { loads } = compared;
   const rows = loads.flatMap((load) => load.rows);
   const isDisturbed = loads.some(({ timeline, settings }) => timeline !== undefined || hasFaults(settings) || Number(settings.loss) > 0);
   const isSuccess = totalOf(rows, 'fails') === 0 && totalOf(rows, 'requests') > 0;
-  return isDisturbed && isSuccess ? [{ kind: 'figure', sentences: ['No write failed.'] }] : [];
+  const sentences = [...(isDisturbed && isSuccess ? ['No write failed.'] : []), ...unfinishedSentences(compared)];
+  return sentences.length === 0 ? [] : [{ kind: 'figure', sentences }];
 }
 
 /** An action that was still in progress when a load ended does not show its effect. */

@@ -30,11 +30,12 @@ const MAX_DIFFERENCES = 2;
 export class ComparedLoads {
   readonly sweeps: readonly BenchResult[];
   readonly loads: readonly LabelledLoad[];
+  /** True if the run measured only one sweep or load, which then needs no name. */
+  readonly isWholeRun: boolean;
   readonly #settings: ReadonlyMap<BenchResult, Settings>;
   readonly #differences: readonly SettingName[];
   /** False unless the differences are few, and tell all sweeps apart. */
   readonly #isDistinct: boolean;
-  readonly #isWholeRun: boolean;
 
   constructor(result: RunResult, sweeps: readonly BenchResult[]) {
     this.sweeps = sweeps;
@@ -42,7 +43,7 @@ export class ComparedLoads {
     this.#differences = differencesOf([...this.#settings.values()]);
     const labels = new Set(sweeps.map((sweep) => this.#describe(sweep)));
     this.#isDistinct = this.#differences.length <= MAX_DIFFERENCES && labels.size === sweeps.length && !labels.has('');
-    this.#isWholeRun = result.sweeps.filter(({ results }) => results.length > 0).length === 1;
+    this.isWholeRun = result.sweeps.filter(({ results }) => results.length > 0).length === 1;
     this.loads = sweeps.flatMap((sweep) => {
       const rows = rowsInRunOrder(sweep);
       return loadsOf({ sweeps: [sweep] }).map((load, index) => {
@@ -75,7 +76,7 @@ export class ComparedLoads {
     if (this.#isDistinct) return `with ${this.#describe(sweep)}`;
     const settings = this.settingsOf(sweep);
     const faults = namesFaults && hasFaults(settings) ? [`with ${settings.faults}`] : [];
-    return [...(this.#isWholeRun ? [] : [`in "${sweep.name}"`]), ...faults].join(' ');
+    return [...(this.isWholeRun ? [] : [`in "${sweep.name}"`]), ...faults].join(' ');
   }
 
   /** Names loads in a sentence, like ` at quorums 4 and 5 with n6 down`. It begins with a space, unless it is empty. */

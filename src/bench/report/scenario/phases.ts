@@ -9,7 +9,7 @@ import { ms } from '../format.ts';
 import { loadNotes } from '../latency-tables.ts';
 import { amountText, paceText } from '../sweep.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
-import { failureFindings, successFindings } from './failures.ts';
+import { closingFindings, failureFindings } from './failures.ts';
 import { type ComparedLoads, eventsText, hasOutage, type LabelledLoad, nameEvents } from './labels.ts';
 import { byImportance, type Finding, spreadOf, type Topic } from './topic.ts';
 
@@ -24,7 +24,7 @@ export const OPEN_NOTE = `${OPEN_MARK} the load ended before a write succeeded`;
 export function phasesTopic(compared: ComparedLoads): Topic {
   const lost = compared.loads.flatMap((load) => (lostIn(load) ? [`Lost writes${compared.where([load])}: at least ${lostIn(load)}.`] : []));
   return {
-    findings: [...failureFindings(compared), ...phaseFindings(compared), ...successFindings(compared)],
+    findings: [...failureFindings(compared), ...phaseFindings(compared), ...closingFindings(compared)],
     tables: titledBlocks(phasesTable(compared, [...lost, ...loadNotes(compared.sweeps)])),
     charts: ({ result, requests }) => [timeChart(result, requests)],
   };

@@ -12,7 +12,7 @@ import { quorumLegend } from '../quorum-tables.ts';
 import { nameRows } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
-import { failureFindings, successFindings } from './failures.ts';
+import { closingFindings, failureFindings } from './failures.ts';
 import { ComparedLoads, eventsText, hasOutage, type LabelledLoad, nameEvents } from './labels.ts';
 import { OPEN_NOTE, outageText, phaseFindings } from './phases.ts';
 import { type FigureName, meansChart, rowChart } from './row-charts.ts';
@@ -39,7 +39,7 @@ export function rowsTopic(result: RunResult, sweeps: readonly BenchResult[]): To
     ...(hasFailures ? [] : phaseFindings(all).slice(0, 1)),
   ];
   return {
-    findings: [...failureFindings(all), ...figures.sort(byImportance), ...successFindings(all)],
+    findings: [...failureFindings(all), ...figures.sort(byImportance), ...closingFindings(all)],
     tables: titledBlocks(
       disrupted.length === 0 ? null : outageTable(new ComparedLoads(result, disrupted)),
       steady.length === 0 ? null : rowsTable(new ComparedLoads(result, steady)),
@@ -139,7 +139,8 @@ function rowsTable(compared: ComparedLoads): TitledTable {
   const byName = new Map(compared.loads.map((load) => [load.name, load]));
   const labels = compared.columns(({ row }: { readonly row?: { readonly row: string } | undefined }) => byName.get(row?.row ?? ''));
   const quorum = settingColumn('quorum', ({ row }: { readonly row?: { readonly quorum: number } | undefined }) => row?.quorum.toString());
-  return labelledTable(compared.sweeps, labels.length > 0 ? labels : [quorum], {
+  const name = compared.isWholeRun ? [] : [{ heading: 'load', value: () => compared.loads[0]?.name ?? null }];
+  return labelledTable(compared.sweeps, labels.length > 0 ? labels : [...name, quorum], {
     // What a quorum protects is not constant under actions.
     showsProtection: compared.loads.every(({ timeline }) => timeline === undefined),
     legend: [...compared.notes(), ...quorumLegend(compared.sweeps[0] as BenchResult)],
