@@ -18,6 +18,8 @@ steps:
     during:
       - { at: 500ms, kill: n1 }
       - { at: 4500ms, restart: n1 }
+  # The last row of a sweep is not undone, so another node is the leader now.
+  - promote: n1
   - name: and-follower
     sweep: { quorum: 1-5 }
     load: *load

@@ -68,7 +68,7 @@ function outageSentences(compared: ComparedLoads): string[] {
   const sentences = groups.map((own) => {
     const { began, ended, outage } = own[0] as (typeof own)[number];
     const duration = outage.ended_in === null ? '' : ` for ${msRange(own.map((each) => each.outage.ms))}`;
-    return `Writes stopped${duration}${compared.where([...new Set(own.map(({ load }) => load))])} ${began}${ended}.`;
+    return `Writes stopped${duration}${compared.where(compared.loads.filter((load) => own.some((each) => each.load === load)))} ${began}${ended}.`;
   });
   const more = groups.slice(MAX_OUTAGE_SENTENCES).flat().length;
   return [...sentences.slice(0, MAX_OUTAGE_SENTENCES), ...(more === 0 ? [] : [`The table shows ${count(more, 'more outage')}.`])];
