@@ -33,7 +33,8 @@ export function closingFindings(compared: ComparedLoads): Finding[] {
   const rows = loads.flatMap((load) => load.rows);
   const isDisturbed = loads.some(({ timeline, settings }) => timeline !== undefined || hasFaults(settings) || Number(settings.loss) > 0);
   const isSuccess = totalOf(rows, 'fails') === 0 && totalOf(rows, 'requests') > 0;
-  const sentences = [...(isDisturbed && isSuccess ? ['No write failed.'] : []), ...unfinishedSentences(compared)];
+  const where = compared.hasAllLoads ? '' : compared.where(loads);
+  const sentences = [...(isDisturbed && isSuccess ? [`No write failed${where}.`] : []), ...unfinishedSentences(compared)];
   return sentences.length === 0 ? [] : [{ kind: 'figure', sentences }];
 }
 

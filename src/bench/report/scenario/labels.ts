@@ -32,6 +32,8 @@ export class ComparedLoads {
   readonly loads: readonly LabelledLoad[];
   /** True if the run measured only one sweep or load, which then needs no name. */
   readonly isWholeRun: boolean;
+  /** False if the run has further loads. */
+  readonly hasAllLoads: boolean;
   readonly #settings: ReadonlyMap<BenchResult, Settings>;
   readonly #differences: readonly SettingName[];
   /** False unless the differences are few, and tell all sweeps apart. */
@@ -43,7 +45,9 @@ export class ComparedLoads {
     this.#differences = differencesOf([...this.#settings.values()]);
     const labels = new Set(sweeps.map((sweep) => this.#describe(sweep)));
     this.#isDistinct = this.#differences.length <= MAX_DIFFERENCES && labels.size === sweeps.length && !labels.has('');
-    this.isWholeRun = result.sweeps.filter(({ results }) => results.length > 0).length === 1;
+    const measured = result.sweeps.filter(({ results }) => results.length > 0).length;
+    this.isWholeRun = measured === 1;
+    this.hasAllLoads = measured === sweeps.length;
     this.loads = sweeps.flatMap((sweep) => {
       const rows = rowsInRunOrder(sweep);
       return loadsOf({ sweeps: [sweep] }).map((load, index) => {

@@ -132,7 +132,7 @@ function latencySentence(compared: ComparedLoads): string {
   const noiseMs = Math.hypot(...ends.map(({ row }) => halfInterval(row) ?? 0));
   return high - low > noiseMs
     ? `The mean latency ranges from ${from} to ${to}.`
-    : `The mean latency is the same within the noise: ${from}, and ${to}.`;
+    : `This run does not show whether the mean latency changes from ${from} to ${to}: make more writes.`;
 }
 
 function rowsTable(compared: ComparedLoads): TitledTable {

@@ -130,6 +130,6 @@ function tableByTime(
   const legend =
     times.length > 1
       ? 'Share in %, by the time after the acknowledgement.'
-      : `Each read was sent ${only ?? 0} ms after the acknowledgement.`;
+      : `Each read was due ${only ?? 0} ms after the acknowledgement.`;
   return tableOf([...labels, ...figures], rows, [legend, `Cluster: ${cluster}.`]);
 }
