@@ -28,7 +28,7 @@ export const API_ERRORS = {
   key_not_found: { status: 404, definite: true, when: 'the key has no value' },
   method_not_allowed: { status: 405, definite: true, when: 'the path exists, the method does not' },
   request_timeout: { status: 408, definite: true, when: 'the request did not arrive whole in time' },
-  not_lossless: { status: 409, definite: true, when: 'a change of leader that could lose acknowledged writes' },
+  not_lossless: { status: 409, definite: true, when: 'the promotion could lose acknowledged writes' },
   rolled_back: { status: 409, definite: true, when: 'the version in `min_version` belongs to a write that was rolled back' },
   version_differs: { status: 412, definite: true, when: 'the newest version of the key is not that of `if_version`; nothing was written' },
   too_large: { status: 413, definite: true, when: 'the body or the value is over its limit' },
@@ -49,19 +49,23 @@ export const API_ERRORS = {
   not_open: {
     status: 503,
     definite: true,
-    when: 'the leader has not opened its epoch, or a majority does not respond; names the missing nodes',
+    when: 'the leader has not finished its election, or a majority does not respond; names the missing nodes',
   },
-  not_caught_up: { status: 503, definite: true, when: 'the replica lacks the requested version, or no majority confirmed a read' },
-  storage_failed: { status: 503, definite: true, when: 'the local store failed before a version was taken' },
+  not_caught_up: {
+    status: 503,
+    definite: true,
+    when: 'the node lags, and for example lacks the write in `min_version`; or a majority did not confirm a `linearizable` read',
+  },
+  storage_failed: { status: 503, definite: true, when: 'the store of the node has failed; nothing was written' },
   quorum_not_met: {
     status: 503,
     definite: false,
-    when: "too few followers acked in time, or the leader's own disk was late; the record stays and may commit later",
+    when: 'the write was not committed in time, because too few followers confirmed it or the disk of the leader was slow; it can still be committed later',
   },
   deposed: {
     status: 503,
     definite: false,
-    when: 'a newer epoch, a failing store or a shutdown ended this leadership while the request waited',
+    when: 'the node stopped being the leader while the request waited, because of a newer leader, a failed store or a shutdown',
   },
   internal: { status: 500, definite: false, when: 'a bug in kvctl; please report it' },
 } as const satisfies Record<string, ErrorKind>;

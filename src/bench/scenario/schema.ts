@@ -98,12 +98,14 @@ const load = z
     executor: z
       .enum(EXECUTORS)
       .optional()
-      .describe('How requests are scheduled, by the names of k6. By default it follows from the other fields.'),
+      .describe('When requests are sent; see the table of executors. By default, kvctl chooses it from the other fields.'),
     writes: count.optional().describe('The number of measured writes.'),
     concurrency: count.max(MAX_CLOSED_LOOP_REQUESTS).optional().describe('The number of clients (default 10).'),
     keys: count.optional().describe('The number of keys (default 10).'),
     value_bytes: z.int().min(0).max(MAX_VALUE_BYTES).optional().describe('The size of each value (default 16).'),
-    read_share: share.optional().describe('Additional reads, as a share of all requests (default 0).'),
+    read_share: share
+      .optional()
+      .describe('The share of all requests that are reads (default 0). The reads are sent in addition to `writes`.'),
     rate: z.number().gt(0).max(MAX_RATE).optional().describe('Requests per second.'),
     duration: duration.optional().describe('How long the load runs (default 5s if it has no other limit).'),
     start: z
@@ -135,7 +137,7 @@ const promotion = z.strictObject({
   force: z.boolean().optional().describe('Promotes it even if acknowledged writes can be lost, as `promote --force` does.'),
 });
 export const promotionStep = promotion.extend({
-  expect: z.enum(['ok', 'refused']).optional().describe('Makes the outcome an expectation. Not in `during`.'),
+  expect: z.enum(['ok', 'refused']).optional().describe('The expected outcome of the promotion. Not allowed in `during`.'),
 });
 export type ScenarioPromotion = string | z.infer<typeof promotionStep>;
 
@@ -154,10 +156,10 @@ const ACTIONS = {
     .describe('Makes a node the leader. Fails if an acknowledged write could be lost, unless it is forced.'),
   restart: nodes.describe('Restarts nodes with their data, and waits until they have caught up.'),
   partition: groups.describe('Cuts one group off from the other nodes, or several groups from each other. Clients still reach all nodes.'),
-  heal: groups.describe('Ends all partitions, or those between groups.'),
+  heal: groups.describe('Ends all partitions. With nodes or groups, as in `heal: n3`, it undoes only the `partition` with the same value.'),
   'slow-disk': z
     .strictObject({ nodes, by: addedDelaySchema('slow-disk') })
-    .describe("Delays every durable write of nodes by a time or a distribution. Only for kvctl's nodes."),
+    .describe("Slows down each disk commit of these nodes by a fixed or random delay. Only for kvctl's nodes."),
   'mend-disk': nodes.describe('Ends `slow-disk`.'),
 } as const satisfies Record<Exclude<Action['kind'], ChaosOnlyAction>, z.ZodType>;
 
@@ -263,7 +265,9 @@ export const STEPS = {
   ),
   parity: step(
     'parity',
-    parity.describe('Expects all followers to be in sync in time. `parity` alone, or `parity: now`, compares once, and allows lag.'),
+    parity.describe(
+      'Expects all followers to be in sync within this time. `parity` alone, or `parity: now`, compares once, and accepts followers that lag.',
+    ),
   ),
   put: step('put', put),
   get: step('get', get.describe('Reads one key.')),
@@ -327,14 +331,14 @@ export const scenarioSchema = z
     expect: z
       .record(z.string(), z.array(z.string().describe('p(95)<900, failed==0, parity==match, abs(mean-model)<50')).min(1))
       .optional()
-      .describe('Lists of thresholds, by the rows or the step that they apply to.'),
+      .describe('The thresholds that the results must meet. Each key selects a step or rows, and has a list of thresholds.'),
     accept_slow_machine: z
       .boolean()
       .default(false)
       .describe(
-        'True if a missed threshold that depends on the speed of the machine, such as `gap<4000` or `rate>40`, causes exit code 5 instead of 99.',
+        'Set it to true to get exit code 5 instead of 99 if the run misses a threshold that depends on the speed of the machine, such as `mean<200`.',
       ),
-    accept_inconclusive: z.boolean().default(false).describe('True if rows with an unreliable mean do not cause exit code 5.'),
+    accept_inconclusive: z.boolean().default(false).describe('Set it to true so that an unreliable mean does not give exit code 5.'),
   })
   .describe('A scenario of kvctl: a cluster, steps in order, and what they have to show.')
   // The loader leaves these out before it checks the rest.
