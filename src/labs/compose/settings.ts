@@ -81,7 +81,8 @@ function delaySettingsOf(names: NonNullable<ComposeNames['delay']>, environment:
   const { min, max } = names;
   const [least, most] = boundTextsIn(environment, names);
   const separator = RANGE.exec(environment.get(min) ?? '')?.[2];
-  const suffixes = [suffixOf(least), suffixOf(most)] as const;
+  // Zero needs no unit, but the value that replaces it does. A range in one variable may have its unit only at the end.
+  const suffixes = [suffixOf(Number(least) === 0 && min !== max ? most : least), suffixOf(most)] as const;
   const writtenUnit = unitOfSuffix(suffixes[1]) ?? unitOfSuffix(suffixes[0]);
   const unit = writtenUnit ?? names.unit ?? unitOf(max, most);
   const [low, high] = boundsIn(environment, { min, max, unit });

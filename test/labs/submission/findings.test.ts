@@ -61,3 +61,8 @@ test.for<readonly [file: Record<string, string>, set: Record<string, string>]>([
   const unitMs = MS_OF[settings.delay?.unit ?? 'ms'];
   expect(settings.delay && withBounds(settings.delay, 1001 / unitMs, 1500 / unitMs)).toEqual(set);
 });
+
+test('a delay that replaces a zero gets the unit of the other bound', () => {
+  const { delay } = settingsOf({ environment: { MIN_DELAY: '0', MAX_DELAY: '1000ms' } }, [], {});
+  expect(delay && withBounds(delay, 50, 150)).toEqual({ MIN_DELAY: '50ms', MAX_DELAY: '150ms' });
+});
