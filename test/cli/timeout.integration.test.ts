@@ -40,3 +40,22 @@ test.for([
   const ran = await runHere(home, ['--leader', leader.url, 'put', '--from', '-'], { stdin: '{"key":"a","value":1}' });
   expect([ran.exitCode, made]).toEqual([exitCode, attempts]);
 });
+
+test('an import repeats a write at the node that leads by then', async () => {
+  let leading = 'n1';
+  const members: { id: string; url: string }[] = [];
+  for (const node of ['n1', 'n2']) {
+    const peer = await scriptedPeer(({ method }, response) => {
+      const role = node === leading ? { role: 'leader', phase: 'open' } : {};
+      if (method !== 'PUT') return answerJson(response, 200, { ...FOLLOWS, ...role, node, members });
+      leading = 'n2';
+      if (node === 'n1') return answerJson(response, 503, new KvctlError('quorum_not_met', 'not now').toBody());
+      answerJson(response, 200, { key: 'a', version: '2.1', follower_acks: 0, required: 0, quorum_met: true, node });
+    });
+    onTestFinished(() => peer.close());
+    members.push({ id: node, url: peer.url });
+  }
+  using home = new Home();
+  const ran = await runHere(home, ['--leader', `${members[0]?.url}`, 'put', '--from', '-'], { stdin: '{"key":"a","value":1}' });
+  expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('1 key written') });
+});

@@ -172,7 +172,7 @@ export class EntryReader {
       readAhead.push(next.value);
     }
     if (candidate !== null) return candidate;
-    const columns = guessColumns(searched);
+    const columns = guessColumns(searched.slice(start));
     if (columns === null)
       throw usage(`expected JSON like {"a": 1}, or CSV with a header like key,value, got ${jsonStart(searched[start], 60)}`);
     throw usage(`the header: ${this.#missingFields(columns)}`);

@@ -182,11 +182,18 @@ class Writer {
     return `${count(this.written, 'key')} ${verb} written; repeating the command starts at the first entry`;
   }
 
-  async #put(entry: Entry): Promise<void> {
+  async #put({ key, valueText }: Entry): Promise<void> {
+    let asked = this.#leader;
+    const attempt = async (): Promise<void> => {
+      asked = this.#leader;
+      await (await asked).put(key, valueText);
+    };
+    const beforeRetry = (): Promise<void> => this.#replaceLeader(asked);
+    const options = { ...retryOptionsOfWrite(this.#context, this.#cluster, this.#options.timeout), beforeRetry };
     let deadlineMs: Ms | undefined;
     for (let repetition = 0; ; repetition += 1) {
       try {
-        return await this.#putAtLeader(entry);
+        return await retryUntilLeading(attempt, options);
       } catch (error) {
         const pauseMs = REPEAT_PAUSES_MS[repetition];
         deadlineMs ??= performance.now() + REPEAT_WITHIN_MS;
@@ -194,22 +201,16 @@ class Writer {
         if (pauseMs === undefined || performance.now() + pauseMs > deadlineMs) throw error;
         await sleep(pauseMs, this.#context.signal);
         if (this.hasFailed || this.#context.signal.aborted) throw error;
+        // A leader that is paused or cut off does not say that it was replaced.
+        await beforeRetry();
       }
     }
   }
 
-  #putAtLeader({ key, valueText }: Entry): Promise<void> {
-    let asked = this.#leader;
-    const attempt = async (): Promise<void> => {
-      asked = this.#leader;
-      await (await asked).put(key, valueText);
-    };
-    // Of all the writes that a leader has refused, only the first looks for the next leader.
-    const beforeRetry = async (): Promise<void> => {
-      if (this.#leader !== asked) return;
-      this.#leader = targetNodeOf(this.#context).then((found) => this.#connectTo(found));
-      (await asked).close();
-    };
-    return retryUntilLeading(attempt, { ...retryOptionsOfWrite(this.#context, this.#cluster, this.#options.timeout), beforeRetry });
+  /** Of all the writes that have failed at one leader, only the first looks for the next leader. */
+  async #replaceLeader(failed: Promise<BulkWriter>): Promise<void> {
+    if (this.#leader !== failed) return;
+    this.#leader = targetNodeOf(this.#context).then((found) => this.#connectTo(found));
+    (await failed.catch(() => null))?.close();
   }
 }

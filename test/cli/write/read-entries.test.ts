@@ -142,6 +142,10 @@ test('a row of CSV with a blank key is an entry, a row without any text is not, 
   expect(await read('key,value\n" ",\n,\n')).toEqual({ entries: [[' ', '']], remarks: ['CSV has no null: 1 empty value became ""'] });
 });
 
+test('many blank lines before a text without a header are a usage error', async () => {
+  await expect(read(`${'\n'.repeat(20_000)}hello\n`)).rejects.toMatchObject({ code: 'usage' });
+});
+
 test('a space within a quoted name of a column does not trim the values', async () => {
   expect((await read('key,value,"x, y"\na,  b,c\n')).entries).toEqual([['a', '  b']]);
 });
