@@ -33,6 +33,8 @@ interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 't
 const DEFAULT_WAIT = '30s';
 /** Reading fewer rows takes less than about a second. */
 const MANY_ROWS = 10_000;
+/** A database reads all rows for its digest, too, and tells their number only afterwards. So a terminal also shows the step after this time. */
+const LONG_MS = 1_000;
 
 export function describe(command: Command): void {
   command
@@ -87,13 +89,14 @@ function tableRows(rows: readonly ParityRow[]): object[] {
   return flat.map((row, index) => ({ ...columns, ...row, unverified_keys: rows[index]?.unverified_keys ?? 0 }));
 }
 
-/** Shows a step while it waits, and while it reads many rows. */
+/** Shows a step while it waits, and during a long reading. */
 async function compare({ out, signal }: Context, target: TargetNode, { wait, full }: ParityOptions): Promise<ParityAtVersion> {
   const cluster = await comparedCluster(target);
-  const manyRows = Promise.withResolvers<null>();
+  const long = Promise.withResolvers<null>();
+  if (out.isLive) setTimeout(long.resolve, LONG_MS, null).unref();
   let progress: ProgressText | undefined;
   const onRows = (read: number, total: number): void => {
-    if (total >= MANY_ROWS) manyRows.resolve(null);
+    if (total >= MANY_ROWS) long.resolve(null);
     progress?.detail(`${read} of ${count(total, 'row')} read`);
   };
   const read = full ? readAllRows : readDigestsFirst;
@@ -105,7 +108,7 @@ async function compare({ out, signal }: Context, target: TargetNode, { wait, ful
     return checked;
   };
   if (wait !== undefined) return out.step('waiting until all replicas are in sync', show, ({ settleMs }) => settleMs !== null);
-  const isLong = (await Promise.race([ended, manyRows.promise])) === null;
+  const isLong = (await Promise.race([ended, long.promise])) === null;
   return isLong ? out.step('reading the rows of the replicas', show) : checked;
 }
 

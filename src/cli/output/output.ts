@@ -95,6 +95,11 @@ export class Output {
     this.#stderr = stderr;
   }
 
+  /** True if a running step is animated on a terminal, where somebody waits for it. */
+  get isLive(): boolean {
+    return this.#progress.mode === 'live';
+  }
+
   /** Returns true if stdout is a terminal that shows the whole text above the next prompt. */
   fitsScreen(text: string): boolean {
     return this.isTty && heightOf(text, this.width) < this.#stdout.rows;

@@ -129,6 +129,8 @@ class ParityCheck {
   #initial: NodeStatus | null = null;
   /** Identifies the cluster, because the address of a remote follower may lead to another one. */
   #lineage: string | null = null;
+  /** An election of etcd keeps the epoch, and may choose the same node again. Only the time without a leader shows that. */
+  #wasLeaderless = false;
 
   constructor({ client, leader, followers, isRemote, onRows }: ComparedCluster, query: ParityQuery, startMs: Ms) {
     this.#cluster = { client, leader, followers, isRemote, onRows };
@@ -278,16 +280,14 @@ class ParityCheck {
     const { leader: last, followers, isRemote } = this.#cluster;
     const { gone, signal, waitsForAll } = this.#query;
     if (gone?.has(last.id) || (isRemote && this.#lineage === null)) return null;
-    // An election of etcd keeps the epoch, and may choose the same node again. Only the time without a leader shows that.
-    let wasLeaderless = false;
     const keepsWaiting = (): boolean => {
-      wasLeaderless = true;
+      this.#wasLeaderless = true;
       return !signal.aborted;
     };
     const withinMs = Math.max(LEADER_CHANGE_TIMEOUT_MS, waitsForAll ? this.#leftMs : 0);
     const { leader: found } = await waitForOpenLeader(() => this.#findLeader(), { withinMs, everyMs: SLOW_POLL_MS }, keepsWaiting);
     if (found?.phase !== 'open') return null;
-    if (!wasLeaderless && found.node === last.id && found.epoch === this.#initial?.epoch) return null;
+    if (!this.#wasLeaderless && found.node === last.id && found.epoch === this.#initial?.epoch) return null;
     const nodes = [last, ...followers].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
     const leader = nodes.find(({ id }) => id === found.node) ?? last;
     return { ...this.#cluster, leader, followers: nodes.filter((node) => node !== leader) };
@@ -298,7 +298,10 @@ class ParityCheck {
     const { id, url } = this.#cluster.leader;
     const status = await this.#statusClient.status(url);
     this.#lineage ??= status.lineage;
-    if (status.phase === 'looking' || status.phase === 'fencing') throw noLeader(id, `waits: ${status.waiting_for}`);
+    if (status.phase === 'looking' || status.phase === 'fencing') {
+      this.#wasLeaderless = true;
+      throw noLeader(id, `waits: ${status.waiting_for}`);
+    }
     if (status.role !== 'leader' || status.epoch !== (this.#initial ?? status).epoch) throw noLeader(id, 'no longer leads');
     return status;
   }

@@ -27,6 +27,8 @@ interface Content {
   readonly lineage?: string;
   /** The node, if it leads, reports this of its followers. */
   readonly replicas?: readonly object[];
+  /** The node reports these phases, one for each request, and then `open`. */
+  readonly phases?: string[];
   /** The node reports these links of its simulated network. */
   readonly links?: Readonly<Record<string, object>>;
 }
@@ -45,13 +47,13 @@ interface Node extends ScriptedPeer {
 }
 
 async function node(content: Content, refuse?: Refusal): Promise<Node> {
-  const { id, value = '1', version = '1.1', lineage = 'l', replicas = [], links = {} } = content;
+  const { id, value = '1', version = '1.1', lineage = 'l', replicas = [], links = {}, phases = [] } = content;
   const digest = createHash('sha256').update(`a\0${value}\0${version}`).digest('hex').slice(0, 32);
   const header = { node: id, lineage, epoch: 1, head: version, watermark: version, count: 1, digest };
   const peer = await scriptedPeer(({ target }, response) => {
     if (target === '/health') return answerJson(response, 200, { status: 'ok', role: 'follower', node_id: id, epoch: 1 });
     if (target === '/status')
-      return answerJson(response, 200, { ...FOLLOWS, node: id, role: 'leader', phase: 'open', head: version, replicas });
+      return answerJson(response, 200, { ...FOLLOWS, node: id, role: 'leader', phase: phases.shift() ?? 'open', head: version, replicas });
     if (target === '/admin/network') return answerJson(response, 200, { seed: 1, writes_since_seed: 0, nodes: links });
     if (refuse !== undefined) return refuse(response);
     const isHeader = target === '/dump?rows=0';
@@ -123,6 +125,11 @@ test('a node that answers, but does not give its data, is unknown and not unreac
   }
   const { rows } = await tryCheckParity({ client, leader: followers[0] as Node, followers: [leader] }, { withinMs: 0, signal });
   expect(rows).toMatchObject([{ node: 'n2', status: 'unknown' }]);
+});
+
+test('the comparison starts again after an election that the same node has won in the same epoch', async () => {
+  const { rows } = await compared(compareDigests, await node({ id: 'n1', phases: ['open', 'looking'] }), await node({ id: 'n2' }));
+  expect(rows).toEqual(['n2 match digest']);
 });
 
 test('a dump that opens after the comparison has failed is ended', async () => {
