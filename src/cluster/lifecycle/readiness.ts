@@ -280,7 +280,7 @@ async function timeoutError(options: ReadinessOptions, snapshot: Snapshot, catch
   const lack = link === undefined || waitingFor !== null ? null : catchUps.describe(link);
   if (lack === null) return notReadyError(options, first.id, `${expected}: ${waitingFor ?? first.why}`, null);
   if (options.extendsOnProgress)
-    return notReadyError(options, first.id, `${expected}: it ${lack}, and its catch-up has made no progress in that time`, null);
+    return notReadyError(options, first.id, `${expected}: it ${lack}, and the leader has reported no progress in that time`, null);
   // The node is healthy, so its log would explain nothing.
   const { log } = options.state.nodes.find(({ id }) => id === first.id) as NodeState;
   const message = `${expected}: it ${lack}\nthe catch-up continues: ${suggest('parity --wait 10m', option)} waits for it`;

@@ -73,7 +73,7 @@ test('a catch-up is shown, and only a timeout that was not typed waits for it', 
   expect(typed.message).toMatch(
     /n2 is not: it lacks \d+ of 1000 writes\nthe catch-up continues: `kvctl parity -n lab --wait 10m` waits for it$/,
   );
-  expect(stalled.message).toContain('n2 is not: it lacks 8 of 9 writes, and its catch-up has made no progress in that time; its log');
+  expect(stalled.message).toContain('n2 is not: it lacks 8 of 9 writes, and the leader has reported no progress in that time; its log');
 });
 
 const CUT = 'n2 is not: it runs, but is cut off from the leader; `kvctl heal -n lab` connects them';
