@@ -1,6 +1,9 @@
 /**
  * What the checks say of servers with one mistake. These servers replicate a write before they answer it, so that no verdict depends on the speed of the machine.
- * golden/checks has the verdicts. verdicts.integration.test.ts is about times.
+ * The snapshots have the verdicts. verdicts.integration.test.ts is about times.
+ *
+ * One server is graded at a time. Graders and servers share this process, so on a busy machine a read would otherwise wait behind the
+ * requests of other gradings for longer than its timeout of 5 s.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,7 +13,7 @@ import { type ProbeResult, probeServers } from '../../src/grader/harness/calibra
 import { type CheckFinding, pass } from '../../src/grader/harness/check.ts';
 import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
 import { measureTiming, type Timing } from '../../src/grader/harness/measure-timing.ts';
-import { mapConcurrently, SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
+import { SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
 import { Grader } from '../../src/grader/run-checks.ts';
 import type { Reading, Reply } from '../../src/labs/api/client.ts';
 import { FIRST_PACE } from '../../src/labs/polling-intervals.ts';
@@ -289,7 +292,7 @@ const SERVERS: readonly Case[] = [
   ['has a plot', 'analysis', '', right, { target: analysis(['plot.png']), isFixed: true }],
   ['has a table, and one quorum', 'analysis', '', right, { target: analysis([], { 'a.csv': [10, 20, 30] }), isFixed: true }],
 ];
-/** These run one after the other, with a clock that stands still. */
+/** These run with a clock that stands still. */
 const TIMED: readonly Case[] = [
   ['has a right table', 'analysis', 'write', slowAtQuorum(), { target: analysis([], { 'a.csv': [9, 9, 9], 'b.csv': [10, 20, 30.04] }) }],
   ['has a wrong table', 'analysis', 'write', slowAtQuorum(), { target: analysis([], { 'b.csv': [10, 10, 10] }), hasSteps: true }],
@@ -341,8 +344,15 @@ async function verdictsOn(servers: Case): Promise<string> {
     lines.push(textOf(id, finding));
   }
   if (options.hasSteps) lines.push(['  steps:', ...steps].join('\n    '));
-  return [`A leader that ${what}`, ...lines].join('\n');
+  return lines.join('\n');
 }
+
+test.for([...SERVERS, ...TIMED])('a leader that %s', { timeout: 180_000 }, async (servers) => {
+  if (TIMED.includes(servers)) stopClock();
+  const text = await verdictsOn(servers);
+  expectSoundText({ text });
+  expect(text).toMatchSnapshot();
+});
 
 test('a write that arrives late does not count as lost because the next quorum starts its follower without data', async () => {
   const late = new Map<string, Call>();
@@ -396,8 +406,7 @@ async function unmetOf(
   return [`Servers that ${what}`, ...lines].join('\n');
 }
 
-test('what the checks say of servers with one mistake, and what they need', { timeout: 300_000 }, async () => {
-  const texts = await mapConcurrently(SERVERS, 8, verdictsOn);
+test('a check that cannot run says what it needs', async () => {
   const lost = ({ followers }: SystemUnderTest) => [{ peer: followers[0]!, key: 'a', reading: {} as Reading }];
   const needs = await Promise.all([
     unmetOf('lack nothing', {}),
@@ -413,9 +422,7 @@ test('what the checks say of servers with one mistake, and what they need', { ti
     unmetOf('cannot delete', { mapping: USUAL }),
     unmetOf('cannot be stopped', {}),
   ]);
-  stopClock();
-  const timed = await mapConcurrently(TIMED, 1, verdictsOn);
-  const all = `${[...texts, ...timed, ...needs].join('\n\n')}\n`;
-  expectSoundText({ text: all });
-  await expect(all).toMatchFileSnapshot('golden/checks/verdicts.snap.txt');
+  const text = needs.join('\n\n');
+  expectSoundText({ text });
+  expect(text).toMatchSnapshot();
 });
