@@ -44,7 +44,19 @@ export function latencySentence(rows: readonly QuorumResult[], curve: LabCurve):
 /** Returns what the single writes showed, and then what another way of sending would change, or what may cause the latencies. */
 export function explainProgramLatency(curve: LabCurve): string[] {
   const { sending } = curve;
-  return [...queueing(curve), ...earlyAcks(curve), ...(sending === null ? possibleCauses(curve) : adviceOn(curve, sending))];
+  return [
+    ...queueing(curve),
+    ...earlyAcks(curve),
+    ...(sending === null ? possibleCauses(curve) : adviceOn(curve, sending)),
+    ...busyCaveat(curve),
+  ];
+}
+
+/** A busy machine can add any time to a load, and so imitate every strategy that is slower than a correct leader. */
+function busyCaveat({ sending, means }: LabCurve): string[] {
+  const isSlow = sending !== null && (sending.isQueued || !['quorum', 'one fewer', 'none'].includes(sending.way));
+  if (!isSlow || !means.some((row) => row.isBusy)) return [];
+  return [`${capitalised(BUSY)}, which can make a leader look slower than it is. To be sure, run it again on an idle machine.`];
 }
 
 function queueing(curve: LabCurve): string[] {
