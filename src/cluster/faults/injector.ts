@@ -14,6 +14,7 @@ import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
 import { type LeaderTracker, PROMOTION_TIMEOUT_MS } from '../admin/leader-tracker.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
+import { DEFAULT_WAIT_MS } from '../lifecycle/options.ts';
 import { restart } from '../lifecycle/restart.ts';
 import { type Action, describeAction } from '../model/action.ts';
 import { cutChangeOf, type Pair, pairsOf } from '../spec/runtime-settings.ts';
@@ -268,8 +269,11 @@ export class FaultInjector {
   async #promote(node: NodeAddress, { isForced, isAlone }: Extract<Action, { kind: 'promote' }>): Promise<string | null> {
     const { nodes, store, waitTimeoutMs } = this.#cluster;
     const previous = this.#cluster.leader.id;
+    const isReached = ({ id }: NodeAddress): boolean =>
+      !this.cannotFollow(id) && !this.#settings.isCut(node.id, id) && !this.#settings.isCut(id, node.id);
     // A promotion that needs a majority would use up a long timeout whenever the faults leave none.
-    const longerMs = traitsOf(store).successor === 'any' ? Math.min(waitTimeoutMs ?? 0, MAX_PROMOTION_MS) : 0;
+    const underFaultsMs = traitsOf(store).successor === 'any' ? (waitTimeoutMs ?? 0) : 0;
+    const longerMs = Math.min(nodes.every(isReached) ? (waitTimeoutMs ?? DEFAULT_WAIT_MS) : underFaultsMs, MAX_PROMOTION_MS);
     const request: PromoteRequest = {
       timeout_ms: Math.max(PROMOTION_TIMEOUT_MS, longerMs),
       ...(isForced && { force: true }),
