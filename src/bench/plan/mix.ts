@@ -15,8 +15,7 @@ interface MixSpec extends Pick<LoadOptions, 'keys' | 'valueBytes' | 'readShare'>
 }
 
 type PlannedRequest =
-  | { readonly op: 'put'; readonly key: string /** JSON text. */; readonly valueText: string }
-  | { readonly op: 'get'; readonly key: string };
+  { readonly op: 'put'; readonly key: string /** JSON text. */; readonly valueText: string } | { readonly op: 'get'; readonly key: string };
 
 export class RequestMix {
   readonly #spec: MixSpec;

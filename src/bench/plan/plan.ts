@@ -38,8 +38,7 @@ export interface ClusterView {
 
 /** A cluster of kvctl. A temporary one is started for the run and removed afterwards. A running one gets its settings back. */
 export type ClusterChoice =
-  | { readonly kind: 'temporary'; readonly spec: ClusterSpec }
-  | { readonly kind: 'running'; readonly view: ClusterView };
+  { readonly kind: 'temporary'; readonly spec: ClusterSpec } | { readonly kind: 'running'; readonly view: ClusterView };
 
 /** What the steps run on. Each kind has a directory in testbeds/. */
 export type TestbedChoice =
@@ -282,16 +281,7 @@ export interface ChaosStep extends StepBase {
 }
 
 export type Step =
-  | MeasureStep
-  | StaleStep
-  | ActStep
-  | UndoStep
-  | ParityStep
-  | DataStep
-  | WaitStep
-  | RebuildStep
-  | DurabilityStep
-  | ChaosStep;
+  MeasureStep | StaleStep | ActStep | UndoStep | ParityStep | DataStep | WaitStep | RebuildStep | DurabilityStep | ChaosStep;
 
 /** A condition that the results of a run have to meet. */
 export interface Expectation {

@@ -27,8 +27,7 @@ export interface Simulation extends Required<Omit<CoreClusterOptions, 'limits'>>
 
 /** What became of an action. With `ok: false` the error has a code of src/lib/errors.ts, and a sentence. */
 export type ActionOutcome =
-  | { readonly ok: true; readonly version: string | null }
-  | { readonly ok: false; readonly error: string; readonly message: string };
+  { readonly ok: true; readonly version: string | null } | { readonly ok: false; readonly error: string; readonly message: string };
 
 /** The one-way latency of a message, and the duration of a commit. Both are typical of processes on one machine. */
 const MESSAGE_MS: Ms = 0.25;

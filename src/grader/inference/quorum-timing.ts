@@ -29,8 +29,7 @@ import { type AnsweredWrite, isAnswered, kthAfter, kthBy, ranksAtResponse, type 
  * fixed: it always waits for `rank` followers.
  */
 export type Rule =
-  | { readonly kind: 'quorum'; readonly offset: number; readonly minFollowers: number }
-  | { readonly kind: 'fixed'; readonly rank: number };
+  { readonly kind: 'quorum'; readonly offset: number; readonly minFollowers: number } | { readonly kind: 'fixed'; readonly rank: number };
 
 export type TimingDiagnosis<W extends TimedWrite = TimedWrite> =
   /** `answerMs` is how long the answer took after the follower that makes the quorum full. */
