@@ -1,7 +1,7 @@
 /** The files of database clients that kvctl reads. Any content gives a result or an error for the user. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { optionsIn } from '../../src/databases/mariadb/existing/option-file.ts';
 import { passwordIn } from '../../src/databases/postgres/password-file.ts';

@@ -5,7 +5,7 @@
  * Every run sends the same requests. KVCTL_TEST_SEED draws others.
  */
 import { existsSync, readdirSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { API_ERRORS } from '../../src/lib/errors.ts';
 import { errorBody } from '../../src/store/api/api.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { formatEvent, type HistoryEvent } from '../../src/history/event.ts';
 import type { History } from '../../src/history/history.ts';

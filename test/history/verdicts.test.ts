@@ -1,6 +1,6 @@
 /** What the checks report for short histories. */
 import { readdirSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { judgeHistory } from '../../src/history/judge.ts';
 import type { Judgement, JudgeName } from '../../src/history/judgement.ts';

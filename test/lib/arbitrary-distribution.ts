@@ -1,5 +1,5 @@
 /** Generates distributions of every kind that parseDistribution accepts, with times in whole microseconds up to 10 s. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Distribution } from '../../src/lib/distribution.ts';
 
 const delay = fc.integer({ min: 0, max: 10_000_000 }).map((us) => us / 1000);

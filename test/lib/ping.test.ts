@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { delaysOf, recordedDelays } from '../../src/lib/delay-plan.ts';
 import { meanOf } from '../../src/lib/distribution.ts';

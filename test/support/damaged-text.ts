@@ -1,5 +1,5 @@
 /** Random input for parsers: valid samples with a part removed or inserted, and long repetitions that make a slow parser time out. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const PIECES = [...'{}[]()"\'\\:;,#=<>.-+%*&!|/ \t\n\r0a', '\u0000', '\ufeff', 'é', '1e999', 'null', '__proto__', '1.', '0 ', 'a:', ', '];
 /** A parser that needs quadratic time takes about a minute for so many characters. */

@@ -1,4 +1,4 @@
 /** Lets property tests try the same cases each time. `KVCTL_TEST_SEED=7 npm test` tries others; a failure prints the seed that it needs. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 fc.configureGlobal({ seed: Number(process.env['KVCTL_TEST_SEED'] ?? 1) });

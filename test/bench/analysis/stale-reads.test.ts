@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type StaleRead, stalePoints } from '../../../src/bench/analysis/stale-reads.ts';
 import { wilson } from '../../../src/bench/stats/confidence-intervals.ts';

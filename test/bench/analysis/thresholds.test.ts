@@ -1,6 +1,6 @@
 /** Thresholds are judged by the values of `subjects`. `judge` prints the value of the left side, and `zeroes` the values that count as 0. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import type { QuorumResult, StalePoint } from '../../../src/bench/analysis/result-schema.ts';

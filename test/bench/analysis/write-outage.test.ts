@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { longestGap } from '../../../src/bench/analysis/write-outage.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';

@@ -1,6 +1,6 @@
 /** The schedule of faults depends only on the seed, and never takes away more nodes than allowed. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { type ChaosSchedule, planSchedule, retargetFault, type ScheduleOptions } from '../../../src/bench/plan/chaos-schedule.ts';

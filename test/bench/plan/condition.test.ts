@@ -1,5 +1,5 @@
 /** The stages lead from any condition of a cluster to any other one. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Condition, FAULT_STAGES, LEADER_STAGES, REPAIR_STAGES } from '../../../src/bench/plan/condition.ts';
 import type { Action } from '../../../src/cluster/model/action.ts';

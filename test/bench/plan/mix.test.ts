@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RequestMix, valueTextOf } from '../../../src/bench/plan/mix.ts';
 import { Prng } from '../../../src/lib/prng.ts';

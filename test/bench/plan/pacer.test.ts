@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Pacer, type Ramp, rampAt, rampDuration, rampPeak, rampStartOf } from '../../../src/bench/plan/pacer.ts';
 

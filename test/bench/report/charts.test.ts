@@ -1,5 +1,5 @@
 /** What holds for all charts. testdata/charts.txt has what one of each kind draws. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Mark } from '../../../src/bench/analysis/result-schema.ts';
 import { roundUp, spreadLabels, sweptAxis } from '../../../src/bench/report/charts/axes.ts';

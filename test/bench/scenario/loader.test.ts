@@ -1,6 +1,6 @@
 /** Whole files that are odd. golden/plan-scenario/mistakes.txt has single lines. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
 import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cdfKth, expectedKth, quantileKth } from '../../../src/bench/stats/order-statistic.ts';
 import { type Distribution, meanOf, parseDistribution, quantileOf } from '../../../src/lib/distribution.ts';

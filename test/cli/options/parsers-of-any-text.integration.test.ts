@@ -1,5 +1,5 @@
 /** Every parser of an option's value ends with a value or a message, for damaged and for very long text. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseLimit } from '../../../src/bench/analysis/compare-runs.ts';
 import { parseQuorums } from '../../../src/bench/plan/command-plans.ts';

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { layOutTable, padTable } from '../../../src/cli/output/table.ts';
 import { painter, sanitize, visibleCell } from '../../../src/cli/output/terminal.ts';

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { execa } from 'execa';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EntryReader, type ReadOptions } from '../../../src/cli/write/read-entries.ts';
 import { toCsv } from '../../../src/lib/csv.ts';

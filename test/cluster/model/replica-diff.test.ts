@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type ComparedRow, judgeKey, versionOf } from '../../../src/cluster/model/key-verdict.ts';
 import { haveSameContent, judgedRow, parityTotals, RowPairing, sameRow, unreachableRow } from '../../../src/cluster/model/replica-diff.ts';

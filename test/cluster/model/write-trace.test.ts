@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { counterfactual } from '../../../src/bench/analysis/counterfactual.ts';
 import { replicationTimes, responseTime, type WriteTrace } from '../../../src/cluster/model/write-trace.ts';

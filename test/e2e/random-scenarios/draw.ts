@@ -1,5 +1,5 @@
 /** Draws a random scenario, and says which loads its file describes. It shares no code with kvctl. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export type TimedEntry = { readonly at: string } & Readonly<Record<string, unknown>>;
 

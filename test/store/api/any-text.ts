@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Characters of each length in UTF-8. fast-check's own unit `binary` takes most of a second to prepare. */
 export const character = fc

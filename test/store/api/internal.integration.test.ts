@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeFence, decodeInstall, decodeLook, decodeReplicate, decodeRows, encodeRequest } from '../../../src/store/api/internal.ts';
 import { decodeResponse, encodeResponse } from '../../../src/store/api/internal-responses.ts';

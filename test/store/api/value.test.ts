@@ -1,5 +1,5 @@
 /** Which keys and values a node accepts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkedKey, decodeKey, keyInUrl, keyPath } from '../../../src/store/api/key.ts';
 import { parseWriteBody } from '../../../src/store/api/value.ts';

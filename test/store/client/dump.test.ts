@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseDump } from '../../../src/store/client/dump.ts';
 import { character } from '../api/any-text.ts';

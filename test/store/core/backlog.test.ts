@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type KvRecord, sizeOf } from '../../../src/store/core/record.ts';
 import { Backlog, SendQueue } from '../../../src/store/core/send-queue.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Deadlines } from '../../../src/store/core/ack-tracker.ts';
 import type { PendingWrite } from '../../../src/store/core/pending-writes.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { majorityOf } from '../../../src/lib/majority.ts';
 import { AckSet, ClusterQuorum, MAX_FOLLOWERS, minLatencyMs } from '../../../src/store/core/quorum.ts';

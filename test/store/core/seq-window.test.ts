@@ -1,5 +1,5 @@
 /** Watermarks of records that arrive in any order. Whether a node holds everything up to its watermark is checked at each step of the simulator. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EMPTY_POSITION } from '../../../src/store/core/record.ts';
 import { Watermark } from '../../../src/store/core/watermark.ts';

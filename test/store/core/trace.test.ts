@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Trace, type TraceEnding, type TraceRow } from '../../../src/store/core/trace.ts';
 

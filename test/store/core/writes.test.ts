@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type PendingWrite, PendingWrites } from '../../../src/store/core/pending-writes.ts';
 import type { KvRecord } from '../../../src/store/core/record.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { KvctlError } from '../../../../src/lib/errors.ts';
 import { DIALECTS } from '../../../../src/store/api/labs/all.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { KvRecord } from '../../../../src/store/core/record.ts';
 import { MAX_VERSION } from '../../../../src/store/core/rollback.ts';

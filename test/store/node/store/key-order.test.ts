@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareKeys, successorOfPrefix } from '../../../../src/store/node/store/key-order.ts';
 import { ODD_KEYS } from './model.ts';
