@@ -156,7 +156,7 @@ const ACTIONS = {
     .describe('Makes a node the leader. Fails if an acknowledged write could be lost, unless it is forced.'),
   restart: nodes.describe('Restarts nodes with their data, and waits until they have caught up.'),
   partition: groups.describe('Cuts one group off from the other nodes, or several groups from each other. Clients still reach all nodes.'),
-  heal: groups.describe('Ends all partitions. With nodes or groups, as in `heal: n3`, it undoes only the `partition` with the same value.'),
+  heal: groups.describe('Ends all partitions. `heal: n3` undoes only an earlier `partition: n3`, and the same holds for groups.'),
   'slow-disk': z
     .strictObject({ nodes, by: addedDelaySchema('slow-disk') })
     .describe("Slows down each disk commit of these nodes by a fixed or random delay. Only for kvctl's nodes."),

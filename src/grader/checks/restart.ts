@@ -13,7 +13,7 @@ export const RESTART: Check = {
   id: 'restart',
   part: 'beyond',
   title: 'A restart keeps the data',
-  about: 'A program that stores its data on a disk has them after a restart, and new writes replace them.',
+  about: 'If a program stores its data on a disk, every key is still there after a restart, and can be written again.',
   needs: ['writes', 'reads', 'control'],
   run: async ({ subject }) => {
     const { api, leader, peers, followers, pace } = subject;
