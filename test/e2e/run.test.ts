@@ -143,3 +143,21 @@ test('Ctrl-C ends a run with 105 although a node is frozen, keeps what was measu
   expect(listNames(home.path)).toEqual([]);
   expect(countSamples()).toBeGreaterThanOrEqual(5);
 });
+
+test('a step that Ctrl-C ends while it waits for nodes is not called failed', async () => {
+  // The restart waits for a follower that cannot catch up.
+  const file = scenarioFile(
+    `${SMALL}steps:\n  - kill: n3\n  - load: { writes: 5 }\n  - network: { nodes: n3, delay: 60s }\n  - restart: n3\n`,
+  );
+  const child = home.start(['run', file, '--no-report']);
+  let said = '';
+  child.stderr?.on('data', (text: string) => {
+    said += text;
+  });
+  const ending = finished(child);
+  await until('the restart has begun', () => said.includes('restart n3'), 60_000);
+  child.kill('SIGINT');
+  const { exitCode, stdout } = await ending;
+  expect(exitCode).toBe(105);
+  expect(stdout).not.toContain('step failed');
+});

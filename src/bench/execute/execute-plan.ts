@@ -180,7 +180,8 @@ class Execution {
       this.#onEvent?.({ kind: 'finished', step, text: outcome.detail, result: this.result() });
     } catch (thrown) {
       const error = thrown instanceof KvctlError ? shownFor(this.#run.plan, thrown) : thrown;
-      recordEnd('failed', error instanceof Error ? error.message : String(error));
+      const message = error instanceof Error ? error.message : String(error);
+      recordEnd('failed', signal.aborted ? INTERRUPTED : message);
       throw error;
     }
   }
