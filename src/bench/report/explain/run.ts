@@ -4,6 +4,7 @@
  */
 import { count, list } from '../../../lib/text.ts';
 import type { BenchResult, RunResult, StaleReads } from '../../analysis/result-schema.ts';
+import { INTERRUPTED } from '../../analysis/run-verdict.ts';
 import { staleFinding } from '../charts/stale-reads.ts';
 import { ms, percent } from '../format.ts';
 import { type Facts, factsOf } from '../sweep-analysis.ts';
@@ -19,8 +20,9 @@ export function explainSteps(result: RunResult): readonly string[] {
   return [explainFailedSteps(result), explainSkippedSteps(result)].filter((sentence) => sentence !== null);
 }
 
+/** The verdict of the run reports an interruption. */
 function explainFailedSteps({ steps }: RunResult): string | null {
-  const failed = steps.filter((step) => step.status === 'failed');
+  const failed = steps.filter((step) => step.status === 'failed' && step.detail !== INTERRUPTED);
   if (failed.length === 0) return null;
   const said = failed.slice(0, MAX_LISTED).map((step) => `${step.step} (${step.detail || 'no details'})`);
   return `${failed.length === 1 ? 'A step' : `${failed.length} steps`} failed: ${list(said)}.`;
