@@ -10,9 +10,9 @@ import { damagedText } from '../support/damaged-text.ts';
 
 const LOGIN = ['db1', '5432', 'shop', 'bench'];
 
-test('any password comes back from a password file, with either kind of line ending', () => {
+test('any password comes back from a password file, with either kind of line ending', async () => {
   const passwords = fc.string({ unit: fc.constantFrom(...'a:\\#* é') });
-  fc.assert(
+  await fc.assert(
     fc.property(passwords, fc.constantFrom('\n', '\r\n'), (password, end) => {
       const lines = ['#*:*:*:*:comment', 'db2:*:*:*:other', `db1:*:shop:bench:${password.replaceAll(/[:\\]/g, '\\$&')}`, '*:*:*:*:later'];
       expect(passwordIn(lines.join(end), LOGIN)).toBe(password);
@@ -20,20 +20,20 @@ test('any password comes back from a password file, with either kind of line end
   );
 });
 
-test('a damaged or long password file gives a password from one line', () => {
-  fc.assert(
+test('a damaged or long password file gives a password from one line', async () => {
+  await fc.assert(
     fc.property(damagedText(['# db\ndb1:5432:shop:bench:s\\:cret\n*:*:*:*:other\n']), (text) => {
       expect(passwordIn(text, LOGIN)).not.toContain('\n');
     }),
   );
 });
 
-test('a damaged or long option file gives options or an error for the user', () => {
+test('a damaged or long option file gives options or an error for the user', async () => {
   using home = new Home();
   const [file, included] = [join(home.path, 'my.cnf'), join(home.path, 'more.cnf')];
   writeFileSync(included, '[client]\nport = 3307\n');
   const sample = `[client]\nuser = bench # me\npassword = "s\\"cret"\nskip-ssl\n!include ${included}\n[mysqld]\nport=1\n`;
-  fc.assert(
+  await fc.assert(
     fc.property(damagedText([sample]), (text) => {
       writeFileSync(file, text);
       let names: readonly string[];

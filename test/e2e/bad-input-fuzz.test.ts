@@ -230,7 +230,7 @@ test(`${REQUESTS} random requests are answered one by one, and leave nothing beh
   const filesBefore = openFiles(pid);
   const rss: number[] = [];
   for (let round = 0; round < ROUNDS; round += 1) {
-    const property = fc.asyncProperty(fc.array(fuzzRequest, { minLength: SIDE_BY_SIDE, maxLength: SIDE_BY_SIDE }), async (requests) => {
+    const property = fc.property(fc.array(fuzzRequest, { minLength: SIDE_BY_SIDE, maxLength: SIDE_BY_SIDE }), async (requests) => {
       await Promise.all(requests.map((request, index) => (lanes[index] as Lane).send(request)));
     });
     // Shrinking is off, because it would send thousands of requests more, and the first failure says enough.

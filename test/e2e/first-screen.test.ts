@@ -103,17 +103,19 @@ function keepProcessorBusy(): void {
 }
 
 const seeds = fc.integer({ min: 1, max: 1e6 });
-const sweeps = fc.sample(
-  fc.record({
-    seed: seeds,
-    followers: fc.integer({ min: 3, max: 5 }),
-    delay: fc.constantFrom('0-200', '20-120', 'exponential:40', 'lognormal:30,0.8', '0-60,n3=150', '40'),
-    keys: fc.integer({ min: 3, max: 20 }),
-    concurrency: fc.integer({ min: 5, max: 20 }),
-  }),
-  { numRuns: 2, unbiased: true },
+const sweeps = await fc.sample(
+  fc.noBias(
+    fc.record({
+      seed: seeds,
+      followers: fc.integer({ min: 3, max: 5 }),
+      delay: fc.constantFrom('0-200', '20-120', 'exponential:40', 'lognormal:30,0.8', '0-60,n3=150', '40'),
+      keys: fc.integer({ min: 3, max: 20 }),
+      concurrency: fc.integer({ min: 5, max: 20 }),
+    }),
+  ),
+  { numRuns: 2 },
 );
-const [seed] = fc.sample(seeds, { numRuns: 1, unbiased: true });
+const [seed] = await fc.sample(fc.noBias(seeds), { numRuns: 1 });
 
 test.each(sweeps.map((sweep, index) => ({ ...sweep, busy: index })))(
   'every cell agrees with the raw data: seed $seed, $followers followers, delay $delay, $busy busy processes',

@@ -301,12 +301,12 @@ describe("Jepsen's histories", () => {
 describe('any input', () => {
   const events = [WRITE, READ, WRITTEN, SEEN, CAS];
 
-  test('gives the same operations in every layout of JSON and EDN', () => {
+  test('gives the same operations in every layout of JSON and EDN', async () => {
     const meaning = (text: string) => {
       const { operations, values } = parse(...text.split('\n'));
       return operations.map(({ f, key, value, call, end }) => [f, key, values.textOf(value), call, end]);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), fc.string(), (key, value) => {
         const own = events.map((event) => (event.f === 'cas' ? { ...event, key } : { ...event, key, value }));
         const expected = meaning(own.map((event) => JSON.stringify(event)).join('\n'));
@@ -325,10 +325,10 @@ describe('any input', () => {
     );
   });
 
-  test('with an unknown field is refused or has that field named', () => {
+  test('with an unknown field is refused or has that field named', async () => {
     const used = ['index', 'time', 'process', 'type', 'f', 'key', 'value', 'version', 'node', 'error'];
     const names = fc.oneof(fc.constant('__proto__'), fc.string({ maxLength: 8 })).filter((name) => !used.includes(name));
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.jsonValue(), fc.nat(events.length - 1), (name, value, at) => {
         const result = read(...events.map((event, i) => (i === at ? { ...event, [name]: value } : event)));
         if (result.ok) expect(result.value.ignoredFields).toEqual([name]);
@@ -337,9 +337,9 @@ describe('any input', () => {
     );
   });
 
-  test('that is damaged or long ends with a history or with a message that names the place', () => {
+  test('that is damaged or long ends with a history or with a message that names the place', async () => {
     const samples = [events.map((event) => JSON.stringify(event)).join('\n'), JSON.stringify(events), events.map(ednOf).join('\n')];
-    fc.assert(
+    await fc.assert(
       fc.property(damagedText(samples), (text) => {
         const result = parseHistory(text.split('\n'));
         if (!result.ok) expect(result.message).toMatch(/^(?:line \d+: |event \d+: |expected events in JSON).{1,300}$/s);

@@ -261,10 +261,10 @@ describe('the earliest violation', () => {
     ]);
   });
 
-  test('of a random history contains the response at which a search of every prefix first fails', () => {
+  test('of a random history contains the response at which a search of every prefix first fails', async () => {
     const shape = { operations: 30, clients: 3, reads: 0.5, cas: 0.2, unknown: 0.1, wrong: 0.15, values: 5 };
     let violated = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const operations = randomHistory(shape, new Prng(seed));
         const responses = operations.filter(isRequired).sort((a, b) => a.end - b.end);

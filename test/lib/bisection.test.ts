@@ -2,8 +2,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { smallestWhere } from '../../src/lib/bisection.ts';
 
-test('the threshold of a step is found to the last bit', () => {
-  fc.assert(
+test('the threshold of a step is found to the last bit', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: -1e300, max: 1e300, noNaN: true }), (threshold) => {
       expect(smallestWhere((x) => x >= threshold, -1e300, 1e300)).toBe(threshold + 0);
     }),

@@ -49,12 +49,12 @@ test('a plan without a delay for some follower is refused with a text that has o
   });
 });
 
-test('a formatted plan parses to itself', () => {
+test('a formatted plan parses to itself', async () => {
   const plans = fc.record({
     all: fc.option(distributions),
     perNode: fc.array(fc.tuple(fc.stringMatching(/^n[1-9]\d?$/), distributions)).map((pairs) => new Map(pairs)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(plans, (plan) => {
       fc.pre(plan.all !== null || plan.perNode.size > 0);
       expect(parseDelays(formatDelays(plan))).toEqual({ ok: true, value: plan });

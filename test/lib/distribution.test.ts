@@ -49,16 +49,16 @@ test.each([...WRONG_RANGES, ...WRONG_KINDS, ...OUT_OF_RANGE])('"%s" is refused w
   if (!parsed.ok) expect(parsed.message).toMatch(/^expected .*, got /);
 });
 
-test('a formatted distribution parses to itself', () => {
-  fc.assert(
+test('a formatted distribution parses to itself', async () => {
+  await fc.assert(
     fc.property(distributions, (distribution) => {
       expect(parseDistribution(formatDistribution(distribution))).toEqual({ ok: true, value: distribution });
     }),
   );
 });
 
-test('the cdf undoes the quantile, wherever the cdf is continuous', () => {
-  fc.assert(
+test('the cdf undoes the quantile, wherever the cdf is continuous', async () => {
+  await fc.assert(
     fc.property(distributions, fc.double({ min: 0.001, max: 0.999, noNaN: true }), (distribution, p) => {
       const x = quantileOf(distribution, p);
       const isDegenerate = distribution.kind === 'constant' || (distribution.kind === 'uniform' && distribution.min === distribution.max);
@@ -69,8 +69,8 @@ test('the cdf undoes the quantile, wherever the cdf is continuous', () => {
   );
 });
 
-test('cdf and survival add up to one, and the cdf never falls', () => {
-  fc.assert(
+test('cdf and survival add up to one, and the cdf never falls', async () => {
+  await fc.assert(
     fc.property(distributions, fc.double({ min: 0, max: 1e5, noNaN: true }), fc.double({ min: 0, max: 1e5, noNaN: true }), (d, x, y) => {
       expect(cdfOf(d, x) + survivalOf(d, x)).toBeCloseTo(1, 12);
       expect(cdfOf(d, Math.min(x, y))).toBeLessThanOrEqual(cdfOf(d, Math.max(x, y)) + 1e-15);
@@ -78,8 +78,8 @@ test('cdf and survival add up to one, and the cdf never falls', () => {
   );
 });
 
-test('no delay is negative or infinite, at the very ends of a draw either', () => {
-  fc.assert(
+test('no delay is negative or infinite, at the very ends of a draw either', async () => {
+  await fc.assert(
     fc.property(distributions, fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (distribution, u) => {
       for (const draw of [u, 0, Number.MIN_VALUE, 1 - 2 ** -53]) {
         const delay = quantileOf(distribution, draw);

@@ -4,8 +4,8 @@ import { Heap } from '../../src/lib/heap.ts';
 
 const operations = fc.array(fc.oneof(fc.integer({ min: -20, max: 20 }), fc.constant('pop' as const)), { maxLength: 200 });
 
-test('a heap behaves like an array that is sorted before every look', () => {
-  fc.assert(
+test('a heap behaves like an array that is sorted before every look', async () => {
+  await fc.assert(
     fc.property(operations, (script) => {
       const heap = new Heap<number>((a, b) => a < b);
       const sorted: number[] = [];

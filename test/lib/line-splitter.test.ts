@@ -4,9 +4,9 @@ import { LineSplitter } from '../../src/lib/line-splitter.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 
-test('lines are the same however the bytes are cut, and end at a line feed only', () => {
+test('lines are the same however the bytes are cut, and end at a line feed only', async () => {
   const part = fc.oneof(fc.string({ unit: 'grapheme' }), fc.constantFrom('\n', '\r', '\u2028', '\u2029', '\u{1F600}', '\n\n'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part), fc.integer({ min: 1, max: 7 }), (parts, size) => {
       const text = parts.join('').toWellFormed().replaceAll('\uFEFF', '');
       const bytes = bytesOf(text);

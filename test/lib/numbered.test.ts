@@ -6,8 +6,8 @@ import { Numbered } from '../../src/lib/numbered.ts';
 const what = fc.constantFrom('next', 'next', 'next', 'later', 'earlier', 'take', 'take', 'take');
 const steps = fc.array(fc.record({ what, by: fc.nat(70) }), { maxLength: 400 });
 
-test('it holds what a Map holds, in the order of the numbers', () => {
-  fc.assert(
+test('it holds what a Map holds, in the order of the numbers', async () => {
+  await fc.assert(
     fc.property(steps, (todo) => {
       const [numbered, map] = [new Numbered<string>(), new Map<number, string>()];
       let newest = 0;

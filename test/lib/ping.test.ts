@@ -214,9 +214,9 @@ test('a heading between dashes is not a host', () => {
   }
 });
 
-test('a line that is not understood is never dropped without a warning', () => {
+test('a line that is not understood is never dropped without a warning', async () => {
   const lines = english(...NEAR).split('\n');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.stringMatching(/^[a-z$][a-z0-9 ]{0,30}[a-z]$/), fc.nat(lines.length), (line, at) => {
       const warnings = [`ignored 1 line, beginning with line ${at + 1}: "${line}"`];
       expect(readPing(lines.toSpliced(at, 0, line).join('\n'))).toMatchObject({ value: { warnings } });
@@ -224,9 +224,9 @@ test('a line that is not understood is never dropped without a warning', () => {
   );
 });
 
-test('damaged or long output ends with finite delays or with a short message', () => {
+test('damaged or long output ends with finite delays or with a short message', async () => {
   const samples = Object.values(PRINTERS).map((print) => print(...NEAR) + print(...FAR));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(damagedText(samples), damagedText(samples, 900)), (text) => {
       const read = delaysOfPing(text);
       if (read.ok) expect(read.value).toMatch(/^(?:n\d+=(?:lognormal:[\d.e+-]+,)?[\d.e+-]+,?)+$/);

@@ -31,8 +31,8 @@ function* slowSfc32(seed: number): Generator<number, never> {
   }
 }
 
-test('draws are those of sfc32, computed with big integers', () => {
-  fc.assert(
+test('draws are those of sfc32, computed with big integers', async () => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const slow = slowSfc32(seed);
       expect(draw(new Prng(seed), 20)).toEqual(Array.from({ length: 20 }, () => slow.next().value));
@@ -47,8 +47,8 @@ test('golden values: a seed written down today gives the same run forever', () =
   expect(draw(new Prng(Number.MAX_SAFE_INTEGER).fork('n2').fork('delay'), 2)).toEqual([0.6156574990722188, 0.9671084560166584]);
 });
 
-test('a substream does not depend on what was drawn before, nor on other substreams', () => {
-  fc.assert(
+test('a substream does not depend on what was drawn before, nor on other substreams', async () => {
+  await fc.assert(
     fc.property(seeds, fc.string(), fc.string(), fc.nat(50), (seed, name, other, drawn) => {
       const untouched = draw(new Prng(seed).fork(name), 5);
       const used = new Prng(seed);

@@ -11,9 +11,9 @@ function countedPercentile(values: readonly number[], tenths: number): number | 
     .find((candidate) => values.filter((value) => value <= candidate).length * 1000 >= tenths * values.length);
 }
 
-test('a percentile is what counting one by one gives', () => {
+test('a percentile is what counting one by one gives', async () => {
   const values = fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.integer({ min: 1, max: 1000 }), (array, tenths) => {
       const sorted = Float64Array.from(array).sort();
       expect(percentile(sorted, tenths / 10)).toBe(countedPercentile(array, tenths));

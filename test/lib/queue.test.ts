@@ -5,8 +5,8 @@ import { Queue } from '../../src/lib/queue.ts';
 /** Entries come and go in bursts, so that the room before the front is freed. */
 const bursts = fc.array(fc.record({ action: fc.constantFrom('push', 'shift'), times: fc.nat(1500) }), { maxLength: 12, size: 'max' });
 
-test('a queue behaves like an array', () => {
-  fc.assert(
+test('a queue behaves like an array', async () => {
+  await fc.assert(
     fc.property(bursts, (script) => {
       const queue = new Queue<number>();
       const array: number[] = [];

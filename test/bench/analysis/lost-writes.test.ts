@@ -27,12 +27,12 @@ const countLost = (acks: readonly Write[], rows: readonly Write[]) => {
   return lost.count();
 };
 
-test('after any number of leaders, each of which missed the last writes of the one before, exactly those are lost', () => {
+test('after any number of leaders, each of which missed the last writes of the one before, exactly those are lost', async () => {
   const terms = fc.array(fc.record({ keys: fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 8 }), missed: fc.nat(4) }), {
     minLength: 1,
     maxLength: 4,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(terms, (made) => {
       const all: Write[] = [];
       let kept: Write[] = [];

@@ -66,9 +66,9 @@ describe('the model of a read', () => {
     expect(stalePoints('s', [read()], [write('1.1', 1, [1, 2])], true)[0]?.model).toBeNull();
   });
 
-  test('right after the answer is (N - k)/N of the followers, whatever the delays', () => {
+  test('right after the answer is (N - k)/N of the followers, whatever the delays', async () => {
     const distinct = fc.uniqueArray(fc.integer({ min: 0, max: 100_000 }), { minLength: 1, maxLength: 7 });
-    fc.assert(
+    await fc.assert(
       fc.property(distinct, fc.nat(), (delays, chance) => {
         const need = chance % (delays.length + 1);
         const reads = delays.map((_, i) => read({ follower: `n${i + 2}` }));

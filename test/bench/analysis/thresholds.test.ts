@@ -89,10 +89,10 @@ goldenTests(import.meta, () => {
   return { commands: { values, judge: judgeCommand, zeroes: zeroesCommand } };
 });
 
-test('nothing throws, whatever the text', () => {
+test('nothing throws, whatever the text', async () => {
   const pieces = fc.constantFrom(...['mean', 'p', 'abs', 'parity', 'match', ...'()<+-*/. =', '==', '!=', '1', '95', '\u0000', 'é']);
   const [vocabulary, find] = subjects()['row'] as [Vocabulary, Lookup];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pieces, { maxLength: 12 }), (words) => {
       const parsed = parseThreshold(words.join(''), vocabulary);
       if (parsed.ok) expect(judge(parsed.value, find).isMet).toBeTypeOf('boolean');

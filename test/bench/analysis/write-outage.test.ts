@@ -23,12 +23,12 @@ function byDefinition(writes: readonly Sample[]): number | null {
   return longest;
 }
 
-test('the gap is the longest time without a success in which a write was wanted, whatever the load was', () => {
+test('the gap is the longest time without a success in which a write was wanted, whatever the load was', async () => {
   const writes = fc.array(
     fc.record({ due: fc.nat(30), took: fc.integer({ min: 1, max: 12 }), ok: fc.boolean() }).map((w) => write(w.due, w.due + w.took, w.ok)),
     { maxLength: 12 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(writes, (made) => {
       const gap = longestGap(made);
       expect(gap?.ms ?? null).toBe(byDefinition(made));

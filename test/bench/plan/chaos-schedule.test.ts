@@ -63,8 +63,8 @@ const wishes = fc.record({
   returnMs: fc.integer({ min: 1, max: 3_000 }),
 });
 
-test('at most a minority of the nodes is away at any time, a node has one fault at a time, and all end within the run', () => {
-  fc.assert(
+test('at most a minority of the nodes is away at any time, a node has one fault at a time, and all end within the run', async () => {
+  await fc.assert(
     fc.property(wishes, (wish) => {
       const { episodes, maxAway } = schedule(wish);
       expect(maxAway).toBeLessThan(wish.nodes.length / 2);
@@ -82,8 +82,8 @@ test('at most a minority of the nodes is away at any time, a node has one fault 
   );
 });
 
-test('a node that is promoted is there and does not lead yet', () => {
-  fc.assert(
+test('a node that is promoted is there and does not lead yet', async () => {
+  await fc.assert(
     fc.property(wishes, (wish) => {
       let leader = wish.nodes[0];
       const { episodes } = schedule({ ...wish, kinds: ['promote', 'kill'] });

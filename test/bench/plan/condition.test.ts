@@ -46,7 +46,7 @@ const actions = fc.array(
   { maxLength: 6 },
 );
 
-test('the stages undo any actions, whatever faults the row began with', () => {
+test('the stages undo any actions, whatever faults the row began with', async () => {
   const undoes = fc.property(actions, actions, (earlier, during) => {
     const wanted = earlier.reduce(after, FRESH);
     // A row cannot begin without a leader.
@@ -55,5 +55,5 @@ test('the stages undo any actions, whatever faults the row began with', () => {
     for (const stage of [...REPAIR_STAGES, ...LEADER_STAGES, ...FAULT_STAGES]) now = stage(now, wanted).reduce(after, now);
     expect(plain(now)).toEqual(plain(wanted));
   });
-  fc.assert(undoes, { numRuns: 1_000 });
+  await fc.assert(undoes, { numRuns: 1_000 });
 });

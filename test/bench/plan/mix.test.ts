@@ -5,8 +5,8 @@ import { Prng } from '../../../src/lib/prng.ts';
 
 const spec = { label: 'q3', keys: 10, valueBytes: 16, readShare: 0.25 };
 
-test('request i is the same in whatever order requests are made', () => {
-  fc.assert(
+test('request i is the same in whatever order requests are made', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.uniqueArray(fc.nat(500), { minLength: 2 }), (seed, indexes) => {
       const forwards = new RequestMix(spec, new Prng(seed));
       const backwards = new RequestMix(spec, new Prng(seed));
@@ -30,8 +30,8 @@ test('reads make up their share, within chance', () => {
   }
 });
 
-test('a value is a JSON string of the asked size', () => {
-  fc.assert(
+test('a value is a JSON string of the asked size', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(200), (index, bytes) => {
       const text = valueTextOf('q3', index, bytes);
       expect(text).toHaveLength(bytes + 2);

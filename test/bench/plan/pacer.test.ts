@@ -21,9 +21,9 @@ test.each<[string, Partial<ConstructorParameters<typeof Pacer>[0]>, readonly num
   expect(asks.map((now) => pacer.next(now))).toMatchObject(paces);
 });
 
-test('an open loop sends the same requests at the same intended times, however it is asked', () => {
+test('an open loop sends the same requests at the same intended times, however it is asked', async () => {
   const asks = fc.array(fc.double({ min: 0, max: 40, noNaN: true }), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(asks, fc.integer({ min: 1, max: 500 }), (pauses, rate) => {
       const pacer = new Pacer({ rate, writes: 100, durationMs: null, isWrite: () => true });
       let now = 0;
@@ -88,8 +88,8 @@ describe('an open loop at a ramp', () => {
     }, 0);
   }
 
-  test('starts request i at the time at which the area below the ramp is i', () => {
-    fc.assert(
+  test('starts request i at the time at which the area below the ramp is i', async () => {
+    await fc.assert(
       fc.property(ramps, fc.nat({ max: 200 }), (ramp, index) => {
         const start = rampStartOf(ramp, index);
         if (start === null) expect(areaUntil(ramp, rampDuration(ramp))).toBeLessThanOrEqual(index + 1e-6);

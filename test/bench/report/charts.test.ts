@@ -48,8 +48,8 @@ test('the distribution holds every write, in its bins or beyond them, and the ou
 describe('labels', () => {
   const positions = fc.array(fc.double({ min: 0, max: 100, noNaN: true }), { minLength: 1, maxLength: 12 });
 
-  test('keep their order and their distance, and stay within the axis', () => {
-    fc.assert(
+  test('keep their order and their distance, and stay within the axis', async () => {
+    await fc.assert(
       fc.property(positions, (values) => {
         const gap = 5;
         const placed = spreadLabels(values, gap, 100);
@@ -68,8 +68,8 @@ describe('labels', () => {
   });
 });
 
-test('an axis ends at a round number that is not below the largest value', () => {
-  fc.assert(
+test('an axis ends at a round number that is not below the largest value', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 1e-6, max: 1e9, noNaN: true }), (value) => {
       expect(roundUp(value)).toBeGreaterThanOrEqual(value * (1 - 1e-9));
       expect(roundUp(value)).toBeLessThanOrEqual(value * 1.5);
@@ -122,8 +122,8 @@ describe('lanes', () => {
       all.map(({ from, lasts, labelWidth }) => ({ from, to: from + lasts, labelWidth })).sort((a, b) => a.from - b.from),
     );
 
-  test('keep bars and labels of one lane apart, and labels within the plot', () => {
-    fc.assert(
+  test('keep bars and labels of one lane apart, and labels within the plot', async () => {
+    await fc.assert(
       fc.property(spans, (all) => {
         const placed = lanesOf(all, 800, 8);
         const extents = all.map((each, i) => ({
@@ -156,8 +156,8 @@ describe('thinning', () => {
     maxLength: 400,
   });
 
-  test('drops only what lies near to what is drawn, and is the same every time', () => {
-    fc.assert(
+  test('drops only what lies near to what is drawn, and is the same every time', async () => {
+    await fc.assert(
       fc.property(points, (all) => {
         const kept = thinOut(all, (point) => point, 50);
         expect(thinOut(all, (point) => point, 50)).toEqual(kept);

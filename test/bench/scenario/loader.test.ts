@@ -61,13 +61,13 @@ test.each([
   expect(planOf(template.replace(/ _/, ` ${form}`))).toEqual(planOf(template.replace(/ _/, ` ${usual}`)));
 });
 
-test('an unknown field is named, wherever it is', () => {
+test('an unknown field is named, wherever it is', async () => {
   const file = () => ({
     name: 't',
     cluster: { network: { delay: 5 }, settings: {} },
     steps: [{ load: {}, during: [{ at: '1s', kill: 'n2' }] }, { sweep: { quorum: 1 }, load: {} }, { put: { key: 'a', value: 1 } }] as const,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.constant('__proto__'), fc.stringMatching(/^z\w{0,8}$/)), fc.nat(8), (name, at) => {
       const data = file();
       const { cluster, steps } = data;
@@ -88,11 +88,11 @@ test('an unknown field is named, wherever it is', () => {
   );
 });
 
-test('a damaged file ends with a plan or with a message', () => {
+test('a damaged file ends with a plan or with a message', async () => {
   const samples = ['quick', 'failover', 'stale-reads'].map((name) =>
     readFileSync(new URL(`../../../scenarios/${name}.yaml`, import.meta.url), 'utf8'),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(damagedText(samples, 5_000), (text) => {
       const loaded = loadScenario(text);
       const plan = loaded.ok ? planScenario(loaded.value, { clusterName: 'run-1', target: null, seed: 1 }) : loaded;

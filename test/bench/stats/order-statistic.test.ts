@@ -31,8 +31,8 @@ function simulate(fleet: readonly Distribution[], k: number, trials: number, see
   }).sort();
 }
 
-test('the means of all ranks add up to the means of all delays', () => {
-  fc.assert(
+test('the means of all ranks add up to the means of all delays', async () => {
+  await fc.assert(
     fc.property(fleets, (fleet) => {
       const ranks = fleet.reduce((sum, _, i) => sum + expectedKth(fleet, i + 1), 0);
       const total = fleet.reduce((sum, distribution) => sum + meanOf(distribution), 0);
@@ -88,8 +88,8 @@ test.each([
   }
 });
 
-test('a quantile is the smallest delay that reaches its probability', () => {
-  fc.assert(
+test('a quantile is the smallest delay that reaches its probability', async () => {
+  await fc.assert(
     fc.property(fleets, fc.nat(), fc.double({ min: 0.001, max: 0.999, noNaN: true }), (fleet, pick, p) => {
       const k = 1 + (pick % fleet.length);
       const x = quantileKth(fleet, k, p);
@@ -100,8 +100,8 @@ test('a quantile is the smallest delay that reaches its probability', () => {
   );
 });
 
-test('a higher quorum is never predicted to be faster, and quorum 0 waits for no follower', () => {
-  fc.assert(
+test('a higher quorum is never predicted to be faster, and quorum 0 waits for no follower', async () => {
+  await fc.assert(
     fc.property(fleets, (fleet) => {
       expect([expectedKth(fleet, 0), quantileKth(fleet, 0, 0.5), cdfKth(fleet, 0, 0)]).toEqual([0, 0, 1]);
       for (let k = 1; k <= fleet.length; k++) {

@@ -33,9 +33,9 @@ test.each<[string, (text: string) => Result<unknown>, readonly string[]]>([
   ['compare --fail-on', parseLimit, ['p(95){quorum=3}>10%']],
   ['nodes', (text) => selectNodes(text, ['n1', 'n2'], 'n1'), ['n2,leader']],
   ['an action of the playground', parseAction, ['kill n2', 'quorum 2']],
-])('%s', (_, parse, samples) => {
+])('%s', async (_, parse, samples) => {
   expect(samples.filter((sample) => !parse(sample).ok)).toEqual([]);
-  fc.assert(
+  await fc.assert(
     fc.property(damagedText(samples, LONGEST_ARGUMENT), (text) => {
       const parsed = parse(text);
       if (parsed.ok)

@@ -7,11 +7,11 @@ import { painter, sanitize, visibleCell } from '../../../src/cli/output/terminal
 const plain = painter(false);
 const paint = painter(true);
 
-test('no text is cut, in any script, and colours do not change the layout', () => {
+test('no text is cut, in any script, and colours do not change the layout', async () => {
   const text = fc.string({
     unit: fc.oneof(fc.string({ unit: 'grapheme', maxLength: 1 }), fc.constantFrom('ส', 'ั', '日', '👩‍👧', '\u001b[31m')),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), (texts) => {
       const linesWith = (style: (text: string) => string) =>
         layOutTable(
@@ -43,7 +43,7 @@ test('a later page keeps the widths of the earlier one', () => {
   expect(padTable(['key', 'n'], [['a', 2]], plain, widths).lines).toEqual(['key     n', 'a       2']);
 });
 
-test('padding gives the lines that the library gives', () => {
+test('padding gives the lines that the library gives', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a 1é日😀\n'), maxLength: 6 });
   const cell = fc.oneof(
     text,
@@ -51,7 +51,7 @@ test('padding gives the lines that the library gives', () => {
     fc.constant(null),
     text.map((each) => paint('red', each)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(cell, cell, cell), { maxLength: 4 }), (rows) => {
       const columns = ['key', '>n', 'end'];
       expect(padTable(columns, rows, paint).lines).toEqual(layOutTable(columns, rows, paint));

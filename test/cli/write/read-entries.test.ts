@@ -111,7 +111,7 @@ test.each<[string, string | Buffer]>([
 test('any strings come back from every format', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a1,;"\\\n\r\t {[é'), maxLength: 8 });
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.record({ key: text.map((key) => `k${key}`), value: text })), async (entries) => {
+    fc.property(fc.array(fc.record({ key: text.map((key) => `k${key}`), value: text })), async (entries) => {
       const expected = { entries: entries.map(({ key, value }) => [key, value]), remarks: [] };
       expect(await read(JSON.stringify(entries, null, 1))).toEqual(expected);
       expect(await read(toCsv(entries), { string: true })).toEqual(expected);
@@ -121,7 +121,7 @@ test('any strings come back from every format', async () => {
 
 test('an unknown field is always named', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.oneof(fc.constant('__proto__'), fc.stringMatching(/^z\w{0,8}$/)), fc.boolean(), async (name, isCsv) => {
+    fc.property(fc.oneof(fc.constant('__proto__'), fc.stringMatching(/^z\w{0,8}$/)), fc.boolean(), async (name, isCsv) => {
       const { remarks } = await read(isCsv ? `key,${name},value\na,1,x` : `{"key":"a","${name}":1,"value":"x"}`);
       expect(remarks).toEqual([`ignored field: "${name}"`]);
     }),
@@ -130,7 +130,7 @@ test('an unknown field is always named', async () => {
 
 test('a damaged or long file ends with entries or with a short message', async () => {
   await fc.assert(
-    fc.asyncProperty(damagedText([LINES, JSON.stringify(TWO, null, 1), DUMP_HEADER + LINES, toCsv(TWO)], 20_000), async (text) => {
+    fc.property(damagedText([LINES, JSON.stringify(TWO, null, 1), DUMP_HEADER + LINES, toCsv(TWO)], 20_000), async (text) => {
       await read(text).catch((error: KvctlError) => {
         expect(error).toMatchObject({ code: 'usage', message: expect.stringMatching(/^.{10,1200}$/s) });
       });
@@ -188,7 +188,7 @@ test('an import of shuffled CSV lines yields every entry, or fails', async () =>
     return fc.tuple(fc.constant(entries), fc.shuffledSubarray(lines, { minLength: lines.length }), fc.constantFrom('', '\n', 'Stock\n\n'));
   });
   await fc.assert(
-    fc.asyncProperty(files, async ([entries, lines, title]) => {
+    fc.property(files, async ([entries, lines, title]) => {
       const reading = read(title + lines.join(''), { string: true });
       if (lines[0] !== 'key,value\n') await expect(reading).rejects.toThrow('could be an entry');
       else expect((await reading).entries.toSorted()).toEqual(entries.map(Object.values).toSorted());

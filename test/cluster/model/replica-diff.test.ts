@@ -139,7 +139,7 @@ function classifyKey(l: number | null, f: number | null, isSameValue: boolean, w
   return watermark < EPOCH ? 'extra' : 'extra!';
 }
 
-test('dumps are classified like a flat list of rules says, key by key', () => {
+test('dumps are classified like a flat list of rules says, key by key', async () => {
   // Of these, versions compared as texts would have another order.
   const versions = (...epochs: number[]) => fc.constantFrom(...epochs.flatMap((epoch) => [8, 9, 10, 11].map((seq) => 1000 * epoch + seq)));
   const textOf = (version: number) => `${Math.floor(version / 1000)}.${version % 1000}`;
@@ -148,7 +148,7 @@ test('dumps are classified like a flat list of rules says, key by key', () => {
     f: fc.option(versions(9, 10, 11)),
     isSameValue: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key, { maxLength: 8 }), versions(9, 10), (keys, watermark) => {
       const [leaderRows, followerRows]: [Rows, Rows] = [{}, {}];
       const counts: Record<string, number> = { ...NOTHING };

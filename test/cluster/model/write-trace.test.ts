@@ -11,8 +11,8 @@ function write(storedMs: number | null, ...ackedMs: (number | null)[]): WriteTra
 const maybeMs = fc.option(fc.integer({ min: 0, max: 20 }));
 const writes = fc.tuple(maybeMs, fc.array(maybeMs, { minLength: 3, maxLength: 3 })).map(([stored, acks]) => write(stored, ...acks));
 
-test('a write is acknowledged at the first moment with its own copy and k acks, found by looking at every moment', () => {
-  fc.assert(
+test('a write is acknowledged at the first moment with its own copy and k acks, found by looking at every moment', async () => {
+  await fc.assert(
     fc.property(writes, fc.integer({ min: 0, max: 3 }), (item, k) => {
       const acks = Object.values(item.followers).map((follower) => follower.ackedMs);
       const moments = Array.from({ length: 21 }, (_, ms) => ms);

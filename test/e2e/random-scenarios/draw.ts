@@ -37,8 +37,8 @@ interface Story {
   readonly fails?: true;
 }
 
-export function drawScenario(seed: number): DrawnScenario {
-  const numbers = fc.sample(fc.nat(9_999), { seed: Math.imul(seed, 0x9e3779b1), numRuns: 100, unbiased: true });
+export async function drawScenario(seed: number): Promise<DrawnScenario> {
+  const numbers = await fc.sample(fc.noBias(fc.nat(9_999)), { seed: Math.imul(seed, 0x9e3779b1), numRuns: 100 });
   const pick = <T>(...choices: readonly T[]): T => choices[(numbers.pop() as number) % choices.length] as T;
   const story = pick(followerStory, followerStory, leaderStory, leaderStory, noStory)(pick);
   const cluster = { followers: 3, delay: pick(...DELAYS), ...story.cluster };

@@ -50,7 +50,7 @@ function checkVerdict({ loads, expected }: RawRun, exitCode: number | null, stdo
 
 test.for(SEEDS)('random scenario %d runs as written, and its report agrees with the raw data', { timeout: 300_000 }, async (seed) => {
   const home = homeOfTest();
-  const scenario = drawScenario(seed);
+  const scenario = await drawScenario(seed);
   const [file, folder] = [join(home.path, 'random.yaml'), join(home.path, 'run')];
   writeFileSync(file, stringify(scenario.file));
   const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--out', folder]);

@@ -44,8 +44,8 @@ test('whole numbers and booleans in a query are text', () => {
   expect(parsed).toMatchObject({ value: { write: { query: { db: '0', sync: 'true' } } } });
 });
 
-test('an unknown field is kept or named, wherever it is', () => {
-  fc.assert(
+test('an unknown field is kept or named, wherever it is', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.constant('__proto__'), fc.stringMatching(/^z\w{0,8}$/)), fc.nat(4), (name, at) => {
       const data = parse(MINE);
       const places = [data, data.write, data.write.query, data.write.ok, data.remove];
@@ -56,8 +56,8 @@ test('an unknown field is kept or named, wherever it is', () => {
   );
 });
 
-test('a damaged file ends with a mapping or with a message', () => {
-  fc.assert(
+test('a damaged file ends with a mapping or with a message', async () => {
+  await fc.assert(
     fc.property(damagedText([MINE], 5_000), (text) => {
       const parsed = parseMapping(text);
       if (parsed.ok) expect(parseMapping(mappingText(parsed.value))).toEqual(parsed);

@@ -29,9 +29,9 @@ function errorOf(text: string): unknown {
   }
 }
 
-test('a damaged or long Compose file gives a document or a usage error', () => {
+test('a damaged or long Compose file gives a document or a usage error', async () => {
   expect(errorOf(SAMPLE)).toBeNull();
-  fc.assert(
+  await fc.assert(
     fc.property(damagedText([SAMPLE], 50_000), (text) => {
       const error = errorOf(text);
       if (error !== null) expect<unknown>(error).toMatchObject({ code: 'usage' });

@@ -130,8 +130,8 @@ describe('an internal message', () => {
     ['fence', fence, decodeFence],
     ['look', look, decodeLook],
     ['rows', rowsAbove, (text) => decodeRows('n3', text)],
-  ])('of the kind %s comes out of its text as it went in, whatever its keys and values are', (_kind, messages, decode) => {
-    fc.assert(
+  ])('of the kind %s comes out of its text as it went in, whatever its keys and values are', async (_kind, messages, decode) => {
+    await fc.assert(
       fc.property(messages, (message) => {
         expect(decode(encodeRequest(message))).toEqual(message);
       }),
@@ -151,8 +151,8 @@ describe('an internal message', () => {
     expect(run.status, run.stderr).toBe(0);
   });
 
-  test('that answers comes out as it went in', () => {
-    fc.assert(
+  test('that answers comes out as it went in', async () => {
+    await fc.assert(
       fc.property(fc.oneof(replicated, standing, installed, rows), (answer: PeerResponse) => {
         if (answer.t === 'refused') return;
         expect(decodeResponse(encodeResponse(answer))).toEqual(answer);

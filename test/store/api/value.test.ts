@@ -69,8 +69,8 @@ test('the limit, here 5 bytes, applies to the text that is stored', () => {
   );
 });
 
-test('every key comes back from its path, and every value is the text that JSON.stringify makes', () => {
-  fc.assert(
+test('every key comes back from its path, and every value is the text that JSON.stringify makes', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: character, minLength: 1 }), fc.jsonValue({ stringUnit: character }), (key, value) => {
       expect(keyInUrl(`${keyPath(key)}?a`)).toBe(key);
       expect(textOf(`{"value":${JSON.stringify(value)}}`)).toBe(JSON.stringify(value));

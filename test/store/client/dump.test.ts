@@ -14,7 +14,7 @@ test('a dump means the same however the network cuts it', async () => {
   const row = fc.record({ key: fc.string({ unit: character, minLength: 1 }), value: fc.option(fc.jsonValue(), { nil: undefined }) });
   const rows = fc.uniqueArray(row, { selector: ({ key }) => key });
   await fc.assert(
-    fc.asyncProperty(rows, fc.integer({ min: 1, max: 7 }), async (items, size) => {
+    fc.property(rows, fc.integer({ min: 1, max: 7 }), async (items, size) => {
       const lines = items.map(({ key, value }, index) =>
         JSON.stringify({ key, ...(value === undefined ? {} : { value }), version: `2.${index}` }),
       );

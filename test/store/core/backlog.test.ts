@@ -16,14 +16,14 @@ interface Held {
   group: number | null;
 }
 
-test('a backlog lets go of a record when it, everything older, and all it was collapsed with are due and durable', () => {
+test('a backlog lets go of a record when it, everything older, and all it was collapsed with are due and durable', async () => {
   const step = fc.oneof(
     { weight: 6, arbitrary: fc.record({ t: fc.constant('push' as const), delay: fc.nat(50) }) },
     { weight: 3, arbitrary: fc.record({ t: fc.constant('release' as const), pass: fc.nat(30), store: fc.nat(10) }) },
     { weight: 1, arbitrary: fc.record({ t: fc.constant('collapse' as const) }) },
     { weight: 1, arbitrary: fc.record({ t: fc.constant('take' as const) }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const backlog = new Backlog();
       let held: Held[] = [];

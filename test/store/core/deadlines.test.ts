@@ -17,7 +17,7 @@ function endOf({ admittedAt, timeoutMs, unmeetableSince }: PendingWrite): number
   return Math.min(admittedAt + timeoutMs, unmeetableSince === null ? Number.POSITIVE_INFINITY : unmeetableSince + FAIL_EARLY_MS);
 }
 
-test('a write is given up at its deadline, or 250 ms after it became impossible, and no other write is', () => {
+test('a write is given up at its deadline, or 250 ms after it became impossible, and no other write is', async () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.record({ t: fc.constant('add' as const), timeoutMs: fc.option(fc.nat(8000)), isShort: fc.boolean() }) },
     { weight: 3, arbitrary: fc.record({ t: fc.constant('answer' as const), which: fc.nat() }) },
@@ -25,7 +25,7 @@ test('a write is given up at its deadline, or 250 ms after it became impossible,
     { weight: 2, arbitrary: fc.record({ t: fc.constant('enough' as const), which: fc.nat() }) },
     { weight: 4, arbitrary: fc.record({ t: fc.constant('pass' as const), ms: fc.oneof(fc.nat(300), fc.nat(6000)) }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100, size: 'max' }), (steps) => {
       const deadlines = new Deadlines(FAIL_EARLY_MS);
       let waiting: PendingWrite[] = [];

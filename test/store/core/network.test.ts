@@ -36,8 +36,8 @@ test('a partition drops messages both ways, a one-way one those of the way it na
   expect([...NODES, 'n9'].map((node) => network.dropped(node))).toEqual([0, 2, 1, 1, 0]);
 });
 
-test('the same seed gives the same draws, set again or not', () => {
-  fc.assert(
+test('the same seed gives the same draws, set again or not', async () => {
+  await fc.assert(
     fc.property(seeds, fc.integer({ min: 1, max: 30 }), (seed, writes) => {
       const network = networkOf(seed);
       const first = Array.from({ length: writes }, () => network.drawDelays(FOLLOWERS));
@@ -51,9 +51,9 @@ test('the same seed gives the same draws, set again or not', () => {
   );
 });
 
-test('delay i of a follower is the i-th number of its own stream, whatever happens to it and to the others', () => {
+test('delay i of a follower is the i-th number of its own stream, whatever happens to it and to the others', async () => {
   const happening = fc.record({ lost: fc.array(fc.constantFrom(...FOLLOWERS), { maxLength: 5 }), isCut: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(seeds, fc.array(happening, { maxLength: 30, size: 'max' }), (seed, happenings) => {
       const network = networkOf(seed, NODES, 0.5);
       const streams = FOLLOWERS.map((node) => new Prng(seed).fork(`delay:${node}`));

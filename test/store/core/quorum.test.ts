@@ -4,8 +4,8 @@ import { majorityOf } from '../../../src/lib/majority.ts';
 import { AckSet, ClusterQuorum, MAX_FOLLOWERS, minLatencyMs } from '../../../src/store/core/quorum.ts';
 import { compareVersions, type Version, ZERO } from '../../../src/store/core/version.ts';
 
-test('a set of acks counts distinct followers, however often and in whatever order they ack (failure 19)', () => {
-  fc.assert(
+test('a set of acks counts distinct followers, however often and in whatever order they ack (failure 19)', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: MAX_FOLLOWERS - 1 }), { maxLength: 200 }), (followers) => {
       const acks = new AckSet();
       const names = new Set<string>();
@@ -35,9 +35,9 @@ test('any two majorities share a node, and one node less would not do', () => {
   expect([1, 2, 3, 4, 5, 6].map(majorityOf)).toEqual([1, 2, 2, 3, 3, 4]);
 });
 
-test('the floor is the time at which enough of the delays have passed', () => {
+test('the floor is the time at which enough of the delays have passed', async () => {
   const delays = fc.array(fc.double({ min: 0, max: 1e6, noNaN: true }), { minLength: 1, maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(delays, fc.nat(), (drawn, some) => {
       const need = some % (drawn.length + 1);
       const floor = minLatencyMs(drawn, need);
@@ -52,10 +52,10 @@ test('the floor is the time at which enough of the delays have passed', () => {
   expect(() => minLatencyMs([1, 2], 3)).toThrow('more than 2 followers');
 });
 
-test('k_min is the smallest need above the lowest watermark', () => {
+test('k_min is the smallest need above the lowest watermark', async () => {
   const context = { limits: { quorumTimeoutMs: 0 }, host: {} as never };
   const step = fc.record({ needs: fc.array(fc.nat(5), { maxLength: 6 }), isNewEpoch: fc.boolean(), advanceBy: fc.nat(8) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const window = new ClusterQuorum({ quorum: 9, setAt: ZERO }, () => ZERO, {} as never, context);
       const all: { version: Version; need: number }[] = [];

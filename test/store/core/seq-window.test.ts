@@ -6,8 +6,8 @@ import { Watermark } from '../../../src/store/core/watermark.ts';
 
 const at = (epoch: number, seq: number) => ({ epoch, seq });
 
-test('a stream that arrives in any order moves the watermark as far as it has no gap (failure 20)', () => {
-  fc.assert(
+test('a stream that arrives in any order moves the watermark as far as it has no gap (failure 20)', async () => {
+  await fc.assert(
     fc.property(fc.shuffledSubarray(Array.from({ length: 100 }, (_, i) => i + 1)), (seqs) => {
       const tracker = new Watermark({ ...EMPTY_POSITION, watermark: at(1, 0) }, 1);
       const arrived = new Set<number>();

@@ -37,8 +37,8 @@ const step = fc.oneof(
   },
 );
 
-test('a trace tells what an array would, of the newest writes, while it fills and when it wraps', () => {
-  fc.assert(
+test('a trace tells what an array would, of the newest writes, while it fills and when it wraps', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25, size: 'max' }), fc.nat(1000), fc.integer({ min: 2, max: 40 }), (steps, look, stride) => {
       const trace = new Trace({ epoch: 3, seq: START }, FOLLOWERS, CAPACITY);
       const all: ModelRow[] = [];

@@ -156,8 +156,8 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ t: fc.constant('read' as const), key }) },
 );
 
-test('the table of writes shows the newest committed record, and calls nothing committed that is pending', () => {
-  fc.assert(
+test('the table of writes shows the newest committed record, and calls nothing committed that is pending', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), fc.boolean(), (steps, isSettledAtTheEnd) => {
       const both = new Comparison();
       for (const step of steps) {

@@ -126,14 +126,14 @@ test.each(['checkOutput', 'checkEnd'])('an update does not record what %s reject
   expect([failure, after]).toEqual([expect.stringContaining('untrue'), 'count\n----\n']);
 });
 
-test('every result is read as it was written', () => {
+test('every result is read as it was written', async () => {
   const golden = parseGolden('a\n----\n\nb\n----\n');
   const inner = fc.array(fc.constantFrom('', 'x', '# x', '  x', '----\nx'));
   const result = fc.oneof(
     fc.constant(''),
     inner.map((lines) => [...lines, 'x'].join('\n').replace(/^\n+/, '')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(result, result), (results) => {
       expect(parseGolden(formatGolden(golden, results)).cases.map(({ expected }) => expected)).toEqual(results);
     }),

@@ -59,8 +59,8 @@ const calls = [...DIALECTS.values()].flatMap((dialect) =>
 const key = fc.string({ unit: character, minLength: 1, maxLength: 200 });
 const value = fc.string({ unit: character, maxLength: 200 });
 
-test.each(calls)('a request of $name, rendered, is read as the same again', ({ call }) => {
-  fc.assert(
+test.each(calls)('a request of $name, rendered, is read as the same again', async ({ call }) => {
+  await fc.assert(
     fc.property(key, value, fc.nat(), (someKey, someValue, quorum) => {
       const values = { key: someKey, value: someValue, quorum };
       const { target, body } = renderRequest(call, values);

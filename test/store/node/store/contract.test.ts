@@ -37,34 +37,27 @@ describe.each(STORES)('a %s store', (kind) => {
     });
     const prefixes = fc.constantFrom('', 'key1', 'a', '\0', '\u{10FFFF}', '\uD7FF', '__', 'zz');
     await fc.assert(
-      fc.asyncProperty(
-        arrival,
-        range,
-        prefixes,
-        fc.constantFrom('', ...ODD_KEYS),
-        fc.nat(8),
-        async (commits, scan, prefix, after, limit) => {
-          const store = await openEmpty(kind);
-          const model = new ModelStore();
-          for (const records of commits) {
-            const before = new Map(ODD_KEYS.map((key) => [key, model.rows.get(key) ?? null]));
-            const { previous } = await store.commit({ records, previousOf: ODD_KEYS });
-            expect(previous).toEqual(before);
-            model.apply(records);
-            expect(store.content()).toEqual(model.content());
-          }
-          expect(store.count()).toBe(model.rows.size);
-          expect(store.head()).toEqual(model.head());
-          for (const key of ODD_KEYS) expect(store.get(key)).toEqual(model.rows.get(key) ?? null);
-          expect(store.list({ prefix, after, limit, maxBytes: scan.maxBytes })).toEqual(model.list(prefix, after, limit, scan.maxBytes));
-          expect(scanAll(store).flatMap((page) => page.rows)).toEqual(model.byVersion());
-          const view = store.dump({ tombstones: true });
-          expect([...view.rows()]).toEqual(model.byKey());
-          view.close();
-          expectPage(store, model, scan);
-          await store.close();
-        },
-      ),
+      fc.property(arrival, range, prefixes, fc.constantFrom('', ...ODD_KEYS), fc.nat(8), async (commits, scan, prefix, after, limit) => {
+        const store = await openEmpty(kind);
+        const model = new ModelStore();
+        for (const records of commits) {
+          const before = new Map(ODD_KEYS.map((key) => [key, model.rows.get(key) ?? null]));
+          const { previous } = await store.commit({ records, previousOf: ODD_KEYS });
+          expect(previous).toEqual(before);
+          model.apply(records);
+          expect(store.content()).toEqual(model.content());
+        }
+        expect(store.count()).toBe(model.rows.size);
+        expect(store.head()).toEqual(model.head());
+        for (const key of ODD_KEYS) expect(store.get(key)).toEqual(model.rows.get(key) ?? null);
+        expect(store.list({ prefix, after, limit, maxBytes: scan.maxBytes })).toEqual(model.list(prefix, after, limit, scan.maxBytes));
+        expect(scanAll(store).flatMap((page) => page.rows)).toEqual(model.byVersion());
+        const view = store.dump({ tombstones: true });
+        expect([...view.rows()]).toEqual(model.byKey());
+        view.close();
+        expectPage(store, model, scan);
+        await store.close();
+      }),
       { numRuns: RUNS[kind] },
     );
   });

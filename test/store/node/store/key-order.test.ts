@@ -12,8 +12,8 @@ function compareBytes(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
 
-test('keys compare as their UTF-8 bytes do', () => {
-  fc.assert(
+test('keys compare as their UTF-8 bytes do', async () => {
+  await fc.assert(
     fc.property(text, text, (a, b) => {
       expect(Math.sign(compareKeys(a, b))).toBe(compareBytes(a, b));
     }),
@@ -23,8 +23,8 @@ test('keys compare as their UTF-8 bytes do', () => {
   expect(compareKeys('\u{1F600}', '\uFF01')).toBeGreaterThan(0);
 });
 
-test('the successor of a prefix is above all that begin with it and not above anything else', () => {
-  fc.assert(
+test('the successor of a prefix is above all that begin with it and not above anything else', async () => {
+  await fc.assert(
     fc.property(text, text, text, (prefix, rest, other) => {
       const end = successorOfPrefix(prefix);
       if (end === null) {
