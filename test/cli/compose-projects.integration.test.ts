@@ -10,6 +10,7 @@ import { homeOfTest } from '../e2e/home-per-test.ts';
 import { NodesHere } from '../support/nodes-here.ts';
 import { TOKEN } from '../support/real-node.ts';
 import { writeProgram } from '../support/windows.ts';
+import { runHere } from './here.ts';
 import { Home } from './kvctl.ts';
 
 test.each([
@@ -32,7 +33,7 @@ test.each([
     const outputs = { ps: `id\t${home.path}\tcompose.yaml`, inspect: JSON.stringify(containers) };
     writeProgram(join(home.path, 'docker'), `console.log(${JSON.stringify(outputs)}[process.argv[2]])`);
     cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
-    const kvctl = (line: string) => home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
+    const kvctl = (line: string) => runHere(home, line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
 
     const { exitCode, stdout } = await kvctl('down');
     expect([exitCode, stdout.match(/(?<=compose -p )\w+(?= down)/g)]).toEqual([0, names]);
@@ -50,7 +51,7 @@ test.each([
   writeProgram(join(home.path, 'docker'), `console.error('${refusal}'); process.exitCode = 1`);
   cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
   for (const line of ['put a 1', 'bench --dry-run', 'down']) {
-    const { stderr } = await home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
+    const { stderr } = await runHere(home, line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
     expect(stderr.match(/^warning: .*Docker/gm) ?? [], line).toHaveLength(warnings);
   }
 });
