@@ -21,7 +21,10 @@ function newHome(): Home {
   return home;
 }
 
-test('20 kills under load lose no acknowledged write, and down and up keep data and quorum', { timeout: 400_000 }, async () => {
+/** On other systems, failpoints.test.ts and faults.test.ts kill nodes at each step of a write. */
+const KILLS = isWindows ? 20 : 4;
+
+test('kills under load lose no acknowledged write, and down and up keep data and quorum', { timeout: 400_000 }, async () => {
   const home = newHome();
   const port = await freePorts(3);
   await succeed(home, 'up', '--followers', '2', '--quorum', '1', '--delay', '0-50', '--port', `${port}`);
@@ -38,7 +41,7 @@ test('20 kills under load lose no acknowledged write, and down and up keep data 
     }
   });
   try {
-    for (let round = 0; round < 20; round += 1) {
+    for (let round = 0; round < KILLS; round += 1) {
       const before = acknowledged.length;
       await expect.poll(() => acknowledged.length).toBeGreaterThan(before + 5);
       await succeed(home, 'kill', ['n1', 'n2', 'n1', 'n3'][round % 4] as string);

@@ -1,5 +1,5 @@
 /**
- * Checks the three numbers that a sweep prints for each quorum on real processes: the claim is true after this many failures in the worst
+ * Checks the three numbers that a sweep prints for a quorum on real processes: the claim is true after this many failures in the worst
  * choice of nodes, and false after one more. The numbers come from the printed tables, and nothing here computes them.
  */
 import { beforeAll, expect, test } from 'vitest';
@@ -15,7 +15,8 @@ interface Claims {
   readonly safeFailoverAfter: number;
 }
 
-const QUORUMS = [1, 2, 3, 4, 5];
+/** A safe failover is limited by the copies at quorum 1, and by the majority at 3. At 5, no follower may be down. */
+const QUORUMS = [1, 3, 5];
 const home = sharedHome();
 const client = new KvClient({ token: TOKEN });
 const printed = new Map<number, Claims>();
@@ -31,7 +32,7 @@ beforeAll(async () => {
   const { exitCode, stdout, stderr } = await home.kvctl([
     'bench',
     '--quorums',
-    '1-5',
+    QUORUMS.join(),
     '--writes',
     '10',
     '--delay',

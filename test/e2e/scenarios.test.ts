@@ -106,7 +106,8 @@ test.for(BROKEN)('$scenario notices nodes of the kind "$entry"', async ({ entry,
 test('a missed threshold is inconclusive only if the scenario allows that, and a faster machine could meet it', async ({ expect }) => {
   const home = homeOfTest();
   const run = (expectations: string, ...more: string[]) => {
-    const settings = ['steps.0.sweep.quorum=[1]', 'steps.0.load.writes=3', `expect={ all: [${expectations}] }`, ...more];
+    const cluster = ['cluster.followers=1', 'cluster.quorum=1', 'cluster.network.delay=0-100'];
+    const settings = [...cluster, 'steps.0.sweep.quorum=[1]', 'steps.0.load.writes=3', `expect={ all: [${expectations}] }`, ...more];
     return runHere(home, ['run', 'slow-follower', ...settings.flatMap((setting) => ['--set', setting]), '--no-report']);
   };
   expect(await run('mean<floor+0.001')).toMatchObject({ exitCode: 99, stderr: expect.stringContaining('threshold failed') });

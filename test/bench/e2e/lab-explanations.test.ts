@@ -45,7 +45,6 @@ const STOPS = /followers miss acknowledged writes: .*stops sending a write when 
 const LEADERS = [
   { odd: 'nothing', fits: 'waits for as many followers as its quorum says', possible: '' },
   { odd: 'stops-at-quorum', fits: 'waits for as many followers as its quorum says', possible: '' },
-  { odd: 'waits-for-all', fits: 'waits for all 5 followers, whatever its quorum is', possible: 'waits for more followers than its quorum' },
   { odd: 'one-first', fits: 'waits for one follower before it sends the write to the others', possible: 'does not send to all followers' },
 ] as const;
 

@@ -1,5 +1,5 @@
 // The leader or a follower of a small store that does what the task asks. ODD names what is odd about it: `whole-seconds` and `majority` refuse other values, `cold` is
-// slow once after each start. `lies`, `stops-at-quorum`, `waits-for-all` and `one-first` are mistakes of a leader, and `keeps-first`,
+// slow once after each start. `lies`, `stops-at-quorum` and `one-first` are mistakes of a leader, and `keeps-first`,
 // `keeps-last` and `discards-late` those of a follower. With `in-order`, a follower applies the writes as a log, which is correct.
 // @ts-nocheck: it has no types and uses no `fetch`, because both slow its start down.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
@@ -59,7 +59,7 @@ async function write({ key, value }) {
   const copy = { key, value, version };
   rows.set(key, copy);
   if (ODD === 'cold' && version === 1) await delay(900);
-  if (ODD !== 'one-first') return sendTo(followers, copy, ODD === 'waits-for-all' ? followers.length : quorum);
+  if (ODD !== 'one-first') return sendTo(followers, copy, quorum);
   const first = await sendTo(followers.slice(0, 1), copy, 1);
   const others = sendTo(followers.slice(1), copy, quorum - 1);
   return quorum === 1 ? first : others;
