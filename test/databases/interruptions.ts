@@ -17,6 +17,10 @@ const HANG_MS = 150_000;
 // KVCTL_ROUNDS=50 runs more of them, and KVCTL_SEED begins with another seed.
 export const SEEDS = Array.from({ length: Number(process.env.KVCTL_ROUNDS ?? 6) }, (_, i) => Number(process.env.KVCTL_SEED ?? 1) + i);
 
+export function kindOf(seed: number): (typeof KINDS)[number] {
+  return KINDS[seed % KINDS.length] as (typeof KINDS)[number];
+}
+
 type Server = Pick<OwnPostgres, 'port' | 'standbyPorts' | 'kill' | 'revive' | 'stop'> & { failOver(standby: number): Promise<unknown> };
 
 export interface Subject {
@@ -34,7 +38,7 @@ export interface Subject {
 /** Returns what happened, the state before and after, and the output of the run. */
 export async function interrupt({ server, startOther, urlOf, env, setWaiting, state }: Subject, home: Home, seed: number) {
   const random = new Prng(seed);
-  const kind = KINDS[seed % KINDS.length] as (typeof KINDS)[number];
+  const kind = kindOf(seed);
   const afterMs = random.fork('moment').int(LONGEST_MS);
   const hasOwnWrites = random.fork('change').int(4) > 0;
   const standby = random.fork('standby').int(server.standbyPorts.length);

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { readableStates } from '../../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../../src/io/process.ts';
+import { runHere } from '../../cli/here.ts';
 import { finished, NODE } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { requireEngine, requireOrSkip } from '../../support/require.ts';
@@ -59,11 +60,10 @@ test('bad input gets an error, and no cluster stays', async () => {
     [['--followers', '0', '--', 'no-such-program'], 127, 'command not found'],
   ] as const;
   for (const [words, exitCode, message] of cases) {
-    expect(await home.kvctl(['exec', ...PATIENT, ...words])).toMatchObject({
-      exitCode,
-      stdout: '',
-      stderr: expect.stringContaining(message),
-    });
+    const args = ['exec', ...PATIENT, ...words];
+    // An error of usage needs no process of its own.
+    const ran = await (exitCode === 2 ? runHere(home, args) : home.kvctl(args));
+    expect(ran).toMatchObject({ exitCode, stdout: '', stderr: expect.stringContaining(message) });
     expect(clusters()).toEqual([]);
   }
 });

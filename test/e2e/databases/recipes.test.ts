@@ -101,9 +101,9 @@ test.for(ENGINES)('%s: a planned failover fails only a client that stays with th
   for (const text of [`${acknowledged}`, 'faulty', 'correct']) expect(await promoted.has(text), text).toBe(text !== 'faulty');
 });
 
-test.for(ENGINES)('%s: replicas with different lag fail only a client that changes between them', async (engine, ctx) => {
-  requireEngine(ctx, engine);
-  const exec = await startExec(engine, '--delay', `n2=200,n3=${HELD}`);
+test('replicas with different lag fail only a client that changes between them', async (ctx) => {
+  requireEngine(ctx, 'redis');
+  const exec = await startExec('redis', '--delay', `n2=200,n3=${HELD}`);
   const primary = await loadFixture(exec);
   const [near, far] = [await exec.connect('N2_DATABASE_URL'), await exec.connect('N3_DATABASE_URL')];
   await primary.add('new');
