@@ -161,7 +161,7 @@ export async function retryUnclearChecks(
   const unclear = first.filter(({ isUnclear }) => isUnclear === true);
   if (unclear.length === 0 || withLongerDelays === null || signal.aborted) return { results: first, remarks: [] };
   try {
-    const longerSettings = await out.step('setting longer delays, because something was unclear', () => withLongerDelays());
+    const longerSettings = await out.step('setting longer delays, to repeat the checks that could not decide', () => withLongerDelays());
     const longer = serversWith(longerSettings);
     const second = await runChecks(new SystemUnderTest(longer, longer.control, signal), unclear, out);
     const results = first.map((result) => second.find(({ id, verdict }) => id === result.id && verdict !== 'unknown') ?? result);

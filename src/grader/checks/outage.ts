@@ -130,7 +130,7 @@ function judgeFailedWrites({ errorMessage, indeterminate, withoutQuorum, stopped
     );
   }
   if (errorMessage !== null) return unknown(`Not tested: ${errorMessage}.`);
-  if (withoutQuorum === null || failures.length === 0) return unknown('Not tested: no write failed because the quorum was not met.');
+  if (withoutQuorum === null || failures.length === 0) return unknown('Not tested: no write failed for lack of a quorum.');
   if (failures.every(({ atFollowers }) => atFollowers.length === 0)) {
     return unknown(
       `Not tested: ${stopped.length} followers had to be stopped to make a write fail, so no running follower was left to compare with.`,
