@@ -188,7 +188,8 @@ class Writer {
       asked = this.#leader;
       await (await asked).put(key, valueText);
     };
-    const beforeRetry = (): Promise<void> => this.#replaceLeader(asked);
+    const findLeader = async (): Promise<BulkWriter> => this.#connectTo(await targetNodeOf(this.#context));
+    const beforeRetry = async (): Promise<void> => this.#replaceLeader(asked, findLeader);
     const options = { ...retryOptionsOfWrite(this.#context, this.#cluster, this.#options.timeout), beforeRetry };
     let deadlineMs: Ms | undefined;
     for (let repetition = 0; ; repetition += 1) {
@@ -201,16 +202,19 @@ class Writer {
         if (pauseMs === undefined || performance.now() + pauseMs > deadlineMs) throw error;
         await sleep(pauseMs, this.#context.signal);
         if (this.hasFailed || this.#context.signal.aborted) throw error;
-        // A leader that is paused or cut off does not say that it was replaced.
-        await beforeRetry();
+        // A leader that is paused or cut off does not say that it was replaced. If no node leads, the last leader may come back.
+        const last = asked;
+        this.#replaceLeader(last, () => findLeader().catch(() => last));
       }
     }
   }
 
   /** Of all the writes that have failed at one leader, only the first looks for the next leader. */
-  async #replaceLeader(failed: Promise<BulkWriter>): Promise<void> {
+  #replaceLeader(failed: Promise<BulkWriter>, find: () => Promise<BulkWriter>): void {
     if (this.#leader !== failed) return;
-    this.#leader = targetNodeOf(this.#context).then((found) => this.#connectTo(found));
-    (await failed.catch(() => null))?.close();
+    this.#leader = find();
+    void Promise.allSettled([failed, this.#leader]).then(([last, next]) => {
+      if (last.status === 'fulfilled' && (next.status === 'rejected' || next.value !== last.value)) last.value.close();
+    });
   }
 }

@@ -99,19 +99,21 @@ export class BulkWriter {
   }
 }
 
+/** If a connection fails, so do those that wait for their turn. At a paused node, each few of them would take another timeout. */
 function fewAtATime(connect: buildConnector.connector): buildConnector.connector {
-  const waiting: (() => void)[] = [];
+  const waiting: Parameters<buildConnector.connector>[] = [];
   let opening = 0;
-  return (options, callback) => {
-    const open = (): void => {
-      opening += 1;
-      connect(options, (...result) => {
-        opening -= 1;
-        waiting.shift()?.();
-        callback(...result);
-      });
-    };
-    if (opening < MAX_OPENING) open();
-    else waiting.push(open);
+  const open: buildConnector.connector = (options, callback) => {
+    if (opening === MAX_OPENING) return void waiting.push([options, callback]);
+    opening += 1;
+    connect(options, (...result) => {
+      opening -= 1;
+      const [error] = result;
+      if (error !== null) for (const [, fail] of waiting.splice(0)) fail(error, null);
+      const next = waiting.shift();
+      if (next !== undefined) open(...next);
+      callback(...result);
+    });
   };
+  return open;
 }
