@@ -57,10 +57,9 @@ export function expectationBlocks(result: RunResult): Block[] {
   const lines = [...Map.groupBy(result.expectations, ({ threshold }) => threshold)].flatMap(([threshold, own]): Line[] => {
     const met = own.filter(({ is_met: isMet }) => isMet);
     const [only] = met;
-    const subject =
-      met.length === 1
-        ? `${only?.step}: got ${describeGot(only?.got ?? null)}`
-        : count(met.length, met.every(({ step }) => isSingleStep(step)) ? 'step' : 'row');
+    const byKind = Map.groupBy(met, ({ step }) => (isSingleStep(step) ? 'step' : 'row'));
+    const counts = [...byKind].map(([noun, { length }]) => count(length, noun));
+    const subject = met.length === 1 ? `${only?.step}: got ${describeGot(only?.got ?? null)}` : counts.join(' and ');
     return [
       ...(met.length === 0 ? [] : [{ text: `✓ ${threshold} (${subject})`, tone: 'good' } as const]),
       ...own
