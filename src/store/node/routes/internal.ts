@@ -1,7 +1,7 @@
 /** The calls between nodes except `/replicate`, which node/fast-path.ts handles. */
 import type { ServerResponse } from 'node:http';
 import type Router from '@koa/router';
-import type { RouterContext } from '@koa/router';
+import type { Context } from 'koa';
 import { decodeFence, decodeInstall, decodeLook, decodeRows, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES } from '../../api/internal.ts';
 import { encodeResponse, rejectionError } from '../../api/internal-responses.ts';
 import type { PeerRequest, PeerResponse } from '../../core/message.ts';
@@ -18,7 +18,7 @@ export function respondToPeer(response: ServerResponse, answer: PeerResponse): v
 const MAX_QUESTION_BYTES = 64 * 1024;
 
 export function internalRoutes(router: Router, { runtime, checkReceiver, peerBodies }: NodeContext): void {
-  const handle = (decode: (context: RouterContext) => PeerRequest | Promise<PeerRequest>) => async (context: RouterContext) => {
+  const handle = (decode: (context: Context) => PeerRequest | Promise<PeerRequest>) => async (context: Context) => {
     const from = String(context.req.headers[FROM_HEADER]);
     const drop = () => {
       // Destroying the request would do nothing, because it was read to its end.
