@@ -7,10 +7,14 @@ import { NODE } from '../cli/kvctl.ts';
 import { until } from '../cluster/sandbox.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
+/** Only a clock whose timers have no ticks uses the thread. Those of Windows have ticks. */
+const NO_TICK_MS = 0;
 
 /** Starts the thread by waits that are over at once, as on a machine that is too busy for an idle turn of the event loop. */
 async function startThread(): Promise<void> {
-  for (let wait = 0; wait < ENOUGH_WAITS; wait += 1) await sleepUntil(performance.now(), new AbortController().signal);
+  for (let wait = 0; wait < ENOUGH_WAITS; wait += 1) {
+    await new Promise<void>((resolve) => new Clock(resolve, NO_TICK_MS).arm(performance.now(), NEVER));
+  }
   const ring = () => undefined;
   await until('the thread is there', () => setAlarm(ring, performance.now()));
   clearAlarm(ring);

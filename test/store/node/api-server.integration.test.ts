@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { createApiServer, waitForSlowReader } from '../../../src/store/node/api-server.ts';
 import { RawConnection, requestText } from '../../support/raw-http.ts';
@@ -12,7 +13,8 @@ test('a client that has stopped reading a long response is disconnected, and the
     requestTimeoutMs: 600_000,
     serve: (_request, response) => {
       waitForSlowReader(response, { warn: (...line: unknown[]) => void logged.push(...line) }, 50);
-      response.once('close', closed.resolve).write(Buffer.alloc(64 * 2 ** 20));
+      // In pieces, as a dump is sent. Windows would accept a single write whole.
+      Readable.from(Array(1024).fill(Buffer.alloc(64 * 1024))).pipe(response.once('close', closed.resolve));
     },
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
