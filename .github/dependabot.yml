@@ -6,6 +6,9 @@ updates:
     groups:
       minor:
         update-types: [minor, patch]
+      # Also a group, because package.json and docker/package.json must change together.
+      major:
+        update-types: [major]
     ignore:
       # The types must be those of the Node that kvctl runs on.
       - dependency-name: "@types/node"
