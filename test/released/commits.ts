@@ -5,5 +5,6 @@ export const RELEASED: readonly string[] = readFileSync(new URL('commits.txt', i
 
 /** Returns this commit, which brought a feature, and the later ones. */
 export function releasedSince(commit: string): readonly string[] {
+  if (!RELEASED.includes(commit)) throw new Error(`expected ${commit} in commits.txt: name the oldest commit there that has the feature`);
   return RELEASED.slice(RELEASED.indexOf(commit));
 }
