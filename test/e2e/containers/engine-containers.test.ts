@@ -42,12 +42,18 @@ const missing = whyNoDocker();
 const home = new Home();
 const standIns: string[] = [];
 
+/** An interrupted run leaves the official names on the stand-in. */
+function isAbsent(image: string): boolean {
+  const { exitCode, stdout: names } = docker('image', 'inspect', '--format', '{{.RepoTags}}', image);
+  return exitCode !== 0 || names.includes(STAND_IN);
+}
+
 beforeEach((ctx) => requireOrSkip(ctx, 'docker', missing === null, missing ?? ''));
 beforeAll(() => {
   if (missing !== null) return;
   const absent = Object.values(DATABASES)
     .map(({ server }) => server.image)
-    .filter((image) => docker('images', '--quiet', image).stdout === '');
+    .filter(isAbsent);
   if (absent.length === 0) return;
   const directory = join(home.path, 'image');
   mkdirSync(directory);
