@@ -13,7 +13,8 @@ const HEADER = `# One leader, n1, and five followers, from the published image: 
 export function makePackage(directory: string, image: string, repository: string | undefined): string {
   // `prepare` must make the build, also for users who have turned scripts off.
   run('npm', ['pack', '--no-ignore-scripts', '--pack-destination', directory], packageRoot);
-  run('tar', ['-xzf', ...readdirSync(directory)], directory);
+  // npm gives all files the same time, and Docker would reuse those of the last release whose size is unchanged. -m sets the current time.
+  run('tar', ['-xmzf', ...readdirSync(directory)], directory);
   const unpacked = join(directory, 'package');
   const building = readFileSync(join(unpacked, 'docker-compose.yml'), 'utf8');
   writeFileSync(join(unpacked, 'deploy', 'compose.yaml'), pullingFile(building, image));

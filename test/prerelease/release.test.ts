@@ -76,6 +76,7 @@ test('`npm run release` publishes once, and only a tagged commit that has a chan
   // The real tests would rehearse a release again.
   writeFileSync(join(clone, '.ci', 'run'), '#!/bin/sh\nexit "$TESTS"\n');
   writeFileSync(join(clone, 'CHANGELOG.md'), '## Unreleased\n');
+  writeFileSync(join(clone, 'bin', 'marker'), 'old');
   const release = `npm run release -- --registry ${registry} --image ${image} --repository https://example.com/kvctl`;
   const maintainer = newUser();
   const refusal = async (before: string) => (await run(`${before} && TESTS=1 ${release}`, clone, maintainer, [1])).stderr;
@@ -86,6 +87,16 @@ test('`npm run release` publishes once, and only a tagged commit that has a chan
   expect(await (await fetch(`http://${image.split('/')[0]}/v2/_catalog`)).json()).toEqual({ repositories: [] });
   (await run(`TESTS=0 ${release}`, clone, maintainer)).report('npm run release, without its tests');
   expect(await refusal('true')).toContain(`expected a newer version than ${version}`);
+
+  // The image of the next release has its own files, also those whose size is unchanged.
+  const next = `9${version.slice(1)}`;
+  onTestFinished(() => void docker('image', 'rm', `${image}-next:${next}`, `${image}-next:latest`));
+  const commit = `git -c user.name=a -c user.email=a@example.com commit -qam b && git tag v${next}`;
+  writeFileSync(join(clone, 'CHANGELOG.md'), `## ${next}\n\nNew.\n`);
+  writeFileSync(join(clone, 'bin', 'marker'), 'new');
+  await run(`npm version ${next} --no-git-tag-version && ${commit}`, clone, maintainer);
+  await run(`${release.replace(image, `${image}-next`)} --tested --dry-run`, clone, maintainer);
+  expect(docker('run', '--rm', '--network=none', `${image}-next:${next}`, 'cat', '/opt/kvctl/bin/marker').stdout).toBe('new');
 });
 
 describe('the published package', SLOW, () => {
