@@ -4,7 +4,9 @@
  * The file is a restricted copy (sandbox.ts). Docker may see other files than this process, so Compose gets the text of
  * the file, and what containers may write to is copied into volumes.
  */
-import { statSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { PROJECT_LABEL } from '../../cluster/drivers/compose/containers.ts';
 import { type CommandOptions, docker, dockerInfo, composeText as runCompose } from '../../cluster/drivers/compose/docker.ts';
 import { projectNameOf, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
@@ -108,10 +110,16 @@ export class Containers {
 
   async #build(services: readonly string[], options: Partial<CommandOptions> = {}): Promise<void> {
     const built = services.filter((name) => this.service(name)['build'] !== undefined);
+    if (built.length === 0) return;
     // docker-compose 1 leaves the container of a failed build behind, unless it is told to remove it. Compose 2 ignores the option.
     const command = ['build', '--force-rm', ...built];
-    if (built.length > 0)
-      await this.#runCompose(command, { ...options, signal: this.#signal, timeoutMs: BUILD_TIMEOUT_MS }).catch(rethrowWithReason);
+    // BuildKit reuses a file of an earlier build if the name of the context and the file's path, size and time are equal, as they can be
+    // in two submissions. It does so only for the same client, and a new configuration directory makes a new client. Layers stay cached.
+    const configuration = mkdtempSync(join(tmpdir(), 'kvctl-buildx-'));
+    const environment = { BUILDX_CONFIG: configuration, BUILDX_BUILDER: '' };
+    await this.#runCompose(command, { ...options, environment, signal: this.#signal, timeoutMs: BUILD_TIMEOUT_MS })
+      .catch(rethrowWithReason)
+      .finally(() => rmSync(configuration, { recursive: true, force: true }));
   }
 
   /** Copies what containers may write to into volumes. Docker can remove these, also if their files belong to other users. */

@@ -1,5 +1,5 @@
 // What `kvctl check` keeps a submission from doing to the machine and to other submissions, in real containers.
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { packageRoot } from '#entry';
@@ -72,6 +72,18 @@ test('submissions that fork or allocate without end, or print 50 MB, are graded,
   expect(pageOf('allocates')).toMatch(/reached its memory limit of \d+ MB/);
   expect(pageOf('honest')).not.toMatch(/reached its (memory )?limit/);
   for (const name of names) expect(leftByCheck(join(home.path, name), home.path), name).toEqual([]);
+});
+
+test('a submission is built from its own files, also if those of another one have the same path, size and time', async () => {
+  for (const name of ['first', 'other']) {
+    const context = join(handIn(name, 'build: ./server'), 'server');
+    mkdirSync(context);
+    writeFileSync(join(context, 'Dockerfile'), 'FROM node:24-slim\nCOPY author /\nRUN cat /author && false\n');
+    writeFileSync(join(context, 'author'), `file of ${name}\n`);
+    for (const file of ['Dockerfile', 'author']) utimesSync(join(context, file), 1e9, 1e9);
+    const { stdout, stderr } = await home.kvctl(['check', name]);
+    expect(stdout + stderr).toContain(`file of ${name}`);
+  }
 });
 
 test('a submission gets no variable of the caller, and Docker chooses its addresses', async () => {
