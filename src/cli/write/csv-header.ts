@@ -1,8 +1,8 @@
 /**
  * Finds the header of a CSV file for `put --from`, below a title, comments, Excel's `sep=` or PowerShell's `#TYPE`.
  *
- * Invariant: a row above the header that has a key and as many cells as the header is an error, unless it is marked as a title: it
- * reads like prose, and begins with `# ` or has a blank row below it. A comment may also name the columns.
+ * Invariant: a row above the header that has a key and as many cells as the header is an error, unless it is a title or a
+ * comment, or an empty row separates it from the header. Sorting leaves no empty row between entries.
  */
 import { CsvError, parse } from 'csv-parse/sync';
 import { jsonStart } from '../../lib/text.ts';
@@ -25,6 +25,8 @@ const DELIMITERS = [',', ';', '\t', '|'];
 const DECLARED_DELIMITER = /^"?sep=(.)/i;
 /** A first column may be named `#` or `# id`. */
 const COMMENT = /^#[^,;\t|]{0,200}(?::|\w \w)/;
+/** A key like `#fff` or `#general` does not begin a comment. */
+const HASH_KEY = /^#[\p{L}\d][^\s=]*(?<!:)$/u;
 /** A longer line is data, and parsing it with each delimiter would be slow. */
 const MAX_HEADER_LENGTH = 2 ** 20;
 
@@ -71,27 +73,29 @@ export function guessColumns(lines: readonly string[]): string[] | null {
 }
 
 /** Throws `usage` if skipping the lines above the header could lose an entry, as in a sorted export. */
-export function refuseEntriesAbove({ text, delimiter, preamble }: CsvHeader, fields: Fields): void {
+export function refuseEntriesAbove(
+  { text, delimiter, preamble }: CsvHeader,
+  fields: Fields,
+  { isDoubleSpaced }: { readonly isDoubleSpaced: boolean },
+): void {
   const columns = cellsOf(text, delimiter).map(columnName);
   const keyIndex = columns.indexOf(columnName(fields.key));
   const lines = preamble.filter((line, index) => index > 0 || !/^"?sep=.["\s,;]*$/i.test(line));
-  const rows = rowsOf(`${lines.join('\n')}\n`, { delimiter });
-  const lastBlank = rows?.findLastIndex((cells) => cells.join('').trim() === '') ?? -1;
-  const entry = rows?.find(
-    (cells, index) => cells.length === columns.length && cells[keyIndex] !== '' && !isTitle(cells, text, index < lastBlank),
-  );
-  if (rows !== null && entry === undefined) return;
-  const subject = entry === undefined ? 'a line with an open quote' : jsonStart(entry.join(delimiter), 60);
+  const rows = rowsOf(`${lines.join('\n')}\n`, { delimiter }) ?? lines.map((line) => line.split(delimiter));
+  const written = isDoubleSpaced ? rows.filter((_, index) => index % 2 === 0) : rows;
+  const adjacent = written.slice(written.findLastIndex((cells) => cells.join('').trim() === '') + 1);
+  const entry = adjacent.find((cells) => cells.length === columns.length && cells[keyIndex] !== '' && !isTitleOrComment(cells, text));
+  if (entry === undefined) return;
   throw usage(
-    `line ${preamble.length + 1} is the header, but ${subject} above it could be an entry: move the header to the top, or delete that line`,
+    `line ${preamble.length + 1} is the header, but ${jsonStart(entry.join(delimiter), 60)} above it could be an entry: move the header to the top, or delete that line`,
   );
 }
 
-/** Prose has several words, and a space after each comma where the header has none. A spreadsheet pads it with empty cells. */
-function isTitle([first = '', ...others]: readonly string[], header: string, hasBlankRowBelow: boolean): boolean {
-  const isProse = /\S \S/.test(first) && others.every((cell) => cell === '' || (cell.startsWith(' ') && !/[,;|] /.test(header)));
-  const namesColumns = others.every((cell) => /\p{L}{2}/u.test(cell) && header.includes(cell.trim()));
-  return first.startsWith('# ') ? isProse || namesColumns : isProse && hasBlankRowBelow;
+/** A title is one text: a spreadsheet pads it with empty cells, and prose has a space after each comma where the header has none. */
+function isTitleOrComment(cells: readonly string[], header: string): boolean {
+  const [first = '', ...others] = cells.filter((cell) => cell !== '');
+  if (first.startsWith('#') && !HASH_KEY.test(first)) return true;
+  return cells.length > 1 && others.every((cell) => cell.startsWith(' ') && !/[,;|] /.test(header));
 }
 
 /** Returns the names of the columns. Those that kvctl reads are spelt as in `fields`, whatever their case is. */

@@ -1,27 +1,53 @@
 /**
- * The exports that `put --from` recognises, besides a dump. An object is an export only if it has the whole schema, because any other object is read as keys
- * with their values.
+ * The exports that `put --from` recognises. A file that is one object may also be keys with their values, so it must be an export beyond
+ * doubt. Among several objects, a resemblance is enough.
  */
 import * as z from 'zod/mini';
+import { dumpHeader } from '../../store/api/api.ts';
+import { isObject, type Members } from './read-objects.ts';
 
-/** `GET /kv` and `kvctl list -o json`. With `--rolled-back`, the list has `node` instead of `next`. */
-export const kvctlList = z
-  .strictObject({
-    schema_version: z.optional(z.int()),
-    node: z.optional(z.string()),
-    items: z.array(z.custom<object>((item) => typeof item === 'object' && item !== null && 'key' in item)),
-    next: z.optional(z.nullable(z.string())),
-  })
-  .check(z.refine(({ items, next, schema_version: version }) => items.length > 0 || next !== undefined || version !== undefined));
+const LIST_NAMES = ['items', 'kvs'] as const;
+export type ListName = (typeof LIST_NAMES)[number];
+
+/** `GET /kv` and `kvctl list -o json`, whose items may lack their values. With `--rolled-back`, the list has `node` instead of `next`. */
+const kvctlList = z.strictObject({
+  schema_version: z.optional(z.int()),
+  node: z.optional(z.string()),
+  items: z.array(z.custom((item) => isObject(item) && 'key' in item)),
+  next: z.optional(z.nullable(z.string())),
+});
 
 /** A number of 64 bits, which etcd's HTTP gateway sends as a string. */
 const etcdNumber = z.custom((value) => value !== undefined);
 
 /** `etcdctl get -w json`. etcd omits whatever is empty: the list, a value, `count` and `more`. */
-export const etcdRange = z.strictObject({
-  header: z.object({ cluster_id: etcdNumber, revision: etcdNumber }),
+export const etcdRange = z.looseObject({
+  header: z.object({ revision: etcdNumber }),
   kvs: z.optional(z.array(z.looseObject({ key: z.string() }))),
-  count: z.optional(etcdNumber),
-  more: z.optional(z.boolean()),
 });
 export type EtcdRange = z.infer<typeof etcdRange>;
+
+/** Members that only describe the list beside them. */
+const PAGE_MEMBERS: ReadonlySet<string> = new Set(['next', 'more', 'total', 'count', 'page', 'offset', 'limit']);
+
+/** True if the object has records, or has nothing besides what an export without records has. */
+export function isCertainExport(members: Members): boolean {
+  if (kvctlList.safeParse(members).success || dumpHeader.safeParse(members).success) return true;
+  if (LIST_NAMES.some((name) => hasRecords(members[name]))) return true;
+  const hasOnly = (...names: readonly string[]): boolean =>
+    Object.keys(members).every((name) => names.includes(name) || PAGE_MEMBERS.has(name));
+  const { data: range } = etcdRange.safeParse(members);
+  if (range === undefined) return Array.isArray(members['items']) && members['items'].length === 0 && hasOnly('items');
+  if (range.kvs === undefined) return hasOnly('header') && 'cluster_id' in (members['header'] as Members);
+  return range.kvs.length > 0 || hasOnly('header', 'kvs');
+}
+
+/** Returns the name of the list whose elements are to be read as records. */
+export function listNameOf(members: Members): ListName | undefined {
+  return LIST_NAMES.find((name) => hasRecords(members[name])) ?? LIST_NAMES.find((name) => Array.isArray(members[name]));
+}
+
+function hasRecords(list: unknown): boolean {
+  const isRecord = (item: unknown): boolean => isObject(item) && typeof item['key'] === 'string' && 'value' in item;
+  return Array.isArray(list) && list.length > 0 && list.every(isRecord);
+}

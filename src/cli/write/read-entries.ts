@@ -11,7 +11,6 @@ import { CsvError, parse } from 'csv-parse';
 import { KvctlError } from '../../lib/errors.ts';
 import { Inexact } from '../../lib/exact.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
-import { dumpHeader } from '../../store/api/api.ts';
 import { storedText } from '../../store/api/value.ts';
 import { usage } from '../options/parsers.ts';
 import {
@@ -24,7 +23,7 @@ import {
   parseHeader,
   refuseEntriesAbove,
 } from './csv-header.ts';
-import { type EtcdRange, etcdRange, kvctlList } from './exports.ts';
+import { type EtcdRange, etcdRange, isCertainExport, type ListName, listNameOf } from './exports.ts';
 import {
   adviseFields,
   describeMissingFields,
@@ -145,7 +144,8 @@ export class EntryReader {
     // A title may begin with a bracket, too.
     if (/^[{[]/.test(first) && !/^\[[^\]{"]{1,100}\] *\p{L}/u.test(first)) return yield* this.#readJson(concat(readAhead, lines));
     const header = await this.#findHeader(readAhead, lines);
-    refuseEntriesAbove(header, this.#fields);
+    // Python on Windows can end each row with \r\r\n, which reads as a further, empty row.
+    refuseEntriesAbove(header, this.#fields, { isDoubleSpaced: readAhead.some((line) => line.endsWith('\r\r')) });
     this.#skippedLines = header.preamble.filter((line) => /[^\s,;]/.test(line));
     // The preamble becomes blank lines, because it need not be valid CSV, and errors name their line.
     const preamble = new RegExp(`^(?:[^\r\n]*(?:\r\n?|\n)){${header.preamble.length}}`);
@@ -184,11 +184,9 @@ export class EntryReader {
     let only: Members | null = null;
     let isFirst = true;
     for await (const { members, isInList } of readObjects(lines)) {
-      if (only !== null) throw usage(`entry 1: ${this.#missingFields(Object.keys(only))}`);
-      const entries = this.#fields.areNamed ? null : this.#parseExport(members);
-      if (entries !== null) yield* entries;
-      else if (isFirst && !isInList && this.#isContainer(members)) only = members;
-      else yield this.#parseEntry(members);
+      if (only !== null) yield* this.#parseObject(only);
+      only = isFirst && !isInList && this.#isContainer(members) ? members : null;
+      if (only === null) yield* this.#parseObject(members);
       isFirst = false;
     }
     if (only !== null) yield* this.#fields.areNamed ? this.#parseWrapper(only) : this.#parseMap(only);
@@ -196,30 +194,37 @@ export class EntryReader {
       throw usage(`the dump has ${count(this.#entryCount, 'value')}, but its first line announces ${this.#expectedEntries}`);
   }
 
-  /** Handles a page of `kvctl list` or of etcd, and the header or a tombstone of a dump. Returns null for any other object. */
+  #parseObject(members: Members): Iterable<Entry> {
+    const entries = this.#fields.areNamed ? null : this.#parseExport(members);
+    return entries ?? [this.#parseEntry(members)];
+  }
+
+  /** Handles a page of records or of etcd, and the header or a tombstone of a dump. Returns null for any other object. */
   #parseExport(members: Members): Iterable<Entry> | null {
     if (members['key'] !== undefined) {
       if (this.#expectedEntries === null || 'value' in members) return null;
       this.#tombstoneCount += 1;
       return [];
     }
-    const { data: list } = kvctlList.safeParse(members);
-    if (list !== undefined) {
-      if (typeof list.next === 'string') this.#pageField = 'next';
-      if (list.node !== undefined) this.#ignored.add('node');
-      return this.#parseRecords(list.items);
-    }
+    const listName = listNameOf(members);
     const { data: range } = etcdRange.safeParse(members);
-    if (range !== undefined) return this.#parseEtcdRange(range);
-    const { data: header } = dumpHeader.safeParse(members);
-    if (header === undefined) return null;
-    this.#expectedEntries = (this.#expectedEntries ?? this.#entryCount) + header.count;
+    if (range !== undefined && listName !== 'items') return this.#parseEtcdRange(range);
+    if (listName !== undefined) return this.#parsePage(members, listName);
+    if (!('digest' in members) || typeof members['count'] !== 'number') return null;
+    this.#expectedEntries = (this.#expectedEntries ?? this.#entryCount) + members['count'];
     return [];
+  }
+
+  #parsePage(members: Members, listName: ListName): Iterable<Entry> {
+    const { [listName]: records, next = null, schema_version: _, ...others } = members;
+    if (next !== null) this.#pageField = 'next';
+    this.#ignore(others);
+    return this.#parseRecords(records as unknown[]);
   }
 
   /** True for an object of keys and values or, with named fields, for one around the records, like `{"data": […]}`. */
   #isContainer(members: Members): boolean {
-    if (!this.#fields.areNamed) return !mayBeRecord(Object.keys(members));
+    if (!this.#fields.areNamed) return !mayBeRecord(Object.keys(members)) && ('key' in members || !isCertainExport(members));
     return !Object.hasOwn(members, this.#fields.key) && recordListOf(members) !== null;
   }
 
@@ -247,7 +252,8 @@ export class EntryReader {
   }
 
   /** Keys and values are base64. */
-  *#parseEtcdRange({ kvs = [], more }: EtcdRange): Generator<Entry> {
+  *#parseEtcdRange({ header: _header, count: _count, kvs = [], more, ...others }: EtcdRange): Generator<Entry> {
+    this.#ignore(others);
     if (more === true) this.#pageField = 'more';
     if (kvs.length > 0 && kvs.every((pair) => pair['value'] === undefined))
       throw usage('no key has a value: export them without `--keys-only`');

@@ -72,6 +72,15 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   ['5" disks\r\n"a\r\n""b""\r\nc";key;"d\r\ne";value\r\n1;t;2;x', ['x'], [/^skipped 1 line/, /^ignored fields/]],
   ['{"schema_version":1,"node":"n1","items":[{"key":"t","value":1}]}', [1], ['ignored field: "node"']],
   ['{"items":[],"next":null}', [], []],
+  ['{"items":[]}', [], []],
+  ['{"items":[],"total":0}', [], ['ignored field: "total"']],
+  ['{"items":[{"key":"t","value":1}],"theme":"dark","next":2}', [1], ['ignored field: "theme"', /^the list is not complete/]],
+  ['{"kvs":[{"key":"t","value":1}],"items":[]}', [1], ['ignored field: "items"']],
+  ['{"items":[],"shard":1}\n{"items":[{"key":"t","value":1}]}\n{"items":[],"shard":3}', [1], ['ignored field: "shard"']],
+  [`{"header":{"revision":3},"kvs":[${ETCD_PAIR}],"took":1}`, ['x'], ['ignored field: "took"']],
+  ['{"header":{"revision":3},"kvs":[]}', [], []],
+  [`{"count":2,"digest":"0"}\n${LINES}`, ['x', 'é'], []],
+  ['{"key":"t","value":1,"items":[{"key":"u","value":2}]}', [1], ['ignored field: "items"']],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
@@ -182,8 +191,10 @@ test('an endless line is refused with a heap of 64 MB', async () => {
 
 test('an import of shuffled CSV lines yields every entry, or fails', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a1,;"#\n '), maxLength: 5 });
-  const key = fc.tuple(fc.constantFrom('k', '#k', ' k', 'New York'), text).map((parts) => parts.join(''));
-  const files = fc.array(fc.record({ key, value: text }), { minLength: 1, maxLength: 4 }).chain((entries) => {
+  const key = fc.tuple(fc.constantFrom('k', ' k', 'New York'), text).map((parts) => parts.join(''));
+  // A row whose value is empty or begins with a space reads like a title.
+  const value = text.filter((each) => /^[^ ]/.test(each));
+  const files = fc.array(fc.record({ key, value }), { minLength: 1, maxLength: 4 }).chain((entries) => {
     const lines = ['key,value\n', ...entries.map((entry) => toCsv([entry]).replace(/^key,value\r?\n/, ''))];
     return fc.tuple(fc.constant(entries), fc.shuffledSubarray(lines, { minLength: lines.length }), fc.constantFrom('', '\n', 'Stock\n\n'));
   });
@@ -197,12 +208,26 @@ test('an import of shuffled CSV lines yields every entry, or fails', async () =>
   );
 });
 
-test.each(['city,"Paris, France"', 'a,', 'New York,8', '#a,1', '# todo: x,5', 'a,"open'])(
-  '%j is not a title, even above a blank line',
-  async (line) => {
-    await expect(read(`${line}\n\nkey,value\nz,1`)).rejects.toThrow('could be an entry');
+test.each(['city,"Paris, France"', 'New York,8', '#fff,white', 'a,"open', 'Stock,\n,\na,1', 'a,1\nb,', 'a,1\r\r'])(
+  '%j above the header is refused, as in a sorted export',
+  async (lines) => {
+    await expect(read(`${lines}\nkey,value\nz,1`)).rejects.toThrow('could be an entry');
   },
 );
+
+test.each([
+  'Inventory,',
+  'Inventory,\n,',
+  'Report of May 3, 2026',
+  'Inventory, 2026',
+  '# host=db1,port=5432',
+  '#host=db1,port=5432',
+  '"Stock of May',
+  'Exported,2026-05-03\n,',
+])('%j directly above the header is skipped and named', async (lines) => {
+  const remark = `skipped 1 line above the header: ${JSON.stringify(lines.split('\n')[0])}`;
+  expect(await read(`${lines}\nkey,value\na,x`)).toEqual({ entries: [['a', 'x']], remarks: [remark] });
+});
 
 test.each<[string, ReadOptions, Read['entries']]>([
   ['Code,"Name, short"\n007,x', { keyField: 'code', valueField: 'Name, short' }, [['007', 'x']]],
@@ -240,8 +265,8 @@ test.each([
 test.each([
   { digest: 'daily', count: 0, theme: 'dark' },
   { items: [], theme: 'dark' },
-  { items: [] },
-  { items: [{ key: 'a', value: 1 }], theme: 'dark' },
+  { items: [{ key: 'a', value: 1 }, { key: 'b' }], theme: 'dark' },
+  { items: ['a'], total: 1 },
   { header: { revision: 3 } },
   { header: { revision: 3, cluster_id: 1 }, theme: 'dark' },
 ])('%j only resembles an export, and is read as keys with their values', async (members) => {
@@ -257,7 +282,8 @@ test.each<[string, ReadOptions, string]>([
   ['{"schema_version":1,"error":{"error":"no_cluster"}}', {}, 'the error of a failed export'],
   ['{"error":"not_leader","message":"x"}', {}, 'the error of a failed export'],
   ['{"idd":1,"tags":[{"id":7}]}\n{"id":2}', { keyField: 'id' }, 'entry 1: expected the field "id"'],
-  ['New York, 8\n\nkey, value\na, 1', {}, 'could be an entry'],
+  ['AT\ncode\nfr', { keyField: 'code' }, 'could be an entry'],
+  ['New York, 8\nkey, value\na, 1', {}, 'could be an entry'],
 ])('%j is refused instead of being misread', async (content, options, message) => {
   await expect(read(content, options)).rejects.toThrow(message);
 });
