@@ -35,11 +35,10 @@ interface Wanted {
   readonly selector?: string | undefined;
   /** The containers of Compose to wait for while they start; by default the selected node. */
   readonly needs?: NeededNodes;
-  /**
-   * Returns the time left to find the node and then for a call, in ms. By default, another node gets as long as it may need to
-   * take over, and a call has KvClient's own limit.
-   */
-  readonly left?: () => number | undefined;
+  /** The timeout of each step of the search, and then of each call of the client. By default, each has its own limit. */
+  readonly timeoutMs?: number | undefined;
+  /** How long to wait for a failover; by default `timeoutMs`, or else as long as another node may need to take over. */
+  readonly failoverWaitMs?: number | undefined;
   /** Returns the command line that reads the same from this node, for a command that can read from any. */
   readonly readFrom?: (id: string) => string;
 }
@@ -77,26 +76,26 @@ async function isStopped(cluster: ClusterState): Promise<boolean> {
  * node does not run; `usage` if the selector does not mean exactly one node; `unreachable` for a node elsewhere.
  */
 export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promise<TargetNode> {
-  const { selector = 'leader', left, readFrom, needs = neededFor(selector) } = wanted;
-  const cluster = wanted.cluster ?? (await clusterOf(context, left?.(), needs));
+  const { selector = 'leader', timeoutMs, readFrom, needs = neededFor(selector) } = wanted;
+  const cluster = wanted.cluster ?? (await clusterOf(context, timeoutMs, needs));
   let node: TargetNode['node'];
   try {
-    node = selector === 'leader' ? await leaderNode(context, cluster, left?.()) : await selectedNode(cluster, selector);
+    node = selector === 'leader' ? await leaderNode(context, cluster, wanted) : await selectedNode(cluster, selector);
   } catch (error) {
     if (readFrom === undefined) throw error;
     throw await withFollower(error, cluster, readFrom);
   }
   // The leader has just responded.
   if (selector !== 'leader') await requireReachable(cluster, node.id);
-  return { cluster, node, client: clientOf(cluster, left?.()) };
+  return { cluster, node, client: clientOf(cluster, timeoutMs) };
 }
 
 export function neededFor(selector: string): NeededNodes {
   return selector === 'leader' ? 'leader' : { node: selector };
 }
 
-async function leaderNode(context: Context, cluster: Cluster, timeoutMs: number | undefined): Promise<TargetNode['node']> {
-  const leadership = await awaitFailover(context, cluster, timeoutMs);
+async function leaderNode(context: Context, cluster: Cluster, { timeoutMs, failoverWaitMs }: Wanted): Promise<TargetNode['node']> {
+  const leadership = await awaitFailover(context, cluster, timeoutMs, failoverWaitMs);
   const id = await requireLeader(cluster, leadership);
   const node = onlyNode(cluster, [id], 'leader');
   if (cluster.target === 'remote' && cluster.compose === undefined && id !== cluster.entry)
@@ -136,10 +135,10 @@ function clientOf(cluster: Cluster, timeoutMs: number | undefined): KvClient {
 }
 
 /** Waits for a slow leader, or for an automatic failover that is under way, and says so. */
-export function awaitFailover(context: Context, cluster: Cluster, timeoutMs?: number): Promise<Leadership> {
+export function awaitFailover(context: Context, cluster: Cluster, timeoutMs?: number, withinMs = timeoutMs): Promise<Leadership> {
   return waitForLeader(cluster, {
     during: 'failover',
-    withinMs: timeoutMs ?? failoverTimeoutMs(cluster),
+    withinMs: withinMs ?? failoverTimeoutMs(cluster),
     timeoutMs,
     everyMs: POLL_MS,
     ...interactiveQuery(context),
@@ -151,13 +150,6 @@ export function awaitFailover(context: Context, cluster: Cluster, timeoutMs?: nu
 /** Names the nodes that the search for the leader waits for, and lets Ctrl-C end it. */
 export function interactiveQuery({ out, signal }: Context): LeaderQuery {
   return { signal, onRetry: (nodes) => out.once('note', `waiting for a response from ${nodes.join(', ')}`) };
-}
-
-/** Starts a timeout. The function returns the time left: at least 1 ms, and undefined if there is no limit. */
-export function countdown(ms: number | undefined): () => number | undefined {
-  if (ms === undefined) return () => undefined;
-  const endMs = performance.now() + ms;
-  return () => Math.max(1, Math.ceil(endMs - performance.now()));
 }
 
 /** Returns how long a failover may take. An election starts after at most two election timeouts. */

@@ -1,4 +1,4 @@
-/** `--timeout` covers the way to the leader, too, not only the write itself. An import repeats writes that time out. */
+/** `--timeout` is not used up by the search for the leader. An import repeats writes that time out. */
 import { expect, onTestFinished, test } from 'vitest';
 import { KvctlError } from '../../src/lib/errors.ts';
 import { FOLLOWS } from '../cluster/answers.ts';
@@ -6,21 +6,21 @@ import { answerJson, scriptedPeer } from '../store/client/scripted-peer.ts';
 import { runHere } from './here.ts';
 import { Home } from './kvctl.ts';
 
-test('a write gets what is left once the leader is found', async () => {
-  const members = [{ id: 'n1', url: '' }];
-  const slow = await scriptedPeer((request, response) => {
-    const written = { key: 'a', version: '1.1', follower_acks: 0, required: 0, quorum_met: true, node: 'n1' };
-    if (request.method === 'PUT') return answerJson(response, 200, written);
-    setTimeout(() => answerJson(response, 200, { ...FOLLOWS, role: 'leader', phase: 'open', members }), 500);
+test.for([
+  { words: ['put', 'a', '1'], timeoutMs: 20_000 },
+  { words: ['put', 'a', '1'], timeoutMs: 1 },
+  { words: ['del', 'a'], timeoutMs: 20_000 },
+  { words: ['get', 'a', '--min-version', '1.1'], timeoutMs: 20_000 },
+])('$words.0 gives the leader the whole timeout of $timeoutMs ms', async ({ words, timeoutMs }) => {
+  const leader = await scriptedPeer(({ target }, response) => {
+    if (target.startsWith('/kv/')) return answerJson(response, 503, new KvctlError('storage_failed', 'not now').toBody());
+    answerJson(response, 200, { ...FOLLOWS, role: 'leader', phase: 'open', members: [{ id: 'n1', url: '' }] });
   });
-  onTestFinished(() => slow.close());
+  onTestFinished(() => leader.close());
   using home = new Home();
-  const ran = await runHere(home, ['--leader', slow.url, 'put', 'a', '1', '--timeout', '20s']);
-  expect(ran).toMatchObject({ exitCode: 0, stderr: '' });
-  const put = slow.seen.find(({ method }) => method === 'PUT');
-  const givenMs = Number(new URL(put?.target ?? '', slow.url).searchParams.get('timeout_ms'));
-  expect(givenMs).toBeGreaterThan(0);
-  expect(givenMs).toBeLessThanOrEqual(19_500);
+  await runHere(home, ['--leader', leader.url, ...words, '--timeout', `${timeoutMs}ms`]);
+  const given = leader.seen.flatMap(({ target }) => new URL(target, leader.url).searchParams.getAll('timeout_ms'));
+  expect(given).toEqual([`${timeoutMs}`]);
 });
 
 test.for([

@@ -16,14 +16,14 @@ import type { ReadResponse } from '../../store/api/api.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
 import type { Context } from '../context.ts';
 import { duration, examples, writtenVersion } from '../options/parsers.ts';
-import { clusterOf, countdown, neededFor, targetNodeOf } from '../target.ts';
+import { clusterOf, neededFor, targetNodeOf } from '../target.ts';
 import { showCopies } from '../views/copies.ts';
 
 interface GetOptions {
   readonly node: string;
   readonly read?: 'committed' | 'local' | 'linearizable';
   readonly minVersion?: string;
-  /** Longest duration of the call, in ms. */
+  /** Timeout of the search for the node, and then of the read, in ms. */
   readonly timeout?: number;
 }
 
@@ -49,21 +49,20 @@ The version, for \`kvctl put --if-version\`, is shown on a terminal and by -o js
 
 export async function run(context: Context, options: GetOptions, key: string): Promise<number> {
   const { node: selector, read, minVersion, timeout } = options;
-  const left = countdown(timeout);
   const get = (client: KvClient, url: string): Promise<ReadResponse> =>
-    client.get(url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : left() });
+    client.get(url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : timeout });
   const isList = namesGroup(selector) || listItems(selector).length > 1;
-  const cluster = await clusterOf(context, left(), isList ? 'leader' : neededFor(selector));
-  const ids = selector === 'leader' ? [] : await resolveWithLastLeader(cluster, selector, { timeoutMs: left() });
+  const cluster = await clusterOf(context, timeout, isList ? 'leader' : neededFor(selector));
+  const ids = selector === 'leader' ? [] : await resolveWithLastLeader(cluster, selector, { timeoutMs: timeout });
   if (ids.length > 1) {
     const mayWait = minVersion !== undefined || read === 'linearizable';
-    const timeoutMs = left() ?? (mayWait ? DEFAULT_TIMEOUT_MS : SILENT_NODE_MS);
+    const timeoutMs = timeout ?? (mayWait ? DEFAULT_TIMEOUT_MS : SILENT_NODE_MS);
     const client = new KvClient({ ...accessTo(cluster), timeoutMs });
     const copies = await readCopies(cluster, ids, timeoutMs, (url) => get(client, url));
     return printCopies(context, key, copies);
   }
   const readFrom = (id: string): string => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`);
-  const { client, node } = await targetNodeOf(context, { cluster, selector: ids[0] ?? selector, left, readFrom });
+  const { client, node } = await targetNodeOf(context, { cluster, selector: ids[0] ?? selector, timeoutMs: timeout, readFrom });
   const response = await get(client, node.url).catch((error: unknown) => {
     if (error instanceof KvctlError) warnOfPending(context, error.detail.pending_version);
     throw error;

@@ -12,7 +12,7 @@ import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { Context } from '../context.ts';
 import { examples, path, usage } from '../options/parsers.ts';
 import { promptForStdin } from '../options/stdin.ts';
-import { clusterOf, countdown, targetNodeOf } from '../target.ts';
+import { clusterOf } from '../target.ts';
 import type { ReadOptions } from '../write/read-entries.ts';
 import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
@@ -59,10 +59,8 @@ export async function run(context: Context, options: PutOptions, key?: string, v
   const { quorum, timeout, ifVersion } = options;
   // Another node may lead by the time that the user has typed the value.
   const valueText = typed ?? jsonText(context, await readStdin(context, await clusterOf(context)), isString);
-  const left = countdown(timeout);
-  const chosen = await targetNodeOf(context, { left, needs: { quorum: options.quorum } });
-  const answer = await timedWrite(context, chosen, { key, quorum, left }, ({ client, node }) =>
-    client.put(node.url, key, valueText, { quorum, ifVersion, timeoutMs: left() }),
+  const answer = await timedWrite(context, key, options, ({ client, node }) =>
+    client.put(node.url, key, valueText, { quorum, ifVersion, timeoutMs: timeout }),
   );
   context.out.result({ table: () => `${key}: written ${describeWrite(answer)}`, json: answer });
 }
@@ -86,9 +84,9 @@ function mustBeText(name: string, text: string): void {
 }
 
 /**
- * Returns the value as JSON. Text that is valid JSON is not changed. Throws `usage` for a number that a double cannot hold. If
- * only the notation would change, a remark says how to keep it: 1.10 may be a version and 7e10 a commit, but 1.50 is hardly a
- * text.
+ * Returns the value as JSON. Text that is valid JSON is not changed. As in the HTTP API, a fraction is rounded to a double, and a whole
+ * number that a double cannot hold throws `usage`. If only the notation would change, a remark says how to keep it: 1.10 may be a
+ * version and 7e10 a commit, but 1.50 is hardly a text.
  */
 export function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: boolean): string {
   if (isString) return JSON.stringify(text);
@@ -108,6 +106,10 @@ export function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: 
   if (typeof value !== 'number') return text;
   if (digitsOf(number) === digitsOf(`${value}`)) {
     if (number !== `${value}`) out.note(`${number} is stored as the number ${value}; --string keeps it as it was typed`);
+    return text;
+  }
+  if (Number.isFinite(value) && !/^-?\d+$/.test(number)) {
+    out.warn(`${number} is stored as the nearest double, ${value}; --string keeps it as it was typed`);
     return text;
   }
   throw usage(

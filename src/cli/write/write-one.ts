@@ -1,7 +1,7 @@
 /** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
 
 import type { Command } from 'commander';
-import { type Cluster, commandsFor, failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { type Cluster, commandsFor, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/leader.ts';
 import { type RetryOptions, retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
 import { host } from '../../io/host/host.ts';
@@ -14,7 +14,7 @@ import { lacksIfVersion } from '../../store/api/older-messages.ts';
 import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { duration, integer, writtenVersion } from '../options/parsers.ts';
-import { awaitFailover, failoverTimeoutMs, type TargetNode } from '../target.ts';
+import { awaitFailover, failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
 
 const olderNodeMessage = (): string =>
   'expected a leader that can compare versions, but it runs an older kvctl, which has written nothing: ' +
@@ -48,10 +48,13 @@ export type TimedPut = WriteResponse & { readonly latency_ms: number };
  */
 export async function timedWrite(
   context: Context,
-  chosen: TargetNode,
-  { key, quorum, left }: { readonly key: string; readonly quorum: number | undefined; readonly left: () => number | undefined },
+  key: string,
+  { quorum, timeout }: WriteCommandOptions,
   write: (at: TargetNode) => Promise<WriteResponse>,
 ): Promise<TimedPut> {
+  // A timeout that is long enough for the quorum can be too short for the way to the leader.
+  const searchMs = timeout === undefined ? undefined : Math.max(timeout, REMOTE_RESPONSE_TIMEOUT_MS);
+  const chosen = await targetNodeOf(context, { timeoutMs: searchMs, failoverWaitMs: timeout, needs: { quorum } });
   const { cluster } = chosen;
   const caveat = 'the write may or may not happen, so read the key before you write again\n';
   const option = optionOf(cluster);
@@ -68,7 +71,7 @@ export async function timedWrite(
     target = { ...chosen, node: await nextLeader(context, cluster, refusal, leftMs) };
   };
   try {
-    const answer = await retryUntilLeading(attempt, { ...retryOptionsOfWrite(context, cluster, left()), beforeRetry });
+    const answer = await retryUntilLeading(attempt, { ...retryOptionsOfWrite(context, cluster, timeout), beforeRetry });
     return { ...answer, latency_ms: Number((performance.now() - startMs).toFixed(3)) };
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
