@@ -76,6 +76,15 @@ test('the table has every option of bench', () => {
   expect(Object.keys(OF_BENCH).sort()).toEqual(command.options.map(({ long }) => long).sort());
 });
 
+test('--durability accepts the default concurrency with a warning', () => {
+  const { context, said } = watchedContext();
+  const command = new Command();
+  bench.describe(command);
+  const options = command.parse(['--durability', '--concurrency', '10'], { from: 'user' }).opts<RawBenchOptions>();
+  expect(chooseMode(context, options, undefined).selectedBy).toBe('--durability');
+  expect(said()).toContain('--concurrency is ignored with --durability');
+});
+
 goldenTests(import.meta, () => {
   const seen = new Set<string>();
   const refusedWith = command({

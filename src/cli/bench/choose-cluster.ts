@@ -20,7 +20,6 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { composeClusterOf, noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
-import { usage } from '../options/parsers.ts';
 import { clusterOf, interactiveQuery } from '../target.ts';
 
 export type ClusterChoiceOptions = Pick<ClusterSpecInput, 'followers' | 'delay' | 'store' | 'port' | 'seed' | 'target'>;
@@ -85,7 +84,7 @@ function temporaryCluster(context: Context, options: ClusterChoiceOptions): Chos
   const name = context.clusterName;
   // In redis-benchmark and others -n is the number of requests.
   if (/^\d+$/.test(name) && readState(clusterPaths(name)) === null)
-    throw usage(`-n: expected the name of a cluster, got ${name}; the option for the number of writes is --writes ${name}`);
+    context.out.warn(`-n ${name} is the name of a cluster; the option for the number of writes is --writes ${name}`);
   if (name !== DEFAULT_NAME) context.out.note(`no cluster "${name}" runs: one is made for this run`);
   const spec = parseTemporarySpec({ ...options, name: temporaryName('bench') });
   return { cluster: { kind: 'temporary', spec }, seed: spec.seed, delay: null };

@@ -8,7 +8,7 @@ export interface BenchMode<Request = unknown> {
   readonly selectedBy: string;
   /** The mode is refused on a system without this feature. */
   readonly feature?: Feature;
-  /** The options that the mode takes. Any other one is an error, so that none is ignored. */
+  /** The options that the mode takes. Any other one is an error, unless it has its default value. */
   readonly options: readonly BenchOption[];
   /** Returns all that the options ask for, and starts nothing. Throws `usage`. */
   prepare(context: Context, options: BenchOptions, directory?: string): Request | Promise<Request>;

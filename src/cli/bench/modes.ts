@@ -16,7 +16,12 @@ const MODES: readonly BenchMode[] = [CLUSTER_MODE, DURABILITY_MODE, DATABASE_MOD
 export function chooseMode(context: Context, options: BenchOptions, directory: string | undefined): BenchMode {
   const mode = selectedMode(context, options, directory);
   const rejected = givenOptions(options).find((name) => !mode.options.includes(name));
-  if (rejected === undefined) return mode;
+  if (rejected === undefined) {
+    // The parser fills in the other defaults, so only this one is known to be typed.
+    if (options.concurrency !== undefined && !mode.options.includes('concurrency'))
+      context.out.warn(`--concurrency is ignored with ${mode.selectedBy}`);
+    return mode;
+  }
   // `failOn` also has the limits of --expect.
   const flag = (rejected === 'failOn' ? options.failOn[0]?.option : undefined) ?? flagOf(rejected);
   if (mode !== CLUSTER_MODE) throw usage(`${flag} cannot be used with ${mode.selectedBy}`);

@@ -185,6 +185,7 @@ export function withoutAliases({ quorum, ...options }: RawBenchOptions): BenchOp
 }
 
 const DEFAULTS: Partial<BenchOptions> = {
+  concurrency: LAB_LOAD.concurrency,
   keys: LAB_LOAD.keys,
   valueBytes: LAB_LOAD.valueBytes,
   readShare: LAB_LOAD.readShare,

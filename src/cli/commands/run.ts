@@ -9,7 +9,7 @@ import { parseSpec } from '../../cluster/spec/spec.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
-import { duration, examples, integer, path, repeatable, usage } from '../options/parsers.ts';
+import { duration, examples, integer, path, repeatable } from '../options/parsers.ts';
 import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
 import { afterwards, announceScenario, describeScenario, planDocument } from '../views/plan.ts';
 
@@ -72,8 +72,9 @@ export async function run(context: Context, options: RunOptions, nameOrPath: str
   const plan = withInitialWarmUp(planOf(file, options), options.initialWarmup);
   for (const warning of [...file.warnings, ...(plan.warnings ?? [])]) out.warn(inFile(file.file, warning));
   for (const warning of requestLimitWarnings(plan)) out.warn(warning);
-  const { waitTimeout, out: folder, report, open: openReport } = options;
-  if (openReport && report === false) throw usage('expected --open or --no-report, got both');
+  const { waitTimeout, out: folder, report, open } = options;
+  if (open && report === false) out.warn('--open is ignored, because --no-report makes no report');
+  const openReport = open && report !== false;
   const how = { waitTimeout, out: folder, report, openReport };
   if (options.dryRun) {
     const lines = [...describeScenario(plan, file.scenario), ...afterwards(how)];

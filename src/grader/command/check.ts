@@ -94,7 +94,8 @@ export async function run(context: Context, options: CheckOptions, directories: 
   const servers = remote === null ? null : { name: remote.url, addresses: new Map(), ...runningServers(options, remote) };
   const grading = { ...options, checks: chosenChecks(options.only ?? null) };
   const [root = '.'] = roots;
-  rejectIneffectiveOptions(options, roots, remote !== null);
+  if (options.printMapping === true && roots.length > 1) throw usage(`expected one directory beside --print-mapping, got ${roots.length}`);
+  warnOfIgnoredOptions(context, options);
   if (remote === null && resolve(root) === packageRoot) out.note('this directory is kvctl itself, so its own nodes are graded');
   if (options.printMapping === true)
     return servers === null ? printSubmissionMapping(context, root, grading) : printServersMapping(context, servers, grading);
@@ -121,14 +122,12 @@ async function gradeOne(root: string, grading: GradeOptions, context: Context, p
   }
 }
 
-/** Throws `usage` for options that would have no effect. */
-export function rejectIneffectiveOptions(options: CheckOptions, roots: readonly string[], isRunning: boolean): void {
-  const { trust, printMapping, pages, only, strict, durable } = options;
-  if (isRunning && trust === true) throw usage('expected no --trust beside --leader URL, where no Compose file is run');
+function warnOfIgnoredOptions({ out, remote }: Context, { trust, printMapping, pages, only, strict, durable }: CheckOptions): void {
+  if (remote !== null && trust === true) out.warn('--trust is ignored, because --leader URL runs no Compose file');
   if (printMapping !== true) return;
-  if (roots.length > 1) throw usage(`expected one directory beside --print-mapping, got ${roots.length}`);
-  const unused = Object.entries({ pages, only, strict, durable }).find(([, value]) => value !== undefined);
-  if (unused !== undefined) throw usage(`expected no --${unused[0]} beside --print-mapping, which checks nothing`);
+  for (const [name, value] of Object.entries({ pages, only, strict, durable })) {
+    if (value !== undefined) out.warn(`--${name} is ignored, because --print-mapping checks nothing`);
+  }
 }
 
 /**
