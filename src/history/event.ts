@@ -122,18 +122,19 @@ function isNumber(data: unknown): boolean {
   return typeof data === 'number' || (data instanceof Inexact && Number.isFinite(Number(data.source)));
 }
 
-/** Many JSON encoders write 64-bit integers as strings. */
-function recordedTime(time: unknown): unknown {
-  return typeof time === 'string' && /^\d+$/.test(time) ? numberOf(time) : time;
+/** Returns null unless the data are a number. Many JSON encoders write 64-bit integers as strings. */
+export function parseTime(data: unknown): Time | null {
+  const time = typeof data === 'string' && /^\d+$/.test(data) ? numberOf(data) : data;
+  return isNumber(time) ? timeOf(time as number | Inexact) : null;
 }
 
 function orderMistake({ time = null, index = null }: Fields): string | null {
-  if (time !== null && !isNumber(recordedTime(time))) return expected('time', 'a number of nanoseconds', time);
+  if (time !== null && parseTime(time) === null) return expected('time', 'a number of nanoseconds', time);
   return index === null || typeof index === 'number' ? null : expected('index', 'a number up to 2^53', index);
 }
 
 function orderOf({ time = null, index = null }: Fields): Pick<ClientEvent, 'time' | 'index'> {
-  return { index: index as number | null, time: time === null ? null : timeOf(recordedTime(time) as number | Inexact) };
+  return { index: index as number | null, time: parseTime(time) };
 }
 
 function timeOf(time: number | Inexact): Time {

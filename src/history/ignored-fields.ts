@@ -1,5 +1,5 @@
-/** Collects the fields of events that the checker does not use, and rejects those that seem to stand for a missing time or key. */
-import { type Fields, shortText } from './data.ts';
+/** Collects the fields of events that the checker does not use, and detects those that seem to stand for a time or a key. */
+import type { Fields } from './data.ts';
 
 const USED: ReadonlySet<string> = new Set(['index', 'time', 'process', 'type', 'f', 'key', 'value', 'version', 'node', 'error']);
 
@@ -13,18 +13,16 @@ export function ignoredFieldsOf(fields: Fields): string[] {
   return Object.keys(fields).filter((name) => !USED.has(name));
 }
 
-/** Returns an error message if ignoring this field of the event could change the verdict. */
-export function ignoredFieldMistake(name: string, fields: Fields, lacks: { readonly time: boolean; readonly key: boolean }): string | null {
-  const words = wordsOf(name);
-  const value = fields[name];
-  const has = (form: RegExp): boolean => words.some((word) => form.test(word));
-  const isTime = (has(TIME_WORDS) && !has(DURATION_WORDS)) || (typeof value === 'string' && DATE.test(value));
-  const field = `the field ${shortText(name, 40)}`;
-  if (lacks.time && isTime)
-    return `${field} looks like a time, but only "time" orders events: rename it, or remove it to use the order of lines`;
-  if (lacks.key && has(KEY_WORDS))
-    return `${field} looks like a key, but only "key" separates registers: rename it, or remove it to check one register`;
-  return null;
+export function looksLikeTime(name: string, value: unknown): boolean {
+  return (hasWord(name, TIME_WORDS) && !hasWord(name, DURATION_WORDS)) || (typeof value === 'string' && DATE.test(value));
+}
+
+export function looksLikeKey(name: string): boolean {
+  return hasWord(name, KEY_WORDS);
+}
+
+function hasWord(name: string, form: RegExp): boolean {
+  return wordsOf(name).some((word) => form.test(word));
 }
 
 /** Splits `startTime`, `t_ns` and `wall-clock` into lowercase words. */

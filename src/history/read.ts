@@ -11,9 +11,10 @@ import { parseEdnFields } from './edn.ts';
 import { type ClientEvent, isNemesis, type NemesisEvent, parseClientEvent, parseNemesisEvent } from './event.ts';
 import { compareVersions } from './guarantees.ts';
 import type { History, HistoryMark } from './history.ts';
-import { ignoredFieldMistake, ignoredFieldsOf } from './ignored-fields.ts';
+import { ignoredFieldsOf, looksLikeKey } from './ignored-fields.ts';
 import { hasKeysInValues, otherModelOf } from './jepsen.ts';
 import { OperationBuilder } from './operations.ts';
+import { OtherTimes } from './other-times.ts';
 import { findRecords, type Source } from './source.ts';
 
 /** Where the keys are: in the field `key`, in values of the form `[key value]`, or nowhere because there is one register. */
@@ -31,12 +32,14 @@ export function parseHistory(lines: Iterable<string>): Result<History> {
   const { syntax, records, isRenumbered } = source.value;
   const { keyPlace, parsed } = findKeys(source.value);
   const reader = new Reader(keyPlace, syntax);
+  const unit = isRenumbered ? 'event' : 'line';
   for (const [index, { text, line }] of records.entries()) {
     const fields = parsed[index] ?? PARSERS[syntax](text);
     const mistake = fields.ok ? reader.add(fields.value, line) : fields.message;
-    if (mistake !== null) return fail(`${isRenumbered ? 'event' : 'line'} ${line}: ${mistake}`);
+    if (mistake !== null) return fail(`${unit} ${line}: ${mistake}`);
   }
-  return ok(reader.finish(isRenumbered));
+  const contradiction = reader.otherTimes.contradiction(unit);
+  return contradiction === null ? ok(reader.finish(isRenumbered)) : fail(contradiction);
 }
 
 /** Parses only as many records as are needed to find the keys, and returns them. */
@@ -56,6 +59,7 @@ function findKeys({ syntax, records }: Source): { readonly keyPlace: KeyPlace; r
 }
 
 class Reader {
+  readonly otherTimes = new OtherTimes();
   readonly #keyPlace: KeyPlace;
   /** In Jepsen, a failed operation only did not happen. In kvctl's format, a cas that fails without an error found another value. */
   readonly #isJepsen: boolean;
@@ -85,7 +89,8 @@ class Reader {
     const keyed = this.#withKey(fields);
     const event = keyed.ok ? parseClientEvent(keyed.value) : keyed;
     if (!event.ok) return event.message;
-    return this.#noteIgnored(fields, event.value) ?? this.#clockMistake(event.value) ?? this.#addEvent(event.value, line);
+    if (event.value.time === null) this.otherTimes.add(fields, event.value, line);
+    return this.#noteIgnored(fields) ?? this.#clockMistake(event.value) ?? this.#addEvent(event.value, line);
   }
 
   finish(isRenumbered: boolean): History {
@@ -114,11 +119,11 @@ class Reader {
     return mayLackKey ? ok(fields) : fail(`"value": expected [key, value] as in the invoke, got ${shortText(value)}`);
   }
 
-  #noteIgnored(fields: Fields, { time }: ClientEvent): string | null {
+  #noteIgnored(fields: Fields): string | null {
     for (const name of ignoredFieldsOf(fields)) {
       if (this.#ignoredFields.has(name)) continue;
-      const mistake = ignoredFieldMistake(name, fields, { time: time === null, key: this.#keyPlace === 'none' });
-      if (mistake !== null) return mistake;
+      if (this.#keyPlace === 'none' && looksLikeKey(name))
+        return `the field ${shortText(name, 40)} looks like a key, but only "key" separates registers: rename it, or remove it to check one register`;
       this.#ignoredFields.add(name);
     }
     return null;

@@ -218,14 +218,31 @@ describe('numbers keep their digits', () => {
 });
 
 describe('a field that no check uses', () => {
-  test.each(['t_ns', 'timestamp', 'startTime', 'Time', 'ts', 'invoked_at'])('is refused if %s may be the missing time', (name) => {
-    const message = `line 1: the field "${name}" looks like a time, but only "time" orders events: rename it, or remove it to use the order of lines`;
-    expect(read({ ...READ, [name]: 300 })).toEqual({ ok: false, message });
-    expect(parse({ ...READ, [name]: 300, time: 1 }).ignoredFields).toEqual([name]);
+  test.each<readonly [string, unknown, unknown]>([
+    ...['t_ns', 'timestamp', 'startTime', 'Time', 'ts', 'invoked_at'].map((name) => [name, 9, 10] as const),
+    ['ns', '1780000000000000001', '1780000000000000002'],
+    ['logged', '2026-01-01T11:00:00+02:00', '2026-01-01T10:00:00Z'],
+    ['at', '10:00:00.0001', '10:00:00.0002'],
+  ])('is refused only if %s contradicts the order of a history without times', (name, earlier, later) => {
+    const first = { [name]: earlier };
+    const second = { [name]: later };
+    const message = `line 2: the field "${name}" puts this event before line 1, but only "time" orders events: rename the field, or remove it to keep the order`;
+    expect(parse({ ...READ, ...first }, { ...SEEN, ...second }, { ...READ, ...second }).ignoredFields).toEqual([name]);
+    expect(read({ ...READ, ...second }, { ...SEEN, ...first })).toEqual({ ok: false, message });
+    expect(parse({ ...READ, ...second, time: 1 }, { ...SEEN, ...first, time: 2 }).ignoredFields).toEqual([name]);
   });
 
-  test('is refused if it has a date, or may be the missing key', () => {
-    expect(read({ ...READ, logged: '2026-01-01T10:00:00Z' })).toMatchObject({ message: expect.stringContaining('looks like a time') });
+  test('is compared with the index, and with times of other names', () => {
+    const events = [
+      { ...READ, start: 10 },
+      { ...SEEN, start: 10, end: 30 },
+      { ...READ, process: 'other', start: 20 },
+    ];
+    expect(read(...events)).toMatchObject({ message: expect.stringContaining('line 3: the field "start" puts this event before line 2') });
+    expect(read(...[0, 2, 1].map((index, i) => ({ ...events[i], index }))).ok).toBe(true);
+  });
+
+  test('is refused if it may be the missing key', () => {
     expect(read({ ...READ, ...NO_KEY, k: 'a' })).toMatchObject({ message: expect.stringContaining('"k" looks like a key') });
   });
 
