@@ -28,6 +28,8 @@ export interface ReportDocument {
   /** Workload, seed, cluster and time of the run, for small print. */
   readonly circumstances: readonly string[];
   readonly sections: readonly Section[];
+  /** Charts that get their files even if no block shows them, because scripts rely on their names. */
+  readonly fileCharts?: readonly Chart[];
 }
 
 export interface Headline {
@@ -92,10 +94,12 @@ export function mainBlocks({ parts, summary }: ReportDocument, isExplained = tru
 export function chartsOf(document: ReportDocument): readonly Chart[] {
   const chartsIn = (blocks: readonly Block[]): Chart[] => blocks.flatMap((block) => (block.kind === 'charts' ? block.charts : []));
   // Only the charts above the sections need their variant for wide screens.
-  return [
+  const shown = [
     ...chartsIn(mainBlocks(document)),
     ...document.sections.flatMap(({ blocks }) => chartsIn(blocks)).map(({ large: _, ...chart }) => chart),
   ];
+  const others = (document.fileCharts ?? []).filter(({ name }) => !shown.some((chart) => chart.name === name));
+  return [...shown, ...others.map(({ name, alt, spec }) => ({ name, alt, spec }))];
 }
 
 /** Returns the first sentence as the headline, and the others as its reason. */

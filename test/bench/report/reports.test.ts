@@ -151,7 +151,7 @@ test('a chart of each kind', async () => {
   const charts = new Map(
     inputs
       .toReversed()
-      .flatMap((input) => chartsOf(documentOf(input)))
+      .flatMap((input) => chartsOf({ ...documentOf(input), fileCharts: [] }))
       .map((chart) => [chart.name.replace(/^(?:calm|kvctl|redis)-/, ''), chart]),
   );
   charts.delete('overview');

@@ -137,6 +137,16 @@ test('the bundle names every file of a report once', () => {
   );
 });
 
+test('several sweeps of the quorum, and each step of stale reads, have chart files whose names do not depend on the results', () => {
+  const sweeps = ['a', 'b'].map((name) => quorumSweep({ name, values: ['1', '2'] }));
+  const staleReads = [makeStale({ name: 'once', afterMs: [0] }).stale, makeStale({ name: 'twice', afterMs: [0, 200] }).stale];
+  const names = chartsOf(documentOf(makeRun({ sweeps, staleReads }).input)).map(({ name }) => name);
+  expect(names).toEqual(
+    expect.arrayContaining(['latency-by-quorum', 'situations', 'stale-reads', 'once-stale-reads', 'twice-stale-reads']),
+  );
+  expect(names).toEqual([...new Set(names)]);
+});
+
 test('the page and the Markdown begin with the tables of latency and parity, outside of any closed section', () => {
   const { input } = makeBenchRun();
   const titles = /Latency in ms: 100 writes per quorum.*Parity: keys that were out of date/s;

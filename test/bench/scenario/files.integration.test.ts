@@ -27,6 +27,10 @@ test('the scenarios that come with kvctl are its YAML files, sorted, each under 
   for (const name of scenarioNames()) expect((await readScenario(name)).scenario.name).toBe(name);
 });
 
+test.each(['failover', 'failover-timeout'])('%s expects no latency, so it accepts unreliable means', async (name) => {
+  expect((await readScenario(name)).scenario.accept_inconclusive).toBe(true);
+});
+
 test('a scenario is found by a path, also a relative one, without an ending, or of JSON', async () => {
   for (const path of [MINE, relative(process.cwd(), MINE), join(home.path, 'no-ending'), join(home.path, 'mine.json')])
     expect((await readScenario(path)).scenario.name).toBe('mine');

@@ -29,7 +29,7 @@ export function mainChartName(result: BenchResult): string {
 }
 
 /** Where the leader was replaced, a mean latency says nothing; how long no write succeeded does. */
-function hasSuccessor({ results }: BenchResult): boolean {
+export function hasSuccessor({ results }: BenchResult): boolean {
   return results.some(({ leaders = [] }) => leaders.length > 1);
 }
 

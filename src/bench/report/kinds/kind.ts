@@ -14,7 +14,7 @@ export interface ReportKind {
 
 export interface ReportBody
   extends Pick<ReportDocument, 'title' | 'summary' | 'sections' | 'circumstances'>,
-    Partial<Pick<ReportDocument, 'parts' | 'headlineAt' | 'advice' | 'isAdviceAsked' | 'verdict'>> {
+    Partial<Pick<ReportDocument, 'parts' | 'headlineAt' | 'advice' | 'isAdviceAsked' | 'verdict' | 'fileCharts'>> {
   /** How the figures were measured. */
   readonly method: Terms;
 }

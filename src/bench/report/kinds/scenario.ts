@@ -17,6 +17,7 @@ import { mismatchTable } from '../parity-table.ts';
 import { marksTable, responseOf, responsesTable, staleTable, stepsTable } from '../run-tables.ts';
 import { ComparedLoads } from '../scenario/labels.ts';
 import { phasesTable, phasesTopic } from '../scenario/phases.ts';
+import { situationsChart } from '../scenario/row-charts.ts';
 import { rowsTopic } from '../scenario/rows.ts';
 import { isSwept } from '../scenario/settings.ts';
 import { staleChart, staleTopic } from '../scenario/stale-reads.ts';
@@ -140,6 +141,7 @@ function bodyOf(input: ReportInput, topics: readonly Topic[]): ReportBody {
       },
       expectationSection(result),
     ],
+    fileCharts: [situationsChart(result), ...stale.map(staleChart)].filter((each) => each !== null),
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
   };
 }

@@ -5,12 +5,12 @@ import { barChart, gaps, throughput } from '../charts/bars.ts';
 import { type Chart, type ChartSpec, COLOR, COLORS, chart, lineColor, type Panel, TEXT } from '../charts/chart.ts';
 import { latencyVsQuorum } from '../charts/latency.ts';
 import { endLabels, lines, type Point, type Series } from '../charts/series.ts';
-import { chartPrefix } from '../charts/sweep.ts';
+import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
 import { figure, ms, short, slug } from '../format.ts';
 import { nameRows, PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
 import { type Facts, factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import type { ComparedLoads } from './labels.ts';
+import { ComparedLoads } from './labels.ts';
 import { clusterNote, isSwept } from './settings.ts';
 
 export type FigureName = 'lost' | 'outage' | 'throughput' | 'latency';
@@ -67,6 +67,14 @@ export function rowChart(result: RunResult, compared: ComparedLoads, name: Figur
   if (other !== undefined) return chart(`${name}-by-${slug(first.sweep.parameter)}`, linesPanel(compared, FIGURES[name]));
   const [own, panel] = FIGURES[name].single(factsOf(first));
   return chart(`${chartPrefix(result, first)}${own}`, panel);
+}
+
+/** Compares all sweeps of the quorum, under a name that does not depend on their results. Returns null unless there are several. */
+export function situationsChart(result: RunResult): Chart | null {
+  const sweeps = result.sweeps.filter(({ sweep, results }) => sweep.parameter === 'quorum' && results.length > 1);
+  if (sweeps.length < 2) return null;
+  const shown = sweeps.some(hasSuccessor) ? FIGURES.outage : FIGURES.latency;
+  return chart('situations', linesPanel(new ComparedLoads(result, sweeps), shown));
 }
 
 /** Returns a horizontal bar with the mean of each load, for loads that are not rows of a sweep. */
