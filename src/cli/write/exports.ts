@@ -38,8 +38,7 @@ export function isCertainExport(members: Members): boolean {
     Object.keys(members).every((name) => names.includes(name) || PAGE_MEMBERS.has(name));
   const { data: range } = etcdRange.safeParse(members);
   if (range === undefined) return Array.isArray(members['items']) && members['items'].length === 0 && hasOnly('items');
-  if (range.kvs === undefined) return hasOnly('header') && 'cluster_id' in (members['header'] as Members);
-  return range.kvs.length > 0 || hasOnly('header', 'kvs');
+  return (range.kvs ?? []).length > 0 || hasOnly('header', 'kvs');
 }
 
 /** Returns the name of the list whose elements are to be read as records. */

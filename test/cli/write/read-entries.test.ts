@@ -73,6 +73,7 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   ['{"schema_version":1,"node":"n1","items":[{"key":"t","value":1}]}', [1], ['ignored field: "node"']],
   ['{"items":[],"next":null}', [], []],
   ['{"items":[]}', [], []],
+  ['{"header":{"revision":3}}', [], []],
   ['{"items":[],"total":0}', [], ['ignored field: "total"']],
   ['{"items":[{"key":"t","value":1}],"theme":"dark","next":2}', [1], ['ignored field: "theme"', /^the list is not complete/]],
   ['{"kvs":[{"key":"t","value":1}],"items":[]}', [1], ['ignored field: "items"']],
@@ -267,7 +268,6 @@ test.each([
   { items: [], theme: 'dark' },
   { items: [{ key: 'a', value: 1 }, { key: 'b' }], theme: 'dark' },
   { items: ['a'], total: 1 },
-  { header: { revision: 3 } },
   { header: { revision: 3, cluster_id: 1 }, theme: 'dark' },
 ])('%j only resembles an export, and is read as keys with their values', async (members) => {
   expect((await read(JSON.stringify(members))).entries).toEqual(Object.entries(members));
