@@ -165,3 +165,21 @@ test('on a disk that is really full `doctor` says so, and `down` ends and remove
   expect(stdout).toMatch(/\ncluster "default" is stopped \(n1\).*\n.*its data is deleted\n$/);
   expect(exitCode).toBe(0);
 });
+
+test('a node that has no space for the shared memory of SQLite says that the disk is full, and starts after space was freed', async (context) => {
+  requireNamespaces(context);
+  const home = homeOfTest();
+  const kvctl = `"${NODE}" "${KVCTL}"`;
+  const script = [
+    `${kvctl} ${(await upArguments(0)).join(' ')} && ${kvctl} put a kept && ${kvctl} down`,
+    'cat /dev/zero > "$KVCTL_HOME/zeros"',
+    'truncate -s -28K "$KVCTL_HOME/zeros"',
+    `${kvctl} up`,
+    'rm "$KVCTL_HOME/zeros"',
+    `${kvctl} up && ${kvctl} get --quiet a`,
+  ].join('\n');
+  const [command = '', ...words] = [...onDisk(home.path, 2 ** 24), 'sh', '-c', script];
+  const { stdout, stderr } = await finished(spawn(command, words, { env: home.env(), stdio: 'pipe' }));
+  expect(stderr).toContain('got "disk I/O error" because the disk is full: free some space on it');
+  expect(stdout).toMatch(/\nkept\n$/);
+});

@@ -1,7 +1,7 @@
 /**
  * Errors of the files in a data directory. Each names the cause, and then what helps against it as a command.
  */
-import { accessSync, closeSync, constants, openSync } from 'node:fs';
+import { accessSync, closeSync, constants, openSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { commandLine } from '../../../lib/suggested-command.ts';
 import { reasonOf, StoreError } from './store-error.ts';
@@ -12,6 +12,13 @@ export class Damage extends Error {}
 /** Primary result codes of SQLite. Extended codes have them in their lowest byte. */
 const [ERROR, PERM, BUSY, LOCKED, READONLY, IOERR, CORRUPT, FULL, CANTOPEN, NOTADB] = [1, 3, 5, 6, 8, 10, 11, 13, 14, 26];
 
+/** Extended result codes for a file that could not grow. SQLite reports an exceeded quota with them, too. */
+const IOERR_WRITE = 778;
+const IOERR_SHMSIZE = 4874;
+
+/** A disk with less free space counts as full. It need not be 0, because SQLite releases space again after a failure. */
+const MIN_FREE_BYTES = 2 ** 20;
+
 /** A cause, and what helps against it. */
 type Remedy = readonly [cause: string, remedy: string];
 
@@ -20,6 +27,7 @@ const NO_PERMISSION: Remedy = ['this user has no permission', 'correct the owner
 const READ_ONLY: Remedy = ['the file system is read-only', 'mount it writable'];
 const TOO_MANY_FILES: Remedy = ['too many files are open', 'raise the limit that `ulimit -n` shows'];
 const BROKEN_DISK: Remedy = ['the disk reports errors', 'check it, or move the data to another disk'];
+const QUOTA_OR_BROKEN_DISK: Remedy = ['a disk quota is exceeded, or the disk is faulty', 'free some space, or check the disk'];
 const OPEN_ELSEWHERE: Remedy = ['another program has this file open', 'close it there'];
 
 const REMEDIES: Readonly<Record<string, Remedy>> = {
@@ -123,11 +131,30 @@ function codeOf(error: unknown): number | null {
  * @param otherwise what helps if the cause is not known
  */
 export function remedyFor(path: string, error: unknown, otherwise: string): { readonly because: string; readonly remedy: string } {
-  const code = codeOf(error);
-  // SQLite does not say why it cannot open or write a file, but the system says it again.
-  const systemCode = code === CANTOPEN || code === READONLY ? refusalOf(path) : (error as NodeJS.ErrnoException | null)?.code;
-  const found = SQLITE_REMEDIES[code ?? 0] ?? REMEDIES[systemCode ?? ''];
+  const found = findRemedy(path, error);
   return found === undefined ? { because: '', remedy: otherwise } : { because: ` because ${found[0]}`, remedy: found[1] };
+}
+
+function findRemedy(path: string, error: unknown): Remedy | undefined {
+  const code = codeOf(error);
+  if (code === null) return REMEDIES[(error as NodeJS.ErrnoException | null)?.code ?? ''];
+  // SQLite does not report why it cannot open or write a file, so the system is asked.
+  if ((code === IOERR || code === CANTOPEN) && isDiskFull(dirname(path))) return FULL_DISK;
+  if (code === CANTOPEN || code === READONLY) return REMEDIES[refusalOf(path) ?? ''];
+  const { errcode } = error as { errcode: number };
+  if (errcode === IOERR_WRITE || errcode === IOERR_SHMSIZE) return QUOTA_OR_BROKEN_DISK;
+  return SQLITE_REMEDIES[code];
+}
+
+/** Returns true if a writable directory lacks space or inodes. A file system without such a limit reports a total of 0. */
+function isDiskFull(directory: string): boolean {
+  try {
+    accessSync(directory, constants.W_OK);
+    const { blocks, bavail, bsize, files, ffree } = statfsSync(directory);
+    return (blocks > 0 && bavail * bsize < MIN_FREE_BYTES) || (files > 0 && ffree === 0);
+  } catch {
+    return false;
+  }
 }
 
 /**

@@ -18,6 +18,7 @@ test.each([
   [5, 'another program has this file open: close it there'],
   [517, 'another program has this file open: close it there'],
   [1034, 'the disk reports errors: check it, or move the data to another disk'],
+  [778, 'a disk quota is exceeded, or the disk is faulty: free some space, or check the disk'],
   ['EIO', 'the disk reports errors: check it, or move the data to another disk'],
   ['EROFS', 'the file system is read-only: mount it writable'],
   ['EACCES', 'this user has no permission: correct the owner and the mode of the file and its directory'],
