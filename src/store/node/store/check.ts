@@ -14,12 +14,15 @@ import { Damage, storageError } from './file-errors.ts';
 import { sha256 } from './sha256.ts';
 import {
   DATA_FILE,
+  decodeText,
+  exactText,
   nodeColumns,
   openWriter,
   ROW_COLUMNS,
   readNode,
   type SqliteRow,
   type StoredNode,
+  type StoredText,
   toUnverifiedRecord,
   WRITE_NODE,
 } from './sqlite-format.ts';
@@ -34,9 +37,24 @@ export function checkFile(database: DatabaseSync): void {
     digest?.replace(null, record);
   });
   const isSame = digest === null ? rowSum === node.rowSum : isSameContent(digest.content, node.content);
-  if (!isSame) throw new Damage('rows were changed, added or lost');
+  const isRepairable = !isSame && hasChecksums && node.rowSum === sumWithTruncatedKeys(database);
+  if (!isSame && !isRepairable) throw new Damage('rows were changed, added or lost');
   if (entrySum !== sumOfIndex(database)) throw new Damage('the index of versions does not fit the rows');
-  if (!hasChecksums || !hasAllChecksums) addChecksums(database, { ...node, rowSum });
+  if (isRepairable) acceptRows(database);
+  else if (!hasChecksums || !hasAllChecksums) addChecksums(database, { ...node, rowSum });
+}
+
+/**
+ * Returns the sum that `restart --force` of an older kvctl stored if its Node truncated keys at a NUL. That command left the rows and
+ * their checksums intact, so a file with this sum has lost nothing.
+ */
+function sumWithTruncatedKeys(database: DatabaseSync): number {
+  let sum = 0;
+  readRows(database, (record) => {
+    const [key = ''] = record.key.split('\0');
+    sum = plus(sum, checksumOf({ ...record, key }));
+  });
+  return sum;
 }
 
 /** Returns whether a node that does not run refuses to start because rows were changed. False if SQLite cannot read the file at all. */
@@ -54,17 +72,20 @@ export function hasChanges(dataDir: string): boolean {
  * @returns the keys whose rows do not fit their checksums. A lost row, or one without a valid checksum, cannot be named
  */
 export function acceptChanges(dataDir: string): readonly string[] {
+  return withFile(dataDir, acceptRows) ?? [];
+}
+
+/** Computes indexes, digest and checksums from the rows. Returns the keys whose rows did not fit their checksums. */
+function acceptRows(database: DatabaseSync): readonly string[] {
+  database.exec('REINDEX');
   const changed: string[] = [];
-  withFile(dataDir, (database) => {
-    database.exec('REINDEX');
-    const digest = new ContentDigest(sha256);
-    const hasChecksums = areChecksumsValid(database);
-    const { rowSum } = readRows(database, (record, isChanged) => {
-      if (hasChecksums && isChanged) changed.push(record.key);
-      digest.replace(null, record);
-    });
-    addChecksums(database, { ...readNode(database, false), content: digest.content, rowSum });
+  const digest = new ContentDigest(sha256);
+  const hasChecksums = areChecksumsValid(database);
+  const { rowSum } = readRows(database, (record, isChanged) => {
+    if (hasChecksums && isChanged) changed.push(record.key);
+    digest.replace(null, record);
   });
+  addChecksums(database, { ...readNode(database, false), content: digest.content, rowSum });
   return changed;
 }
 
@@ -112,7 +133,9 @@ interface RowSums {
 function readRows(database: DatabaseSync, onRow: (record: KvRecord, isChanged: boolean) => void): RowSums {
   let [rowSum, entrySum] = [0, 0];
   let hasAllChecksums = true;
-  for (const row of database.prepare(`SELECT ${ROW_COLUMNS} FROM kv`).iterate() as Iterable<unknown> as Iterable<SqliteRow>) {
+  // In this order, SQLite finds each row through the index of keys, so the index is checked, too.
+  const rows = database.prepare(`SELECT ${ROW_COLUMNS} FROM kv ORDER BY key`).iterate();
+  for (const row of rows as Iterable<unknown> as Iterable<SqliteRow>) {
     const record = toUnverifiedRecord(row);
     const entry = checksumOfEntry(record.key, record.version);
     const checksum = checksumOf(record, entry);
@@ -129,21 +152,19 @@ function isSameContent(one: StoredNode['content'], other: StoredNode['content'])
 }
 
 function sumOfIndex(database: DatabaseSync): number {
-  const entries = database.prepare('SELECT key, epoch, seq FROM kv INDEXED BY kv_by_version').iterate();
+  const entries = database.prepare(`SELECT ${exactText('key')}, epoch, seq FROM kv INDEXED BY kv_by_version ORDER BY epoch, seq`).iterate();
   let sum = 0;
-  for (const [key, epoch, seq] of entries as Iterable<unknown> as Iterable<readonly [string, number, number]>)
-    sum = plus(sum, checksumOfEntry(key, { epoch, seq }));
+  for (const [key, epoch, seq] of entries as Iterable<unknown> as Iterable<readonly [StoredText, number, number]>)
+    sum = plus(sum, checksumOfEntry(decodeText(key), { epoch, seq }));
   return sum;
 }
 
-/** Texts are passed as bytes, because a function would get them only up to their first NUL. */
-const CHECKSUM_OF_ROW = 'checksum_of(CAST(key AS BLOB), CAST(value AS BLOB), epoch, seq, need, timestamp_ms)';
+const CHECKSUM_OF_ROW = `checksum_of(${ROW_COLUMNS})`;
 
 /** Gives every row and the node's position the checksum of what they contain now, in one transaction. */
 function addChecksums(database: DatabaseSync, node: StoredNode): void {
-  const textOf = (bytes: unknown): string | null => (bytes === null ? null : Buffer.from(bytes as Uint8Array).toString());
-  database.function('checksum_of', { deterministic: true, varargs: true }, (key, value, ...numbers) =>
-    checksumOf(toUnverifiedRecord([textOf(key), textOf(value), ...numbers, null] as unknown as SqliteRow)),
+  database.function('checksum_of', { deterministic: true, varargs: true }, (...row) =>
+    checksumOf(toUnverifiedRecord(row as unknown as SqliteRow)),
   );
   database.exec(`BEGIN IMMEDIATE; UPDATE kv SET checksum = ${CHECKSUM_OF_ROW} WHERE checksum IS NOT ${CHECKSUM_OF_ROW}`);
   database.prepare(WRITE_NODE).run(...nodeColumns(node));

@@ -1,8 +1,9 @@
 /**
  * The SQLite file of a node: its schema, how it is recognised, and the settings of connections.
  *
- * - `kv` has one row for each key, without a rowid. `value` is NULL for a tombstone, and the last column, so that reading a
- *   version does not read a large value. `need` is the write's quorum. A unique index orders the rows by version, for catch-up.
+ * - `kv` has one row for each key. `value` is NULL for a tombstone, and `need` is the write's quorum. A unique index orders the rows by
+ *   version, for catch-up. The table has a rowid, because without one a lookup reads the large values of the keys that it passes
+ *   (`npm run bench tables`). Files of an older kvctl keep their table without a rowid, so every statement must work on both kinds.
  * - `node` has a single row with the replication position and the digest (digest.ts) after the last transaction. `opening` names the last
  *   process that opened the file (hard-state.ts).
  * - `history` has one row for the start of each recent epoch. `floor_epoch` and `floor_seq` are `OpenedEpoch.completeTo`.
@@ -22,7 +23,7 @@ import { StoreError } from './store-error.ts';
 
 export const DATA_FILE = 'data.sqlite';
 
-/** Must be raised whenever the schema changes. A file with another format is refused. */
+/** Must be raised whenever an older kvctl could not use the schema. A file with another format is refused. */
 const FORMAT = 4;
 
 /** The text "kvct", which marks the file as kvctl's. */
@@ -52,7 +53,7 @@ const SCHEMA = `
     need INTEGER NOT NULL,
     timestamp_ms REAL NOT NULL,
     value TEXT
-  ) STRICT, WITHOUT ROWID;
+  ) STRICT;
   CREATE UNIQUE INDEX kv_by_version ON kv (epoch, seq);
   CREATE TABLE node (
     id INTEGER NOT NULL PRIMARY KEY CHECK (id = 1),
@@ -98,8 +99,23 @@ const ADD_CHECKSUMS = `
 /** The column of `OpenedEpoch.certainForQuorum`. No checksum covers it, because an older kvctl computes that without it. */
 const ADD_CERTAIN_FOR_QUORUM = 'ALTER TABLE history ADD COLUMN certain_for_quorum INTEGER;';
 
-/** The columns of a row, in the order that `toVerifiedRecord` and the writer's statements expect. */
-export const ROW_COLUMNS = 'key, value, epoch, seq, need, timestamp_ms, checksum';
+/** A text as `exactText` selects it. */
+export type StoredText = string | Uint8Array;
+
+/**
+ * Returns the SQL expression that selects a whole text. Node 24.4 to 24.15, 25 and 26.0 truncate a TEXT at its first NUL, so a text with
+ * a NUL is selected as bytes. Other texts are not, because Node allocates a buffer for each BLOB.
+ */
+export function exactText(column: string): string {
+  return `iif(instr(${column}, char(0)), CAST(${column} AS BLOB), ${column})`;
+}
+
+export function decodeText(text: StoredText): string {
+  return text instanceof Uint8Array ? Buffer.from(text).toString() : text;
+}
+
+/** The columns of a row, in the order of `SqliteRow`. A value is JSON, so it contains a NUL only after damage. */
+export const ROW_COLUMNS = `${exactText('key')}, ${exactText('value')}, epoch, seq, need, timestamp_ms, checksum`;
 
 export const SELECT_ROW = `SELECT ${ROW_COLUMNS} FROM kv WHERE key = ?`;
 
@@ -114,8 +130,8 @@ const ROW_CHECKSUM_INDEX = 6;
 
 /** A row of `kv`. SQLite returns it as an array, which takes a third less time than an object. */
 export type SqliteRow = readonly [
-  key: string,
-  value: string | null,
+  key: StoredText,
+  value: StoredText | null,
   epoch: number,
   seq: number,
   need: number,
@@ -131,7 +147,8 @@ export function toVerifiedRecord(row: SqliteRow): KvRecord {
 }
 
 export function toUnverifiedRecord(row: SqliteRow): KvRecord {
-  return { key: row[0], value: row[1], version: { epoch: row[2], seq: row[3] }, quorum: row[4], timestampMs: row[5] };
+  const value = row[1] === null ? null : decodeText(row[1]);
+  return { key: decodeText(row[0]), value, version: { epoch: row[2], seq: row[3] }, quorum: row[4], timestampMs: row[5] };
 }
 
 /** The number of columns in `PositionRow`, and the index of the last one. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { acceptChanges, hasChanges } from '../../../../src/store/node/store/check.ts';
 import { openSqliteStore, type SqliteStore } from '../../../../src/store/node/store/sqlite.ts';
 import { makeTempDirectory, ODD_KEYS, positionAt, record, scanAll, version } from './model.ts';
 
@@ -120,6 +121,18 @@ test('a changed byte is either found at the start, or changes nothing (failure 2
   expect(refused).toBeGreaterThan(1);
 });
 
+test('a changed key is found at the start, in the table and in the index (failure 210)', async () => {
+  const dataDir = await written();
+  const file = join(dataDir, 'data.sqlite');
+  const bytes = readFileSync(file);
+  const offsets = [...bytes.toString('latin1').matchAll(/key17/g)].map(({ index }) => index);
+  expect(offsets).toHaveLength(2);
+  for (const offset of offsets) {
+    writeFileSync(file, bytes.with(offset, 0x41));
+    await expect(open(dataDir), `byte ${offset}`).rejects.toThrow(DAMAGED);
+  }
+});
+
 test('a file of the first release is checked by its digest, and completely from its first start on (failure 210)', async () => {
   const released = join(await makeTempDirectory(), 'released');
   cpSync(RELEASED, released, { recursive: true });
@@ -167,4 +180,50 @@ test('an older kvctl can write to the file in between, although it leaves the ch
   expect(again.get('key1')).toMatchObject({ quorum: 3, timestampMs: 5 });
   await again.close();
   await (await open(dataDir)).close();
+});
+
+test('accepted damage names the whole key, and lets the node start, even if key and value contain a NUL', async () => {
+  const dataDir = await written();
+  change(dataDir, `UPDATE kv SET key = 'k' || char(0) || 'y1', value = '"a' || char(0) || 'b"' WHERE key = 'key1'`);
+  expect(acceptChanges(dataDir)).toEqual(['k\0y1']);
+  const store = await open(dataDir);
+  onTestFinished(() => store.close());
+  expect(store.get('k\0y1')).toMatchObject({ key: 'k\0y1', value: '"a\0b"' });
+});
+
+describe('a file on which eb9cb45 ran `restart --force` with Node 24.4, which truncates keys at a NUL', () => {
+  async function forced(): Promise<string> {
+    const dataDir = await makeTempDirectory();
+    cpSync(new URL('./testdata/forced-with-truncated-keys.sqlite', import.meta.url), join(dataDir, 'data.sqlite'));
+    return dataDir;
+  }
+
+  test('opens with all its rows, and with the digest of a node that has the same rows', async () => {
+    const dataDir = await forced();
+    const store = await open(dataDir);
+    const rows = scanAll(store).flatMap((page) => page.rows);
+    const content = store.content();
+    await store.close();
+    expect(rows.map(({ key, value }) => [key, value])).toEqual([
+      ['a', '1'],
+      ['greeting', '"hello"'],
+      ['a\0b', '2'],
+      ['\0', '2'],
+      ['a\0c', null],
+    ]);
+    const other = await open(await makeTempDirectory());
+    onTestFinished(() => other.close());
+    await other.commit({ records: rows });
+    expect(content).toEqual(other.content());
+    expect(hasChanges(dataDir)).toBe(false);
+  });
+
+  test.each([
+    ['a row was lost', `DELETE FROM kv WHERE key = 'greeting'`],
+    ['a key was changed behind its NUL', `UPDATE kv SET key = key || 'x' WHERE seq = 3`],
+  ])('is still refused if %s', async (_, sql) => {
+    const dataDir = await forced();
+    change(dataDir, sql);
+    await expect(open(dataDir)).rejects.toThrow(DAMAGED);
+  });
 });

@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { openSqliteStore } from '../../../../src/store/node/store/sqlite.ts';
 import type { Store } from '../../../../src/store/node/store/store.ts';
 import { until } from '../../../cluster/sandbox.ts';
+import { needs } from '../../../support/capabilities.ts';
 import { contentOf, makeTempDirectory, ODD_KEYS, positionAt, record, scanAll, version } from './model.ts';
 
 describe.each([
@@ -204,4 +205,17 @@ test('a catch-up postpones checkpoints, and its last page empties the log', asyn
   expect(logBytes()).toBeGreaterThan(pages * value.length);
   await store.commit({ records: [], position: positionAt(version(pages)) });
   expect([logBytes(), store.count()]).toEqual([0, pages]);
+});
+
+test('a lookup does not read the large values of other keys', async (context) => {
+  needs(context, '/proc/thread-self/io');
+  const bytesRead = (): number => Number(/rchar: (\d+)/.exec(readFileSync('/proc/thread-self/io', 'utf8'))?.[1]);
+  const large = JSON.stringify('x'.repeat(1_000_000));
+  const records = Array.from({ length: 16 }, (_, index) => record(`key${index}`, version(index + 1), index % 2 === 0 ? large : '1'));
+  const store = await openSqliteStore({ dataDir: await makeTempDirectory(), hasWriterThread: false });
+  onTestFinished(() => store.close());
+  await store.commit({ records });
+  const before = bytesRead();
+  for (const small of records.filter(({ value }) => value !== large)) expect(store.get(small.key)).toEqual(small);
+  expect(bytesRead() - before).toBeLessThan(100_000);
 });
