@@ -26,7 +26,7 @@ const POSIX_ONLY: Readonly<Record<string, readonly RegExp[]>> = {
     /^cli\/completion\.integration/,
     /^cli\/main.*(?:a directory that was removed|that cannot be written)/,
     /^deploy\/files.*(?:starts the nodes|starts no node|allows the names)/,
-    /^io\/host\/posix.*the children/,
+    /^io\/host\/posix.*(the children|as under cron)/,
   ],
   'a test cannot press Ctrl-C on Windows': [/^cli\/signals/, /^cli\/(?:foreign-server|check-history).*Ctrl-C/],
   'Windows has no modes of files': [/^cli\/main.*what others could have written/],

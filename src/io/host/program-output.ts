@@ -1,9 +1,17 @@
 /** Runs the programs with which a system reports its state. This does not use execa, which every node would then have to contain. */
 import { fileError } from '../file-error.ts';
 
+/** Searched after PATH. macOS has `ioreg` and `lsof` in /usr/sbin, which the PATH of cron lacks. On Windows, programs are named by their paths. */
+const SYSTEM_PATH = '/usr/bin:/bin:/usr/sbin:/sbin';
+
 /** Language and time zone are fixed, because the output is parsed. */
 function options() {
-  return { env: { PATH: process.env['PATH'], LC_ALL: 'C', TZ: 'UTC0' }, encoding: 'utf8', maxBuffer: 2 ** 26, windowsHide: true } as const;
+  return {
+    env: { PATH: [process.env['PATH'], SYSTEM_PATH].filter(Boolean).join(':'), LC_ALL: 'C', TZ: 'UTC0' },
+    encoding: 'utf8',
+    maxBuffer: 2 ** 26,
+    windowsHide: true,
+  } as const;
 }
 
 /** Returns what the program prints, whatever its exit code; an empty text if it cannot run. */

@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { linux, parseProcStat } from '../../../src/io/host/linux.ts';
 import { macos, parseHardware, parsePsLine } from '../../../src/io/host/macos.ts';
+import { outputOf } from '../../../src/io/host/program-output.ts';
 import { findChildren, findProcess, signalProcess } from '../../../src/io/process.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { needs } from '../../support/capabilities.ts';
@@ -102,4 +103,10 @@ test('the number of a Mac, which keeps it in every network, is read from what io
   const text =
     '+-o J314sAP  <class IOPlatformExpertDevice>\n    {\n      "IOPlatformUUID" = "0F5E-11"\n      "clock-frequency" = <00366e01>\n    }\n';
   expect([parseHardware(text), parseHardware('')]).toEqual(['0F5E-11', '']);
+});
+
+test('a program of the system is found even if PATH lacks its directory, as under cron', () => {
+  vi.stubEnv('PATH', '/nonexistent');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(outputOf('sh', ['-c', 'echo "$PATH"']).split(':')).toContain('/usr/sbin');
 });
