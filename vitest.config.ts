@@ -55,6 +55,8 @@ export default defineConfig({
     globalSetup: ['test/support/run-directory.ts'],
     setupFiles: ['test/support/posix-only.ts', 'test/support/programs.ts', 'test/support/property-seed.ts'],
     watchTriggerPatterns: [{ pattern: /\/(golden|testdata)\//, testsToRun: ownersOf }],
+    // Node before 24.15 would warn of its SQLite in each worker.
+    execArgv: ['--disable-warning=ExperimentalWarning'],
     teardownTimeout: 30_000,
     slowTestThreshold: 2_000,
     // All test files of a worker share the modules that they import, which halves the processor time of those that only compute. So a module that tests have in

@@ -65,11 +65,14 @@ const CHUNK = /-[\w-]{8}\.js$/;
 /**
  * Keeps the modules of the command line in memory. A command that runs for long calls this at its start, because an upgrade may remove the files before
  * it has needed the last of them.
+ *
+ * It does nothing for a command line that runs from the sources. They import packages, and with any hook, Node 24.4 cannot load a CommonJS
+ * package that requires an ES module.
+ * @param {string} directory that of the calling module
  */
-export function keepModules() {
-  if (build === null || keepsModules) return;
+export function keepModules(directory) {
+  if (directory !== build || keepsModules) return;
   keepsModules = true;
-  const directory = build;
   /** @type {Map<string, Buffer>} */
   const kept = new Map();
   /**

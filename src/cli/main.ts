@@ -43,7 +43,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
       context = await createContext(program, entry, interrupts);
       if (entry.feature !== undefined) requireFeature(entry.feature, chosen.name());
       interrupts.isGraceful = entry.cleansUp ?? false;
-      if (entry.cleansUp) keepModules();
+      if (entry.cleansUp) keepModules(import.meta.dirname);
       const options = commandOptions(program, chosen) as never;
       // The command itself reports a state file that cannot be read.
       if (entry.hasComposeEquivalent) await (await import('./target.ts')).stoppedClusterOf(context).catch(() => null);

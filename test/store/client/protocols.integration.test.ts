@@ -11,6 +11,7 @@ import { describe, expect, onTestFinished, type TestContext, test } from 'vitest
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { makeCertificate } from '../../databases/existing-postgres.ts';
+import { needs } from '../../support/capabilities.ts';
 import { failureOf } from '../../support/failure-of.ts';
 import { answerJson, knowing, type Script, type SeenRequest, scriptedPeer } from './scripted-peer.ts';
 
@@ -35,6 +36,7 @@ async function startNode(ctx: TestContext, protocol: string, script: Script): Pr
   const node = await scriptedPeer(script);
   onTestFinished(() => node.close());
   if (protocol === 'http') return node;
+  needs(ctx, 'setDefaultCACertificates of Node 24.5');
   const { url, cert } = await startProxy(ctx, node.url);
   const trusted = tls.getCACertificates();
   tls.setDefaultCACertificates([cert]);

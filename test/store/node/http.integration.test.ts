@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
+import { needs } from '../../support/capabilities.ts';
 import { assignmentsOf, command, flag, list, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { MEASURED, SYSTEM_ERRORS } from '../../support/datadriven/masks.ts';
@@ -38,7 +39,8 @@ function bytesOf(body: string): Buffer {
   );
 }
 
-goldenTests(import.meta, (): Fixture => {
+goldenTests(import.meta, (context, file): Fixture => {
+  if (file === 'stream.txt') needs(context, 'shouldUpgradeCallback of Node 24.9');
   const log = overhearLog();
   const names: Record<string, string> = { $TOKEN: TOKEN };
   let nodes: NodesHere;

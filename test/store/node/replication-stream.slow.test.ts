@@ -1,13 +1,16 @@
 /** The connection on which a leader streams its records, from both ends: raw lines to a real follower, and a leader that is overheard. */
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { encodeRequest, INTERNAL_PATHS } from '../../../src/store/api/internal.ts';
 import type { FenceRequest, InstallRequest } from '../../../src/store/core/message.ts';
 import { ZERO } from '../../../src/store/core/version.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { needs } from '../../support/capabilities.ts';
 import { expectOk } from '../../support/expect-error.ts';
 import { put, RawConnection, requestText } from '../../support/raw-http.ts';
 import { RealCluster, RealNode, TOKEN } from '../../support/real-node.ts';
+
+beforeEach((context) => needs(context, 'shouldUpgradeCallback of Node 24.9'));
 
 const upgrade = (headers: Readonly<Record<string, string>> = {}) => {
   const all = { host: '127.0.0.1', connection: 'upgrade', upgrade: 'kvctl-replication', 'kvctl-from': 'n1', 'kvctl-to': 'n2', ...headers };
