@@ -19,6 +19,10 @@ updates:
     schedule: { interval: weekly }
     groups:
       images: { patterns: ["*"] }
+    ignore:
+      # .ci/images and the tests name the same major version.
+      - dependency-name: node
+        update-types: [version-update:semver-major]
 
   - package-ecosystem: github-actions
     directory: /

@@ -40,4 +40,6 @@ jobs:
         with:
           # The tests of upgrades install earlier commits.
           fetch-depth: 0
+      - name: Allow user namespaces, which the tests of full disks and of other machines need
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.part }}

@@ -1,6 +1,6 @@
 name: Weekly
 
-# These parts depend on the newest versions of other projects, so they can fail without a change of kvctl.
+# These parts depend on the newest versions of other projects, or draw new random cases, so they can fail without a change of kvctl.
 on:
   schedule:
     - cron: "17 3 * * 1"
@@ -13,4 +13,4 @@ jobs:
   parts:
     uses: ./.github/workflows/parts.yml
     with:
-      list: printf '%s\n' newest bare-test
+      list: .ci/run --list --weekly

@@ -45,3 +45,8 @@ it.each([
   if (isUpdating()) writeFileSync(file, made);
   else expect(text).toBe(made);
 });
+
+it('README begins with the two commands that .ci/run tests', () => {
+  const [, firstBlock] = readFileSync(new URL('../../README.md', import.meta.url), 'utf8').split('```');
+  expect(firstBlock).toBe('sh\nnpm ci; node bin/kvctl bench --quorums 1-5\nnpm test\n');
+});

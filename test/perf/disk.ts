@@ -1,5 +1,5 @@
 /**
- * `npm run bench disk -- NODE…` runs README's first sweep with this Node, and then with each given one: a copy of Node whose syncs a
+ * `npm run bench disk -- NODE…` runs a sweep with delays of 0-400 ms with this Node, and then with each given one: a copy of Node whose syncs a
  * preloaded library delays. The means of a temporary cluster must not depend on that.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
