@@ -42,14 +42,8 @@ export class Home implements Disposable {
     return spawn(command, words, { cwd: options.cwd ?? this.path, env: this.env(options.env), stdio: 'pipe' });
   }
 
-  /**
-   * Returns the environment of this process without variables that colour or redirect output, choose a cluster, or show that npm started
-   * the tests.
-   */
   env(more: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
-    const { NO_COLOR, FORCE_COLOR, KVCTL_NAME, KVCTL_DEBUG, KVCTL_LEADER, KVCTL_TOKEN, KVCTL_NODE_URLS, ...inherited } = process.env;
-    delete inherited['npm_config_user_agent'];
-    return { ...inherited, KVCTL_HOME: this.path, ...more };
+    return { ...process.env, KVCTL_HOME: this.path, ...more };
   }
 
   [Symbol.dispose](): void {

@@ -154,7 +154,6 @@ function databaseCommands(stage: Stage, masks: readonly Mask[]): Commands {
 export function existingFixture(commandsOf: (stage: Stage) => Commands, serverMasks: readonly Mask[] = []): Fixture {
   const { home, names, env, commands } = cliFixture();
   const environment = process.env;
-  const inherited = Object.entries(environment).filter(([variable]) => !/^(PG|MYSQL|REDIS|VALKEY|ETCD)/.test(variable));
   // The threads of `npm run test:mutants` cannot change the variable that Node reads for this.
   const homedir = vi.spyOn(os, 'homedir').mockReturnValue(home.path);
   syncBuiltinESMExports();
@@ -176,7 +175,7 @@ export function existingFixture(commandsOf: (stage: Stage) => Commands, serverMa
     },
     setVariables: (variables) => {
       const own = Object.entries({ ...usual, ...variables }).filter(([, value]) => value !== '');
-      process.env = Object.fromEntries([...inherited, ...own]);
+      process.env = { ...environment, ...Object.fromEntries(own) };
     },
   };
   // The variables of an earlier `open` must not reach the command line.

@@ -2,11 +2,13 @@
  * Interrupts runs of `kvctl bench --database` at random moments, and compares the server with its state before: settings, their entries, tables, and when it
  * last read its configuration. The seed selects what happens when.
  */
+
 import { expect } from 'vitest';
 import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { finished, type Home } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
+import { consecutiveSeeds } from '../support/seeds.ts';
 import type { OwnPostgres } from './existing-postgres.ts';
 
 const KINDS = ['Ctrl-C', 'dead standby', 'broken connection', 'killed', 'changed setting', 'failover'] as const;
@@ -14,8 +16,7 @@ const KINDS = ['Ctrl-C', 'dead standby', 'broken connection', 'killed', 'changed
 const LONGEST_MS = 4_000;
 const HANG_MS = 150_000;
 
-// KVCTL_ROUNDS=50 runs more of them, and KVCTL_SEED begins with another seed.
-export const SEEDS = Array.from({ length: Number(process.env.KVCTL_ROUNDS ?? 6) }, (_, i) => Number(process.env.KVCTL_SEED ?? 1) + i);
+export const SEEDS = consecutiveSeeds(6);
 
 export function kindOf(seed: number): (typeof KINDS)[number] {
   return KINDS[seed % KINDS.length] as (typeof KINDS)[number];

@@ -4,6 +4,7 @@
  *
  * Every run sends the same requests. KVCTL_TEST_SEED draws others.
  */
+
 import { existsSync, readdirSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -14,6 +15,7 @@ import { until } from '../cluster/sandbox.ts';
 import { replicateRequest } from '../store/api/replicate-request.ts';
 import { type Answer, call, RawConnection } from '../support/raw-http.ts';
 import { RealCluster } from '../support/real-node.ts';
+import { FIRST_SEED } from '../support/seeds.ts';
 
 const REQUESTS = 4_000;
 /** How many requests are sent at the same time, each on its own connection, which is reused. */
@@ -21,7 +23,6 @@ const SIDE_BY_SIDE = 20;
 const ROUNDS = 5;
 const ANSWER_MS = 10_000;
 const MIB = 1024 * 1024;
-const seed = Number(process.env['KVCTL_TEST_SEED'] ?? 1);
 
 let cluster: RealCluster;
 beforeAll(async () => {
@@ -234,7 +235,7 @@ test(`${REQUESTS} random requests are answered one by one, and leave nothing beh
       await Promise.all(requests.map((request, index) => (lanes[index] as Lane).send(request)));
     });
     // Shrinking is off, because it would send thousands of requests more, and the first failure says enough.
-    await fc.assert(property, { numRuns: REQUESTS / ROUNDS / SIDE_BY_SIDE, seed: seed + round, endOnFailure: true });
+    await fc.assert(property, { numRuns: REQUESTS / ROUNDS / SIDE_BY_SIDE, seed: FIRST_SEED + round, endOnFailure: true });
     rss.push((await leader.status())?.loop.rss_bytes ?? Number.NaN);
   }
   for (const lane of lanes) lane.close();

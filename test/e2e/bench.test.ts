@@ -53,7 +53,7 @@ test('Ctrl-C in the middle ends with 105, keeps and prints what was measured, an
 
 test('a closed terminal ends it like Ctrl-C, and a killed run leaves no cluster (failure 81)', async () => {
   if (spawnSync(PSEUDO_TERMINAL, ['--version']).status === 0) {
-    const command = `${NODE} ${KVCTL} bench --followers 1`;
+    const command = `"${NODE}" "${KVCTL}" bench --followers 1`;
     const terminal = spawn(PSEUDO_TERMINAL, ['-qec', command, '/dev/null'], { cwd: home.path, env: home.env() });
     await isKnown();
     terminal.kill('SIGKILL');

@@ -1,17 +1,16 @@
 /**
  * A cluster always has a way back, whatever two people do to it at the same time. After each round either a write succeeds, or it does after the
  * commands that `status` names.
- *
- * KVCTL_ROUNDS=500 runs more rounds, and KVCTL_SEED begins with another one.
  */
+
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
 import { runHere } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';
+import { consecutiveSeeds } from '../support/seeds.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
-const ROUNDS = Number(process.env['KVCTL_ROUNDS'] ?? 4);
-const SEED = Number(process.env['KVCTL_SEED'] ?? 1);
+const SEEDS = consecutiveSeeds(4);
 /** How often the advice of `status` may have to be followed. */
 const STEPS = 3;
 const FOLLOWERS = 3;
@@ -73,7 +72,7 @@ test.each(['sqlite', 'memory'])(
     const port = await freePorts(FOLLOWERS + 1);
     const up = ['up', '--followers', `${FOLLOWERS}`, '--quorum', '1', '--delay', '0', '--store', store, '--port', `${port}`];
     expect(await runHere(home, up)).toMatchObject({ exitCode: 0 });
-    for (let seed = SEED; seed < SEED + ROUNDS; seed += 1) {
+    for (const seed of SEEDS) {
       const prng = new Prng(seed).fork(store);
       const story: string[] = [`seed ${seed}`];
       const terminal = async (name: string, commands: readonly string[][]) => {
@@ -95,5 +94,5 @@ test.each(['sqlite', 'memory'])(
       expect(exitCode, [...story, `put: ${stderr}`].join('\n')).toBe(0);
     }
   },
-  60_000 + ROUNDS * 30_000,
+  60_000 + SEEDS.length * 30_000,
 );

@@ -3,6 +3,7 @@ import type { Operation } from '../../src/history/history.ts';
 import { judgeLinearizability } from '../../src/history/linearizability.ts';
 import { judgeZones } from '../../src/history/zones.ts';
 import { Prng } from '../../src/lib/prng.ts';
+import { consecutiveSeeds } from '../support/seeds.ts';
 import {
   ALL,
   cas,
@@ -39,8 +40,7 @@ describe('of all small histories, the search and the zones say what trying every
 
 /** Runs the check with consecutive seeds. The message of a failure contains the line that repeats it. */
 function forSeeds(count: number, check: (random: Prng) => void): void {
-  const first = Number(process.env['KVCTL_TEST_SEED'] ?? 1);
-  for (let seed = first; seed < first + count; seed++) {
+  for (const seed of consecutiveSeeds(count)) {
     try {
       check(new Prng(seed));
     } catch (error) {

@@ -30,7 +30,7 @@ test('it holds what a Map holds, in the order of the numbers', async () => {
         ]);
       }
     }),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

@@ -25,10 +25,10 @@ describe.runIf(`${process.platform}-${process.arch}` === 'linux-x64').each(['18'
     const cwd = join(home.path, 'project');
     mkdirSync(cwd);
     writeFileSync(join(cwd, 'package.json'), '{}');
-    // Neither the Node of the checkout nor its settings of npm may help.
+    // The Node of the checkout must not help.
     const path = `${process.env['PATH']}`.split(delimiter).filter((directory) => !directory.includes('node_modules'));
     const PATH = [join(node.path, 'package', 'bin'), ...path].join(delimiter);
-    const { npm_config_include, npm_config_local_prefix, ...env } = home.env({ PATH, XDG_CACHE_HOME: node.path });
+    const env = home.env({ PATH, XDG_CACHE_HOME: node.path });
     const run = execa({ cwd, env, extendEnv: false });
     expect((await run('node', ['--version'])).stdout).toMatch(`v${major}.`);
     await run('npm', ['install', '--allow-git=all', '--no-audit', await findSource()]);

@@ -9,7 +9,7 @@ import { chmodSync, mkdtempSync, realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isWindows } from './windows.ts';
+import { defineEnvironment } from './environment.ts';
 
 const MARK = 'KVCTL_TEST_DIRECTORY';
 
@@ -29,11 +29,5 @@ export function setup(): void {
   sweeper.unref();
   (sweeper.stdin as unknown as { unref(): void }).unref();
   process.env[MARK] = directory;
-  process.env[isWindows ? 'TEMP' : 'TMPDIR'] = directory;
-  // Windows spells it `Path`, and a copy of the environment would then have both.
-  const path = process.env['PATH'];
-  delete process.env['PATH'];
-  process.env['PATH'] = path;
-  // Tests run kvctl from many places, and V8's code for each would stay in the user's cache. `npm ci` empties this one.
-  process.env[isWindows ? 'LOCALAPPDATA' : 'XDG_CACHE_HOME'] = fileURLToPath(new URL('../../node_modules/.cache', import.meta.url));
+  defineEnvironment(directory);
 }

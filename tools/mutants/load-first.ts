@@ -6,7 +6,7 @@ import { PROGRAMS } from '../../bin/programs.mjs';
 
 /** Programs would start, and the modules of the page need a document. */
 const NOT_LOADED = [...Object.values(PROGRAMS), 'pages/browser/'];
-const modules = `${process.env['KVCTL_DRAWN_FILES']}`
+const modules = `${process.env['KVCTL_TEST_DRAWN_FILES']}`
   .split(',')
   .filter((file) => !NOT_LOADED.some((path) => file.startsWith(`src/${path}`)));
 if (inject('mode' as never) === 'dry-run') for (const file of modules) await import(join(packageRoot, file));

@@ -95,8 +95,8 @@ async function testAll(mutants: readonly Mutant[], { tests, jobs, constants }: O
     ignorePatterns: ['dist', '/runs', '.mutants'],
     logLevel: 'warn' as LogLevel,
   });
-  process.env['KVCTL_DRAWN'] = mutants.map(nameOf).join();
-  process.env['KVCTL_DRAWN_FILES'] = filesOf(mutants).join();
+  process.env['KVCTL_TEST_DRAWN'] = mutants.map(nameOf).join();
+  process.env['KVCTL_TEST_DRAWN_FILES'] = filesOf(mutants).join();
   const results = await stryker.runMutationTest();
   return results.filter(({ status }) => status !== 'CompileError' && status !== 'Ignored');
 }

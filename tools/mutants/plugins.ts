@@ -16,7 +16,7 @@ export const nameOf = ({ fileName, location: { start, end }, replacement }: Muta
 const drawnOnly: Checker = {
   init: async () => {},
   check: async (mutants) => {
-    const isDrawn = (mutant: Mutant) => process.env['KVCTL_DRAWN']?.includes(nameOf(mutant));
+    const isDrawn = (mutant: Mutant) => process.env['KVCTL_TEST_DRAWN']?.includes(nameOf(mutant));
     const rejected: CheckResult = { status: CheckStatus.CompileError, reason: 'not drawn' };
     return Object.fromEntries(mutants.map((mutant) => [mutant.id, isDrawn(mutant) ? { status: CheckStatus.Passed } : rejected]));
   },

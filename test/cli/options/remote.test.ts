@@ -11,7 +11,8 @@ afterEach(() => vi.unstubAllEnvs());
 
 /** Returns the cluster that options and variables select for the verb. */
 async function selectedFor(words: readonly string[], variables: Readonly<Record<string, string>> = {}, verb = 'get') {
-  for (const name of ['KVCTL_NAME', 'KVCTL_LEADER', 'KVCTL_TOKEN', 'KVCTL_NODE_URLS']) vi.stubEnv(name, variables[name]);
+  vi.unstubAllEnvs();
+  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
   const program = createProgram(COMMANDS);
   // `ls` is used because it takes no arguments.
   program.commands.find((command) => command.name() === 'ls')?.action(() => {});

@@ -1,7 +1,8 @@
 /**
  * Follows the advice for seeded bad states, on the real protocol in simulated time. test/e2e/databases/follow-advice.test.ts does the same with the
- * command line and processes. KVCTL_ROUNDS=5000 runs more seeds.
+ * command line and processes.
  */
+
 import { expect, test } from 'vitest';
 import { parseAction } from '../../../src/cluster/model/action-text.ts';
 import {
@@ -21,8 +22,9 @@ import { Prng } from '../../../src/lib/prng.ts';
 import type { PromoteResult } from '../../../src/store/core/message.ts';
 import { MemoryStore } from '../../../src/store/node/store/memory.ts';
 import { drawFaults, followAdvice, pick, type Terminal, type Typed } from '../../support/follow-advice.ts';
+import { consecutiveSeeds, HAS_USUAL_SEEDS } from '../../support/seeds.ts';
 
-const SEEDS = Number(process.env['KVCTL_ROUNDS'] ?? 250);
+const SEEDS = consecutiveSeeds(250);
 const COMMANDS = { option: '', hasProcesses: true };
 /** Longer than the timeout of a call between nodes, and the pause before the next one. */
 const SETTLE_MS = 7_000;
@@ -168,10 +170,10 @@ class SimulatedTerminal implements Terminal {
 }
 
 test('the advice leads to a successful write, without a circle, and without a loss that it did not announce', {
-  timeout: 30_000 + 300 * SEEDS,
+  timeout: 30_000 + 300 * SEEDS.length,
 }, async () => {
   const advised = new Set<string>();
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of SEEDS) {
     const prng = new Prng(seed);
     const terminal = new SimulatedTerminal(1 + prng.int(5), seed);
     const faults = drawFaults(prng, terminal.nodes);
@@ -184,5 +186,6 @@ test('the advice leads to a successful write, without a circle, and without a lo
     const commands = await followAdvice(terminal, prng, [question], [`seed ${seed}, ${terminal.nodes.length} nodes: ${faults.join('; ')}`]);
     for (const line of commands) advised.add(line.replace(/ [n\d,]+/, ''));
   }
+  if (!HAS_USUAL_SEEDS) return;
   expect([...advised]).toEqual(expect.arrayContaining(['restart', 'resume', 'heal', 'quorum', 'promote', 'promote --force']));
 });

@@ -1,18 +1,18 @@
 /**
  * Random faults under load lose no acknowledged write, unless a command has refused and was forced, and a cluster whose files are intact
- * opens without force. Each seed begins with all nodes in sync, so the seeds of a store share a cluster. `KVCTL_ROUNDS=100` runs more
- * seeds, and `KVCTL_SEED` begins with another one.
+ * opens without force. Each seed begins with all nodes in sync, so the seeds of a store share a cluster.
  */
+
 import { describe, expect, test } from 'vitest';
 import { within } from '../../../src/io/wait.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { until } from '../../cluster/sandbox.ts';
+import { consecutiveSeeds } from '../../support/seeds.ts';
 import { type Cluster, PATIENT, sharedCluster } from './cluster.ts';
 import { has, STORES, type Store } from './exceptions.ts';
 import { OPEN_SESSION, type Session } from './sessions.ts';
 
-const FIRST_SEED = Number(process.env['KVCTL_SEED'] ?? 1);
-const SEEDS = Array.from({ length: Number(process.env['KVCTL_ROUNDS'] ?? 3) }, (_, index) => FIRST_SEED + index);
+const SEEDS = consecutiveSeeds(3);
 const FOLLOWERS = 3;
 const STATUS_MS = 500;
 const FAULTS = [

@@ -2,6 +2,7 @@
  * Checks the advice for databases on real servers: every number of followers that may be down and of failures before a safe failover, and the first sentence of `kvctl bench --database`. A replica counts
  * as down while its link is cut, so it certainly lacks what is written then.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { createClient } from '@redis/client';
 import { expect, onTestFinished, test } from 'vitest';
@@ -18,6 +19,7 @@ import { startMariadb } from '../../databases/existing-mariadb.ts';
 import { type OwnPostgres, PASSWORD, startPostgres } from '../../databases/existing-postgres.ts';
 import { PASSWORD as REDIS_PASSWORD, startRedis } from '../../databases/existing-redis.ts';
 import { requireEngine } from '../../support/require.ts';
+import { consecutiveSeeds, FIRST_SEED, HAS_USUAL_SEEDS } from '../../support/seeds.ts';
 
 /** How long a write is watched that cannot succeed. Nothing can end it, however slow the machine is. */
 const HANGING_MS = 500;
@@ -163,8 +165,7 @@ test('etcd: as many members can fail as the advice says, and after one more it t
   expect(await isEnded(put().then((isStored) => isStored || new Promise(() => undefined)))).toBe(false);
 });
 
-// KVCTL_ROUNDS=200 tries more of them, and KVCTL_SEED begins with another seed.
-const ROUNDS = Number(process.env.KVCTL_ROUNDS ?? 25);
+const ROUNDS = consecutiveSeeds(25).length;
 test(
   `the first sentence says that commits hang if, and only if, they do: ${ROUNDS} random settings and standbys`,
   async (ctx) => {
@@ -174,7 +175,7 @@ test(
     onTestFinished(() => server.stop());
     const address = parseAddress(`postgres://postgres:${encodeURIComponent(PASSWORD)}@127.0.0.1:${server.port}/postgres`);
     if (!address.ok) throw new Error(address.message);
-    const prng = new Prng(Number(process.env.KVCTL_SEED ?? 1));
+    const prng = new Prng(FIRST_SEED);
     const pick = <T>(values: readonly T[]) => values[Math.floor(prng.next() * values.length)] as T;
     const found = { hangs: 0, goesOn: 0 };
     let victim = pick([0, 1, 2, 3]);
@@ -204,7 +205,7 @@ test(
       await configure(server, '');
       await commit;
     }
-    expect(Math.min(found.hangs, found.goesOn)).toBeGreaterThan(ROUNDS / 10);
+    if (HAS_USUAL_SEEDS) expect(Math.min(found.hangs, found.goesOn)).toBeGreaterThan(ROUNDS / 10);
   },
   60_000 + 5_000 * ROUNDS,
 );

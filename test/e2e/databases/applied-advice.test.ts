@@ -6,6 +6,7 @@
  * A replica counts as down while its link is cut. Before a failover, the links of the survivors are cut, too, and are restored one by
  * one until the write is acknowledged, so that as few of them as possible have it.
  */
+
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
@@ -16,6 +17,7 @@ import { hasMysql } from '../../databases/existing-mariadb.ts';
 import { type Fleet, type Kind, pick, postgresFleet, redisFleet, semiSyncFleet } from '../../databases/fleets.ts';
 import { type PrintedRow, printedRows } from '../../databases/printed-settings.ts';
 import { requireEngine, requireOrSkip } from '../../support/require.ts';
+import { selectedSeeds } from '../../support/seeds.ts';
 import { home, homePerTest } from '../home-per-test.ts';
 
 homePerTest();
@@ -35,10 +37,7 @@ const DATABASES = {
 /** The seed decides the database. Those that start faster get more cases. */
 const TURNS = ['postgres', 'redis', 'mariadb', 'mysql', 'postgres', 'redis', 'mariadb', 'postgres', 'redis', 'postgres'] as const;
 /** One for each database, in which a replica in the zone of the primary must not complete the quorum. */
-const USUAL_SEEDS = [20, 21, 52, 73];
-// KVCTL_CASES=100 tries as many seeds, beginning with KVCTL_SEED or 0.
-const { KVCTL_CASES: cases, KVCTL_SEED: first = 0 } = process.env;
-const SEEDS = cases === undefined ? USUAL_SEEDS : Array.from({ length: Number(cases) }, (_, index) => Number(first) + index);
+const SEEDS = selectedSeeds([20, 21, 52, 73]);
 const CASES = SEEDS.map((seed) => [TURNS[seed % TURNS.length] ?? 'postgres', seed] as const);
 
 function subsetsOf(values: readonly number[], size: number): number[][] {

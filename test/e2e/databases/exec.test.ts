@@ -70,7 +70,7 @@ test('bad input gets an error, and no cluster stays', async () => {
 
 test('a signal goes to the command, which still has the cluster for its cleanup', async (ctx) => {
   requireEngine(ctx, 'redis');
-  const cleanUp = `${NODE} -e 'fetch(process.env.KVCTL_URL + \\"/health\\").then(({ ok }) => process.exit(ok ? 42 : 1))'; exit \\$?`;
+  const cleanUp = `'${NODE}' -e 'fetch(process.env.KVCTL_URL + \\"/health\\").then(({ ok }) => process.exit(ok ? 42 : 1))'; exit \\$?`;
   const { child, pids } = await begin(`trap "${cleanUp}" TERM; echo ready; while sleep 0.1; do :; done`, '--engine', 'redis');
   const ended = finished(child);
   child.kill('SIGTERM');

@@ -1,4 +1,5 @@
-/** Follows the advice of `put`, `status`, `up` and `promote` on processes of each engine. KVCTL_ROUNDS=20 runs more seeds, from KVCTL_SEED on. */
+/** Follows the advice of `put`, `status`, `up` and `promote` on processes of each engine. */
+
 import { expect, test } from 'vitest';
 import { until } from '../../../src/io/wait.ts';
 import { Prng } from '../../../src/lib/prng.ts';
@@ -8,10 +9,11 @@ import type { Home } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { drawFaults, followAdvice, pick, type Terminal } from '../../support/follow-advice.ts';
 import { requireEngine } from '../../support/require.ts';
+import { consecutiveSeeds } from '../../support/seeds.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
-const ROUNDS = Number(process.env['KVCTL_ROUNDS'] ?? 2);
-const SEED = Number(process.env['KVCTL_SEED'] ?? 1);
+/** Seed 0 stands for a fixed case. */
+const SEEDS = [0, ...consecutiveSeeds(2)];
 const NODES = ['n1', 'n2', 'n3'];
 /** How long a leader may take to reach a node that has returned. */
 const RECONNECT_MS = 20_000;
@@ -33,18 +35,18 @@ function terminalOf(home: Home, key: string): Terminal {
 
 test.for(['kvctl', ...ENGINES] as const)(
   '%s: the advice leads to a successful write',
-  { timeout: 200_000 * (1 + ROUNDS) },
+  { timeout: 200_000 * SEEDS.length },
   async (engine, context) => {
     if (engine !== 'kvctl') requireEngine(context, engine);
     const home = homeOfTest();
     const options = `--engine ${engine} --followers 2 --quorum 1 --delay 0 --port ${await freePorts(20)} --wait-timeout 100s`;
     await succeed(home, 'up', ...options.split(' '));
     // The round before the first seed has a dead leader. Each round begins with the faults that the advice has left.
-    for (let seed = SEED - 1; seed < SEED + ROUNDS; seed++) {
+    for (const seed of SEEDS) {
       const prng = new Prng(seed).fork(engine);
       const terminal = terminalOf(home, `key-${seed}`);
-      const faults = seed < SEED ? ['kill leader'] : drawFaults(prng, NODES);
-      const question = seed < SEED ? 'up' : pick(prng, ['put probe 1', 'status', 'up', `promote ${pick(prng, NODES)} --wait-timeout 10s`]);
+      const faults = seed === 0 ? ['kill leader'] : drawFaults(prng, NODES);
+      const question = seed === 0 ? 'up' : pick(prng, ['put probe 1', 'status', 'up', `promote ${pick(prng, NODES)} --wait-timeout 10s`]);
       expect(await terminal.type(`put key-${seed} kept --timeout 60s`)).toMatchObject({ isOk: true });
       const story = [`seed ${seed}`];
       for (const fault of faults) story.push(`$ kvctl ${fault}\n${(await terminal.type(fault)).text}`);

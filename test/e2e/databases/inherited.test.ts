@@ -63,7 +63,7 @@ test('the servers of a database, and their gateway', async (ctx) => {
 test('a server that the command of `check --start-cmd` starts', async () => {
   const port = await up('--set', 'DIALECT=lab-2');
   const running = join(home.path, 'running');
-  const kvctl = `${NODE} ${KVCTL}`;
+  const kvctl = `"${NODE}" "${KVCTL}"`;
   const start = `${kvctl} resume {node} && touch ${running} && { while [ -e ${running} ]; do sleep 0.1; done & }`;
   const servers = ['--leader', `http://127.0.0.1:${port}`, '--leader-name', 'n1', '--follower', `n2=http://127.0.0.1:${port + 1}`];
   const commands = ['--stop-cmd', `${kvctl} pause {node}`, '--start-cmd', start];

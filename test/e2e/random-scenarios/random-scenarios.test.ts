@@ -1,11 +1,13 @@
 /**
  * Runs random scenarios on real clusters. The other files of this directory recompute what the output and the CSV files say, from the
- * raw data and the scenario file. KVCTL_ROUNDS=100 runs more seeds.
+ * raw data and the scenario file.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { selectedSeeds } from '../../support/seeds.ts';
 import { homeOfTest } from '../home-per-test.ts';
 import { checkExperiment, checkRequestsCsv, checkSummaryCsv } from './check-run.ts';
 import { checkSentences } from './check-sentences.ts';
@@ -13,10 +15,8 @@ import { checkTables, type PrintedTable, tablesOf } from './check-tables.ts';
 import { drawScenario } from './draw.ts';
 import { failuresIn, type RawRun, readRawRun } from './raw-run.ts';
 
-const ROUNDS = Number(process.env['KVCTL_ROUNDS'] ?? 0);
 /** Among these are a sweep of two parameters, changes of the network, failed writes, and a forced promotion in a sweep. */
-const USUAL_SEEDS = [13, 16, 92];
-const SEEDS = ROUNDS === 0 ? USUAL_SEEDS : Array.from({ length: ROUNDS }, (_, index) => index + 1);
+const SEEDS = selectedSeeds([13, 16, 92]);
 
 /** The terminal may leave out columns, but no row, and it shows no other cell than the Markdown. */
 function checkTerminal(stdout: string, tables: readonly PrintedTable[]): string[] {

@@ -7,7 +7,7 @@ import { directoryWith } from '../directory.ts';
 
 test('the directory of the Compose file is its variable PWD, as for its author', async () => {
   // A shell would set the variable itself.
-  const compose = `#!${process.execPath}
+  const compose = `#!/usr/bin/env node
 const node = (ROLE) => ({ image: 'x', expose: [8000], environment: { ROLE }, volumes: [process.env.PWD + '/data:/data'] });
 console.log(JSON.stringify({ services: { a: node('leader'), b: node('follower') } }));`;
   const root = directoryWith({ 'data/': '', 'compose.yml': '', docker: '#!/bin/sh\nexit 1', 'docker-compose': compose });

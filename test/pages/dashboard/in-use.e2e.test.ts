@@ -4,9 +4,8 @@
  * - The user's last quorum and delays remain.
  * - A row of a benchmark ran with the settings that it shows, or it is marked.
  * - No acknowledged write is lost.
- *
- * `KVCTL_ROUNDS=200` runs more seeds, and `KVCTL_SEED` begins with another one.
  */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -22,9 +21,9 @@ import { MEASURED, type Ran } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../../e2e/home-per-test.ts';
 import { Writer } from '../../e2e/in-use/writer.ts';
+import { consecutiveSeeds } from '../../support/seeds.ts';
 
-const FIRST_SEED = Number(process.env['KVCTL_SEED'] ?? 1);
-const SEEDS = Array.from({ length: Number(process.env['KVCTL_ROUNDS'] ?? 4) }, (_, index) => FIRST_SEED + index);
+const SEEDS = consecutiveSeeds(4);
 const STEPS = 3;
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 const QUORUMS = [1, 2, 3];

@@ -1,24 +1,26 @@
 import { describe, expect, test } from 'vitest';
 import { PendingWrites } from '../../../src/store/core/pending-writes.ts';
+import { consecutiveSeeds, HAS_USUAL_SEEDS } from '../../support/seeds.ts';
 import { Batch, commandFor } from '../batch.ts';
 import { drawFault, FAULT_KINDS, type FaultKind } from '../fault.ts';
 import { DEFAULT_EVENTS, simulate } from '../simulate.ts';
 import { drawWorld } from '../world.ts';
 import { patch } from './mutants.ts';
 
-const SEEDS = 300;
+const SEEDS = consecutiveSeeds(300);
 const OPTIONS = { events: DEFAULT_EVENTS, followers: null, faults: null };
 
 test('under every fault no invariant breaks, and everything that can happen does (failures 8, 12, 15, 16, 17, 18, 19, 35, 36, 55, 83)', () => {
   const batch = new Batch(OPTIONS);
   const kinds = new Set<FaultKind | undefined>();
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of SEEDS) {
     const world = drawWorld(seed, null);
     for (const number of batch.run(seed).faults) kinds.add(drawFault(world, number, 0)?.kind);
   }
   expect(batch.failures.map(({ play, command }) => `${play}\nagain: ${command}`)).toEqual([]);
-  expect(batch.events).toBeGreaterThanOrEqual(SEEDS * DEFAULT_EVENTS);
-  expect(batch.successes).toBeGreaterThan(SEEDS * 50);
+  expect(batch.events).toBeGreaterThanOrEqual(SEEDS.length * DEFAULT_EVENTS);
+  expect(batch.successes).toBeGreaterThan(SEEDS.length * 50);
+  if (!HAS_USUAL_SEEDS) return;
   expect(batch.goals.filter(({ seeds }) => seeds === 0)).toEqual([]);
   expect(FAULT_KINDS.filter((kind) => !kinds.has(kind))).toEqual([]);
 }, 400_000);

@@ -1,22 +1,23 @@
 import { expect, test } from 'vitest';
+import { consecutiveSeeds } from '../../support/seeds.ts';
 import { GATEWAY_MUTANTS } from './mutants.ts';
 import { simulateGateway } from './simulate.ts';
 
-const SEEDS = 200;
+const SEEDS = consecutiveSeeds(200);
 /** A change of the gateway can move the seeds that show a mistake. */
 const SEARCHED_SEEDS = 2_000;
 const timeout = 180_000;
 
 test('the gateway keeps its rules under random faults', { timeout }, async () => {
   const total = { writes: 0, promotions: 0 };
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  for (const seed of SEEDS) {
     const { violation, writes, promotions } = await simulateGateway(seed);
     expect(violation, `npm run sim:gateway -- --seeds 1 --seed ${seed}`).toBeNull();
     total.writes += writes;
     total.promotions += promotions;
   }
-  expect(total.writes).toBeGreaterThan(10 * SEEDS);
-  expect(total.promotions).toBeGreaterThan(SEEDS);
+  expect(total.writes).toBeGreaterThan(10 * SEEDS.length);
+  expect(total.promotions).toBeGreaterThan(SEEDS.length);
 });
 
 test('a seed repeats exactly, whatever ran before it', async () => {
