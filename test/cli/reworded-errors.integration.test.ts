@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { request as forward } from 'undici';
 import { expect, onTestFinished, test } from 'vitest';
 import { homeOfTest } from '../e2e/home-per-test.ts';
 import { NodesHere } from '../support/nodes-here.ts';
@@ -16,13 +17,9 @@ async function proxyOf(target: string, reword: (body: string) => string): Promis
   const server = createServer(async (request, response) => {
     const { method = '', url, headers } = request;
     try {
-      const answer = await fetch(`${target}${url}`, {
-        method,
-        headers: headers as Record<string, string>,
-        body: (await text(request)) || null,
-      });
-      response.statusCode = answer.status;
-      response.end(reword(await answer.text()));
+      const answer = await forward(`${target}${url}`, { method, headers, body: await text(request) });
+      response.statusCode = answer.statusCode;
+      response.end(reword(await answer.body.text()));
     } catch {
       response.destroy();
     }
