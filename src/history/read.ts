@@ -31,7 +31,7 @@ export function parseHistory(lines: Iterable<string>): Result<History> {
   if (!source.ok) return source;
   const { syntax, records, isRenumbered } = source.value;
   const { keyPlace, parsed } = findKeys(source.value);
-  const reader = new Reader(keyPlace, syntax);
+  const reader = new Reader(keyPlace, syntax, findClock(source.value, parsed));
   const unit = isRenumbered ? 'event' : 'line';
   for (const [index, { text, line }] of records.entries()) {
     const fields = parsed[index] ?? PARSERS[syntax](text);
@@ -58,6 +58,21 @@ function findKeys({ syntax, records }: Source): { readonly keyPlace: KeyPlace; r
   return { keyPlace: hasKeysInValues(calls) ? 'value' : 'none', parsed };
 }
 
+/** The first event decides whether there are times. Without them, `index` orders the events only if each event has one. */
+function findClock({ syntax, records }: Source, parsed: readonly Result<Fields>[]): Clock {
+  let clock: Clock = 'line';
+  for (const [position, { text }] of records.entries()) {
+    const fields = parsed[position] ?? PARSERS[syntax](text);
+    if (!fields.ok) break;
+    if (isNemesis(fields.value)) continue;
+    const { time = null, index = null } = fields.value;
+    if (time !== null && clock === 'line') return 'time';
+    if (index === null) return 'line';
+    clock = 'index';
+  }
+  return clock;
+}
+
 class Reader {
   readonly otherTimes = new OtherTimes();
   readonly #keyPlace: KeyPlace;
@@ -66,12 +81,14 @@ class Reader {
   readonly #builder = new OperationBuilder();
   readonly #faults: { readonly event: NemesisEvent; readonly line: number; readonly timeBefore: number }[] = [];
   readonly #ignoredFields = new Set<string>();
-  #clock: Clock | null = null;
+  readonly #clock: Clock;
+  #lastIndex = Number.NEGATIVE_INFINITY;
   #lastTime = 0;
   #failedCasCount = 0;
   #unorderedVersion: string | null = null;
 
-  constructor(keyPlace: KeyPlace, syntax: RecordSyntax) {
+  constructor(keyPlace: KeyPlace, syntax: RecordSyntax, clock: Clock) {
+    this.#clock = clock;
     this.#keyPlace = keyPlace;
     this.#isJepsen = syntax === 'edn' || keyPlace !== 'field';
   }
@@ -89,14 +106,15 @@ class Reader {
     const keyed = this.#withKey(fields);
     const event = keyed.ok ? parseClientEvent(keyed.value) : keyed;
     if (!event.ok) return event.message;
-    if (event.value.time === null) this.otherTimes.add(fields, event.value, line);
-    return this.#noteIgnored(fields) ?? this.#clockMistake(event.value) ?? this.#addEvent(event.value, line);
+    const ordered = this.#clock === 'line' ? { ...event.value, index: null } : event.value;
+    if (ordered.time === null) this.otherTimes.add(fields, ordered, line);
+    return this.#noteIgnored(fields) ?? this.#clockMistake(event.value) ?? this.#addEvent(ordered, line);
   }
 
   finish(isRenumbered: boolean): History {
     const operations = this.#builder.finish();
     const marks = this.#faults.map(({ event, line, timeBefore }): HistoryMark => {
-      const time = { time: event.time?.rounded, index: event.index, line }[this.#clock ?? 'line'];
+      const time = { time: event.time?.rounded, index: event.index, line }[this.#clock];
       return { time: time ?? timeBefore, line, text: event.text };
     });
     return {
@@ -130,14 +148,14 @@ class Reader {
   }
 
   #clockMistake({ time, index }: ClientEvent): string | null {
-    const withoutTime = index === null ? 'line' : 'index';
-    const clock = time === null ? withoutTime : 'time';
-    this.#clock ??= clock;
-    if (clock === this.#clock) return null;
-    const field = clock === 'time' || this.#clock === 'time' ? 'time' : 'index';
-    return clock === field
-      ? `the event has "${field}", but the events before it do not`
-      : `the event has no "${field}", but the events before it do`;
+    if (time !== null && this.#clock !== 'time') return 'the event has "time", but the events before it do not';
+    if (time === null && this.#clock === 'time') return 'the event has no "time", but the events before it do';
+    if (index === null || this.#clock !== 'line') return null;
+    if (index < this.#lastIndex)
+      return '"index" contradicts the order of the file, but some events have none: give every event an index, or remove it';
+    this.#lastIndex = index;
+    this.#ignoredFields.add('index');
+    return null;
   }
 
   #addEvent(event: ClientEvent, line: number): string | null {

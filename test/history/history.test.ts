@@ -118,7 +118,6 @@ test.each<[string, ...Line[]]>([
   ['line 2: "value": expected [from, to] for a cas, got 5', CAS, { ...CAS, type: 'ok', value: 5 }],
   ['line 2: the event has no "time", but the events before it do', { ...WRITE, time: 1 }, WRITTEN],
   ['line 2: the event has "time", but the events before it do not', WRITE, { ...WRITTEN, time: 1 }],
-  ['line 2: the event has no "index", but the events before it do', { ...WRITE, index: 1 }, WRITTEN],
   ['line 1: the event has no "key", but other events have one', { ...WRITE, ...NO_KEY }, READ],
   ['line 2: the key "1" occurs with and without quotes: record it in one type', { ...WRITE, key: 1 }, { ...READ, key: '1' }],
   [
@@ -214,6 +213,16 @@ describe('numbers keep their digits', () => {
     const digits = ['9007199254740992', '9007199254740993', '1e999'];
     const { operations, values } = parse(...digits.map((value, i) => `{"process":${i},"type":"invoke","f":"write","value":${value}}`));
     expect(operations.map(({ value }) => values.textOf(value))).toEqual(digits);
+  });
+});
+
+test('an index that only some events have is ignored, unless it contradicts the order of the lines', () => {
+  const expected = { ...parse(READ, SEEN), ignoredFields: ['index'] };
+  expect(parse({ ...READ, index: 7 }, SEEN)).toEqual(expected);
+  expect(parse(READ, { ...SEEN, index: 0 })).toEqual(expected);
+  expect(read({ ...READ, index: 7 }, SEEN, { ...READ, index: 6 })).toEqual({
+    ok: false,
+    message: 'line 3: "index" contradicts the order of the file, but some events have none: give every event an index, or remove it',
   });
 });
 
