@@ -25,8 +25,9 @@ export const redisServer: Server = {
   shutdown: { signal: 'SIGTERM' },
   image: 'redis:8',
   serviceOf: (node) => ({
-    // The shell puts the password into the configuration, so that no command line shows it.
-    command: ['sh', '-c', `exec redis-server - <<END\n${redisConfiguration(node, '$APPLICATION_PASSWORD')}END`],
+    // The shell puts the password into the configuration, so that no command line shows it. The image's entrypoint loads its
+    // modules, such as JSON and search, but only for the command `redis-server`.
+    command: ['sh', '-c', `exec docker-entrypoint.sh redis-server - <<END\n${redisConfiguration(node, '$APPLICATION_PASSWORD')}END`],
     user: 'redis',
     directory: dataDirOf(node),
   }),

@@ -29,11 +29,15 @@ ENV PATH=$PATH:/usr/lib/postgresql/15/bin
 COPY docker-entrypoint.sh /usr/local/bin/
 ENTRYPOINT ["docker-entrypoint.sh"]
 `;
-/** That of PostgreSQL's image creates the database. Those of the others run the command, as this one does. */
+/** That of PostgreSQL's image creates the database. That of Redis appends options, which load its modules. */
 const ENTRYPOINT = `#!/bin/bash
 set -e
 if [ "$1" = postgres ] && [ ! -s "$PGDATA/PG_VERSION" ]; then
   eval "initdb --username=postgres --pwfile=<(printf '%s\\n' \\"\\$POSTGRES_PASSWORD\\") $POSTGRES_INITDB_ARGS"
+fi
+if [ "$1" = redis-server ]; then
+  echo 'Starting Redis Server'
+  set -- "$@" --loglevel notice
 fi
 exec "$@"
 `;
@@ -90,6 +94,7 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
   const cluster = ['--target', 'compose', '--followers', engine === 'etcd' ? '2' : '1', '--delay', '0', '--port', port];
   expect(await run(...up, '--engine', engine, ...cluster)).toContain('in the volumes');
   await run('put', 'a', '1', '--timeout', '20s');
+  if (engine === 'redis') expect(await run('logs', 'n1', '--lines', '1000'), 'the entrypoint has run').toContain('Starting Redis Server');
   if (engine === 'postgres' || engine === 'mariadb') {
     // In a container of PostgreSQL a script decides whether an old primary needs a copy of the new one's data: this one does, for a write that only it has.
     await run('partition', 'n2');
