@@ -210,14 +210,15 @@ export class MariadbEngine implements Engine {
   async write(node: number, { key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
     const values = [Buffer.from(key), value === null ? null : Buffer.from(value)];
     const written = this.#connections.use(node, async (client): Promise<WriteOutcome> => {
-      try {
-        const [{ seq, existed }] = (await client.execute(WRITE, values)) as [{ seq: number; existed: number }];
-        if (quorum > 0 && !(await isSemiSynchronous(client))) return { seq, acks: 0, failureReason: SEMI_SYNC_OFF_REASON };
-        return { seq, existed: existed === 1, acks: quorum, failureReason: null };
-      } catch (error) {
-        if (isRejected(error)) throw error;
-        return unknownOutcome(`the connection broke: ${(error as Error).message}`);
-      }
+      const response = await client.execute(WRITE, values).catch((error: Error) => error);
+      if (isRejected(response)) throw response;
+      if (response instanceof Error) return unknownOutcome(reasonOf(response));
+      const [{ seq, existed }] = response as [{ seq: number; existed: number }];
+      // The write is committed, whatever happens to this check.
+      const isConfirmed = quorum === 0 || (await isSemiSynchronous(client).catch((error: Error) => error));
+      if (isConfirmed instanceof Error) return unknownOutcome(reasonOf(isConfirmed));
+      if (!isConfirmed) return { seq, acks: 0, failureReason: SEMI_SYNC_OFF_REASON };
+      return { seq, existed: existed === 1, acks: quorum, failureReason: null };
     });
     const timeoutReason = `MariaDB has not answered after ${timeoutMs} ms: a commit waits for a replica for up to 10 s, and readers see it meanwhile`;
     return (await within(timeoutMs, written)) ?? unknownOutcome(timeoutReason);
@@ -395,6 +396,10 @@ export class MariadbEngine implements Engine {
       onConnected: () => requireManagedServer(this.#options, node),
     });
   }
+}
+
+function reasonOf(error: Error): string {
+  return `${error instanceof ServerError ? 'MariaDB answered' : 'the connection broke'}: ${error.message}`;
 }
 
 function epochOf(position: number): number {

@@ -248,8 +248,8 @@ export class PostgresEngine implements Engine {
       connection.warning = null;
       const response = await connection.client.query({ name: 'write', text: WRITE, values: [key, value] }).catch((error: Error) => error);
       if (response instanceof Error) {
-        // It is unknown whether a commit happened whose connection broke, or whose server ended (class 57P).
-        const isDefinite = response instanceof DatabaseError && !response.code?.startsWith('57P');
+        // It is unknown whether a commit happened whose connection broke, or whose session or server ended (FATAL, PANIC).
+        const isDefinite = response instanceof DatabaseError && response.severity === 'ERROR';
         if (isDefinite) throw response;
         return unknownOutcome(`the connection broke: ${response.message}`);
       }

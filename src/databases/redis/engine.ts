@@ -79,14 +79,21 @@ interface Report {
   readonly isWriting: boolean;
 }
 
+/** Begins the error of a script that has changed its key already. Redis does not roll a script back. */
+const UNRECORDED = 'KVCTLUNRECORDED';
+/** The key comes first, because a server at its `maxmemory` lets a script finish if its first write is a delete. */
 const WRITE = `
-local seq = redis.call('INCR', '${COUNTER}')
 local existed = redis.call('EXISTS', KEYS[1])
 if ARGV[1] then redis.call('SET', KEYS[1], ARGV[1]) else redis.call('DEL', KEYS[1]) end
-redis.call('HSET', '${VERSIONS}', KEYS[1], seq)
-${ADD_TO_INDEX}
-noteValue(KEYS[1], ARGV[1])
-return {seq, existed}`;
+local isRecorded, result = pcall(function()
+  local seq = redis.call('INCR', '${COUNTER}')
+  redis.call('HSET', '${VERSIONS}', KEYS[1], seq)
+  ${ADD_TO_INDEX}
+  noteValue(KEYS[1], ARGV[1])
+  return {seq, existed}
+end)
+if isRecorded then return result end
+return redis.error_reply('${UNRECORDED} ' .. (result.err or result))`;
 const READ = `
 return {redis.call('GET', KEYS[1]), redis.call('HGET', '${VERSIONS}', KEYS[1])}`;
 /** Reads some keys, and stops after 1 MiB of values. Returns key, seq and value of each that has a value. */
@@ -214,7 +221,10 @@ export class RedisEngine implements Engine {
       const response = await stored.catch((error: Error) => error);
       hasEvalSettled = true;
       const acks = await acked;
-      if (response instanceof ErrorReply) rethrowScriptError(response);
+      if (response instanceof ErrorReply) {
+        if (!response.message.startsWith(UNRECORDED)) rethrowScriptError(response);
+        return unknownOutcome(response.message.replace(UNRECORDED, `Redis could not update the keys that begin with "${PREFIX}":`));
+      }
       // It is unknown whether a write happened whose connection broke.
       if (response instanceof Error) return unknownOutcome(`the connection broke: ${response.message}`);
       const [seq, existed] = response;
