@@ -131,6 +131,8 @@ export interface EngineStatus {
   readonly hasReplayFailed?: boolean;
   /** True if it is known to have no data and no log, as after a purge. */
   readonly isEmpty?: boolean;
+  /** True if it has used up its space quota, and takes only deletes. */
+  readonly isFull?: boolean;
   /** Present if a replica can log a transaction of its own. */
   readonly origins?: Origins;
 }
@@ -193,6 +195,8 @@ export interface MaintenanceHooks extends Pick<LeadOrder, 'throwIfSuperseded'> {
 
 export interface ReadOptions {
   readonly primary: number;
+  /** True if even the primary may respond from its own data, without asking whether it still has a majority. */
+  readonly isLocal?: boolean;
   /** See `EngineWrite`. */
   readonly isOwnOnly?: boolean;
 }

@@ -2,6 +2,7 @@
  * Finds out what helps if a cluster has no leader, or too few nodes are there for a write. model/diagnosis.ts decides that, from what is seen here.
  */
 
+import { adviceWhenFull, FULL } from '../../databases/full.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { sleep } from '../../io/wait.ts';
 import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.ts';
@@ -59,7 +60,8 @@ export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, qu
   const seen = await seenCluster(cluster, status);
   const asked = await confirmOverdue(cluster, { ...seen, quorum: quorum ?? seen.quorum });
   const trouble = diagnose(asked) ?? diagnoseConnecting(asked);
-  return trouble === null ? null : formatDiagnosis(asked, trouble, commandsFor(cluster));
+  if (trouble !== null) return formatDiagnosis(asked, trouble, commandsFor(cluster));
+  return status.is_full ? { finding: `every put fails: ${FULL}`, next: [], advice: adviceWhenFull(commandsFor(cluster).option) } : null;
 }
 
 /** A follower also seems overdue between the end of a long partition and the next attempt to connect it, so this looks again. */

@@ -43,6 +43,8 @@ export interface ClusterStatus {
   readonly write_quorum: number | null;
   /** The smallest quorum of a write that some node may lack, as far as those that answer know. */
   readonly k_min: number | null;
+  /** Present if a database has used up its space quota, and takes only deletes. */
+  readonly is_full?: true;
   /**
    * How long a leader may be silent before another node takes over by itself, and for how long its followers have missed it, with the
    * reason why none of them took over. Null if only an operator changes the leader.
@@ -135,6 +137,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     epoch: newest?.epoch ?? null,
     write_quorum: (leader ?? reported?.follower)?.write_quorum ?? null,
     k_min: kMins.length === 0 ? null : Math.min(...kMins),
+    ...(leader?.is_full && { is_full: true }),
     failover: failoverOf(cluster, leader?.phase === 'open' || reported !== null, statuses, running),
     nodes: reports.map(({ item, status, failure, cutFrom }) => {
       const isOld = status !== null && isReplaced(status, statuses);

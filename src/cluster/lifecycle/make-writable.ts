@@ -15,7 +15,7 @@ import type { UpOutcome } from './up.ts';
 
 export interface WritableOutcome extends UpOutcome {
   readonly restarted: readonly string[];
-  /** Null unless a pause, a partition or the loss of a leader's memory prevents writes. */
+  /** Null unless a pause, a partition, a full database or the loss of a leader's memory prevents writes. */
   readonly trouble: DiagnosisText | null;
 }
 
@@ -32,12 +32,13 @@ const RECONNECT_MS = 5_000;
 /** Throws `not_ready`, with the next steps, if writes fail for a reason that `trouble` does not cover. */
 export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): Promise<WritableOutcome> {
   const { name, cut } = outcome.state;
-  if (!outcome.isAlreadyRunning && cut === undefined) return { ...outcome, restarted: [], trouble: null };
+  const isFresh = !outcome.isAlreadyRunning && cut === undefined;
+  if (isFresh && !(await isFull(outcome.state))) return { ...outcome, restarted: [], trouble: null };
   const before = await examine(name, options);
   const restarted = before.trouble === null ? [] : nodesToStart(before);
   if (restarted.length > 0) await restart(name, restarted, options);
   const { state, status, trouble } = restarted.length === 0 ? before : await examine(name, options);
-  if (trouble !== null && !hasPauseOrCut(state, status) && !hasEmptiedLeader(state, status))
+  if (trouble !== null && !status.is_full && !hasPauseOrCut(state, status) && !hasEmptiedLeader(state, status))
     throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
   const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
   return { ...outcome, state: status.leader === null ? state : withLeader(state, status.leader), stopped, restarted, trouble };
@@ -57,12 +58,18 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
     if (step === 'wait' || (step === 'status' && status.nodes.some((row) => row.is_connecting))) return false;
     const haveAllResponded = status.nodes.every((row) => row.state !== 'unreachable');
     return (
+      status.is_full ||
       hasPauseOrCut(state, status) ||
       status.nodes.some((row) => row.state === 'stopped') ||
       (haveAllResponded && performance.now() > reconnectedMs)
     );
   };
   return pollFor(look, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });
+}
+
+/** Only etcd has a space quota. */
+async function isFull(state: ClusterState): Promise<boolean> {
+  return state.spec.store === 'etcd' && (await clusterStatus(state)).is_full === true;
 }
 
 function hasPauseOrCut({ cut, target }: ClusterState, { nodes }: ClusterStatus): boolean {

@@ -26,17 +26,31 @@ interface Options {
 const EXPIRED = /invalid auth token|user name is empty|revision of auth store is old/;
 /** How many characters an error repeats of a response that is not JSON. */
 const MAX_DETAIL = 200;
-const WRITES = ['kv/put', 'kv/txn'];
+const WRITES = ['kv/put', 'kv/txn', 'kv/deleterange'];
+/** The time of these requests grows with the data, so they have a longer timeout. */
+const SLOW = ['kv/compaction', 'maintenance/defragment'];
+const SLOW_MS: Ms = 600_000;
+/** How often `staySignedIn` uses the token. By default, a member forgets a token after five minutes without use. */
+const REFRESH_MS: Ms = 10_000;
+/** The cheapest body for `kv/range`. */
+export const PROBE = { key: encode('\0'), count_only: true };
 
 export class EtcdClient {
   readonly #pool: Pool;
   readonly #options: Options;
   #token: string | null = null;
+  /** Until this time, the token counts as valid without a check. */
+  #trustedUntil: Ms = 0;
+  #isSigningIn = false;
 
   constructor(origin: string, options: Options) {
     const { connect, timeoutMs } = options;
     this.#options = options;
     this.#pool = new Pool(origin, { ...(connect === undefined ? {} : { connect }), headersTimeout: timeoutMs, bodyTimeout: timeoutMs });
+    // The member may have restarted.
+    this.#pool.on('connect', () => {
+      this.#trustedUntil = 0;
+    });
   }
 
   async signIn(): Promise<void> {
@@ -55,6 +69,33 @@ export class EtcdClient {
       await this.signIn();
       return this.#send<T>(path, body, this.#token, signal);
     }
+  }
+
+  /** Like `call`, but returns null instead of signing in, which waits for a majority. */
+  async callIfAuthorized<T>(path: string, body: object = {}): Promise<T | null> {
+    try {
+      return await this.#send<T>(path, body, this.#token);
+    } catch (error) {
+      if (!isExpired(error as NodeJS.ErrnoException, path)) throw error;
+      this.#trustedUntil = 0;
+      return null;
+    }
+  }
+
+  /** Returns true if the member accepts the token. Regular calls keep it from expiring, even without a majority. */
+  async staySignedIn(): Promise<boolean> {
+    if (performance.now() < this.#trustedUntil) return true;
+    if (this.#token === null || (await this.callIfAuthorized('kv/range', { ...PROBE, serializable: true })) === null) return false;
+    this.#trustedUntil = performance.now() + REFRESH_MS;
+    return true;
+  }
+
+  /** Like `signIn`, but never rejects, and does nothing while an earlier attempt is under way. */
+  async trySignIn(): Promise<void> {
+    if (this.#isSigningIn) return;
+    this.#isSigningIn = true;
+    await this.signIn().catch(() => undefined);
+    this.#isSigningIn = false;
   }
 
   /** Returns the version, which etcd tells everybody; null if it does not respond. */
@@ -85,6 +126,7 @@ export class EtcdClient {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...(token === null ? {} : { authorization: token }) },
       body: JSON.stringify(body),
+      headersTimeout: SLOW.includes(path) ? SLOW_MS : this.#options.timeoutMs,
       ...(signal === undefined ? {} : { signal }),
     });
     const text = await response.body.text();

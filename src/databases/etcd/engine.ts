@@ -28,7 +28,10 @@ import {
   unknownOutcome,
   type WriteOutcome,
 } from '../engine.ts';
-import { EtcdClient, EtcdError, encode } from './client.ts';
+import { adviceWhenFull, FULL } from '../full.ts';
+import { EtcdClient, EtcdError, encode, PROBE } from './client.ts';
+import { type KeyValue, PageReader } from './page-reader.ts';
+import { hasSpaceAlarm, isSpaceError, reclaimSpace } from './space.ts';
 
 interface MemberStatus {
   /** The revision that this member has applied. */
@@ -37,13 +40,10 @@ interface MemberStatus {
   /** Absent or 0 during an election. */
   readonly leader?: string;
   readonly raftTerm?: string;
+  readonly errors?: readonly string[];
 }
 
-interface KeyValue {
-  readonly key: string;
-  readonly value?: string;
-  readonly mod_revision: string;
-}
+type Written = Pick<AcknowledgedWrite, 'seq' | 'existed'>;
 
 /** Name of etcd's administrator, and of the role that may do everything. */
 const ROOT = 'root';
@@ -59,8 +59,11 @@ const RESPONSE_TIMEOUT_MS = 30_000;
 /** How long a handover waits for a member to report its id. */
 const MEMBER_MS = 2_000;
 
-/** The errors after which a write has certainly not happened. After any other error a majority may have the write anyway. */
-const DEFINITE_FAILURE = /space exceeded|request is too large|too many requests/;
+/**
+ * The errors after which a write has certainly not happened. After any other error a majority may have the write anyway: etcd even
+ * reports "space exceeded" for writes that it has stored.
+ */
+const DEFINITE_FAILURE = /request is too large|too many requests/;
 
 export class EtcdEngine implements Engine {
   readonly hidesPending = true;
@@ -70,6 +73,10 @@ export class EtcdEngine implements Engine {
   readonly #options: EngineOptions;
   #isPrepared = false;
   readonly #clients: readonly EtcdClient[];
+  /** By node. They last from one page of a list to the next. */
+  readonly #listReaders: readonly PageReader[];
+  /** True from a sign that etcd is full until a write finds that it is not. */
+  #mayBeFull = false;
 
   constructor(options: EngineOptions) {
     this.#options = options;
@@ -94,13 +101,14 @@ export class EtcdEngine implements Engine {
         connect,
       });
     });
+    this.#listReaders = this.#clients.map((client) => new PageReader(client));
   }
 
   /** Throws `not_open` if there is no leader, because only a leader can hand over. */
   async lead(node: number): Promise<void> {
     if (!this.#isPrepared) {
       await this.#enableAuth(node);
-      await this.#clearSpaceAlarms(node);
+      await reclaimSpace(this.#clientOf(node), this.#clients);
       this.#isPrepared = true;
     }
     const { header, leader = '' } = await this.#memberStatus(node);
@@ -143,7 +151,7 @@ export class EtcdEngine implements Engine {
 
   /** Probes with a linearizable read, which succeeds only if the node reaches a leader that has a majority. */
   async hasMajority(node: number, timeoutMs: number): Promise<boolean> {
-    const read = this.#call(node, 'kv/range', { key: FIRST_KEY, count_only: true }).then(() => true);
+    const read = this.#call(node, 'kv/range', PROBE).then(() => true);
     return (await tryWithin(timeoutMs, read)) === true;
   }
 
@@ -162,36 +170,48 @@ export class EtcdEngine implements Engine {
     for (const node of nodes) await this.#call(viaNode, 'cluster/member/add', { peerURLs: [urlOf(node)] });
   }
 
-  async write(node: number, { key, value, quorum, timeoutMs, ifSeq }: EngineWrite): Promise<WriteOutcome> {
-    const write = () => (value === null ? this.#delete(node, encode(key)) : this.#put(node, encode(key), encode(value)));
-    const written = ifSeq === undefined ? write() : this.#writeIf(node, key, value, ifSeq);
-    const response = await within(
-      timeoutMs,
-      written.catch((error: Error) => error),
-    );
+  async write(node: number, write: EngineWrite): Promise<WriteOutcome> {
+    const { quorum, timeoutMs } = write;
+    const written = this.#send(node, write).catch((error: Error) => error);
+    const response = await within(timeoutMs, written);
     if (response === null) return unknownOutcome(`etcd has not answered after ${timeoutMs} ms: it does so when a majority has the write`);
+    if (!(response instanceof Error)) return { ...response, acks: quorum, failureReason: null };
     // The result is unknown for a request that failed on the way: only a refused one has certainly written nothing.
-    if (response instanceof Error) {
-      if (
-        response instanceof KvctlError ||
-        isRefused(response) ||
-        (this.isServerError(response) && DEFINITE_FAILURE.test(response.message))
-      )
-        throw response;
-      return unknownOutcome(
-        this.isServerError(response) ? `etcd answered: ${response.message}` : `the connection broke: ${response.message}`,
-      );
-    }
-    return { ...response, acks: quorum, failureReason: null };
+    if (response instanceof KvctlError || isRefused(response)) throw response;
+    if (!this.isServerError(response)) return unknownOutcome(`the connection broke: ${response.message}`);
+    if (DEFINITE_FAILURE.test(response.message)) throw response;
+    if (!isSpaceError(response)) return unknownOutcome(`etcd answered: ${response.message}`);
+    this.#mayBeFull = true;
+    return unknownOutcome(FULL);
   }
 
-  async #put(node: number, key: string, value: string): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
+  async #send(node: number, write: EngineWrite): Promise<Written> {
+    const { key, value, ifSeq } = write;
+    this.#mayBeFull &&= hasSpaceAlarm(await this.#memberStatus(node));
+    if (this.#mayBeFull) return this.#sendWhileFull(node, write);
+    if (ifSeq !== undefined) return this.#writeIf(node, key, value, ifSeq);
+    return value === null ? this.#delete(node, encode(key)) : this.#put(node, encode(key), encode(value));
+  }
+
+  /** Throws `storage_failed` for a write that needs space. It is not sent, so that its failure is definite. */
+  async #sendWhileFull(node: number, { key, value, ifSeq }: EngineWrite): Promise<Written> {
+    const refusal = (finding: string) => new KvctlError('storage_failed', `${finding}: ${adviceWhenFull()}`, { node: `n${node + 1}` });
+    if (value !== null || ifSeq === 0) throw refusal(`nothing was written, because ${FULL}`);
+    if (ifSeq !== undefined) return this.#writeIf(node, key, null, ifSeq);
+    // Unlike a transaction, this request is exempt from the quota.
+    type Answer = { header: { revision: string }; deleted?: string };
+    const { header, deleted } = await this.#call<Answer>(node, 'kv/deleterange', { key: encode(key) });
+    if (deleted !== '1') throw refusal(`${JSON.stringify(key)} has no value to delete, and ${FULL}`);
+    return { seq: Number(header.revision), existed: true };
+  }
+
+  async #put(node: number, key: string, value: string): Promise<Written> {
     type Answer = { header: { revision: string }; prev_kv?: KeyValue };
     const { header, prev_kv } = await this.#call<Answer>(node, 'kv/put', { key, value, prev_kv: true });
     return { seq: Number(header.revision), existed: prev_kv !== undefined };
   }
 
-  async #delete(node: number, key: string): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
+  async #delete(node: number, key: string): Promise<Written> {
     const { header, succeeded = false } = await this.#call<{ header: { revision: string }; succeeded?: boolean }>(node, 'kv/txn', {
       compare: [{ key, target: 'CREATE', result: 'GREATER', create_revision: '0' }],
       success: [{ request_delete_range: { key } }],
@@ -201,7 +221,7 @@ export class EtcdEngine implements Engine {
   }
 
   /** Throws `version_differs`. */
-  async #writeIf(node: number, text: string, value: string | null, ifSeq: number): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
+  async #writeIf(node: number, text: string, value: string | null, ifSeq: number): Promise<Written> {
     type Answer = { header: { revision: string }; succeeded?: boolean; responses?: { response_range?: { kvs?: KeyValue[] } }[] };
     const key = encode(text);
     const existed = ifSeq > 0;
@@ -222,10 +242,10 @@ export class EtcdEngine implements Engine {
     throw new KvctlError('version_differs', message, { key: text, expected, version, is_pending: false });
   }
 
-  async read(node: number, key: string, { primary }: ReadOptions): Promise<EngineRow | null> {
+  async read(node: number, key: string, { primary, isLocal }: ReadOptions): Promise<EngineRow | null> {
     const { kvs = [] } = await this.#call<{ kvs?: KeyValue[] }>(node, 'kv/range', {
       key: encode(key),
-      serializable: node !== primary,
+      serializable: isLocal || node !== primary,
     });
     return kvs[0] === undefined ? null : rowOf(kvs[0]);
   }
@@ -233,44 +253,45 @@ export class EtcdEngine implements Engine {
   async list(node: number, { prefix, after, limit }: EngineRange): Promise<readonly EngineRow[]> {
     const begin = compareKeys(prefix, after) > 0 ? encode(prefix) : successorOf(encode(after));
     const end = successorOfPrefix(prefix);
-    const { kvs = [] } = await this.#call<{ kvs?: KeyValue[] }>(node, 'kv/range', {
+    const { kvs = [] } = await (this.#listReaders[node] as PageReader).read({
       key: begin,
       range_end: end === null ? SENTINEL_KEY : encode(end),
       limit: Math.min(limit, SCAN_ROWS),
-      serializable: true,
     });
     return kvs.map(rowOf);
   }
 
   async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, { primary }: ReadOptions): Promise<ScanResult> {
     const leaderStatus = await tryWithin(CAUGHT_UP_CHECK_MS, this.status(primary));
-    type Answer = { header: { revision: string }; kvs?: KeyValue[]; more?: boolean };
-    const options = { range_end: SENTINEL_KEY, limit: SCAN_ROWS, serializable: true };
-    // Revision 0 means the latest.
-    let revision = '0';
-    for (let key: string | null = FIRST_KEY; key !== null; ) {
-      const { header, kvs = [], more = false }: Answer = await this.#call(node, 'kv/range', { ...options, key, revision });
+    const reader = new PageReader(this.#clientOf(node));
+    let revision: string | undefined;
+    for (let key = FIRST_KEY; ; ) {
+      const { header, kvs = [] } = await reader.read({ key, range_end: SENTINEL_KEY, limit: SCAN_ROWS, revision });
       // Read all further pages at the revision of the first one.
-      if (revision === '0') revision = header.revision;
-      await onBatch(kvs.values().map(rowOf));
+      revision ??= header.revision;
       const last = kvs.at(-1);
-      key = more && last !== undefined ? successorOf(last.key) : null;
+      if (last === undefined) break;
+      await onBatch(kvs.values().map(rowOf));
+      key = successorOf(last.key);
     }
     const head = Number(revision);
     // etcd returns no tombstones, so a lagging member's extra key would look like divergence. Only a caught-up member is complete.
     return { head, isComplete: leaderStatus !== null && head >= leaderStatus.head };
   }
 
+  /**
+   * Also keeps the gateway signed in at the member. Signing in needs a majority, so it cannot wait for the first read: a member counts
+   * as streaming only when it would stay readable in a partition. Members do not share a token, because one that lags would block
+   * each request until it has received that token.
+   */
   async status(node: number): Promise<EngineStatus> {
-    const { header, leader, raftTerm = '0' } = await this.#memberStatus(node);
-    const head = Number(header.revision ?? 0);
-    return {
-      head,
-      position: head,
-      received: head,
-      isStreaming: leader !== undefined && leader !== '0',
-      ...(leader === header.member_id && { electedIn: Number(raftTerm) }),
-    };
+    const client = this.#clientOf(node);
+    const reported = await client.callIfAuthorized<MemberStatus>('maintenance/status');
+    const status = reported === null ? statusInMetrics(await client.metrics()) : statusOf(reported);
+    if (status.isFull) this.#mayBeFull = true;
+    if (await client.staySignedIn()) return status;
+    if (status.isStreaming) void client.trySignIn();
+    return { ...status, isStreaming: false };
   }
 
   isServerError(error: unknown): boolean {
@@ -293,12 +314,6 @@ export class EtcdEngine implements Engine {
       return node;
     };
     return Promise.any(this.#clients.map(ask));
-  }
-
-  /** A NOSPACE alarm blocks writes until it is deactivated, even after a restart with a larger quota. */
-  async #clearSpaceAlarms(node: number): Promise<void> {
-    const { alarms = [] } = await this.#call<{ alarms?: object[] }>(node, 'maintenance/alarm', { action: 'GET', alarm: 'NOSPACE' });
-    for (const alarm of alarms) await this.#call(node, 'maintenance/alarm', { action: 'DEACTIVATE', ...alarm });
   }
 
   /**
@@ -324,8 +339,32 @@ export class EtcdEngine implements Engine {
   }
 
   #call<T>(node: number, path: string, body: object): Promise<T> {
-    return (this.#clients[node] as EtcdClient).call<T>(path, body);
+    return this.#clientOf(node).call<T>(path, body);
   }
+
+  #clientOf(node: number): EtcdClient {
+    return this.#clients[node] as EtcdClient;
+  }
+}
+
+function statusOf(status: MemberStatus): EngineStatus {
+  const { header, leader = '0', raftTerm = '0' } = status;
+  const head = Number(header.revision ?? 0);
+  return {
+    head,
+    position: head,
+    received: head,
+    isStreaming: leader !== '0',
+    isFull: hasSpaceAlarm(status),
+    ...(leader === header.member_id && { electedIn: Number(raftTerm) }),
+  };
+}
+
+/** Since etcd 3.5.28, the status needs a token. The metrics do not. */
+function statusInMetrics(metrics: ReadonlyMap<string, number>): EngineStatus {
+  const head = metrics.get('etcd_debugging_mvcc_current_revision');
+  if (head === undefined) throw new Error('it reports neither its status nor its metrics');
+  return { head, position: head, received: head, isStreaming: metrics.get('etcd_server_has_leader') === 1 };
 }
 
 function majorityOnlyMessage(members: number): string {

@@ -2,8 +2,7 @@
  * An existing etcd, by its JSON API. A write always waits for a majority of the voting members, so there is one quorum to measure,
  * and nothing to configure.
  *
- * The keys of a run belong to a lease: revoking it removes them all, and it expires if kvctl is killed. etcd keeps the history of
- * removed keys until a compaction, so kvctl cannot free the space of a run.
+ * etcd keeps the history of removed keys until a compaction, so kvctl cannot free the space of a run.
  */
 import { randomBytes } from 'node:crypto';
 import { KvctlError } from '../../lib/errors.ts';
@@ -12,7 +11,6 @@ import type { Address } from '../address.ts';
 import {
   CONNECT_MS,
   ConnectFailure,
-  EXPIRE_S,
   type ExternalDatabase,
   type FoundDatabase,
   NAME,
@@ -24,8 +22,11 @@ import {
   WRITE_MS,
 } from '../existing.ts';
 import { EtcdClient, EtcdError, encode } from './client.ts';
+import { Leases } from './leases.ts';
+import { hasSpaceAlarm, isSpaceError } from './space.ts';
 
-const LEASE_KEEPALIVE_MS = 600_000;
+/** Leases are requested this many writes of each client ahead. A grant takes about as long as one write. */
+const WRITES_AHEAD = 3;
 const DEFAULT_PORT = 2379;
 /** The quota of an etcd that does not report it. Source: the documentation of etcd 3.6, "System limits". */
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
@@ -67,13 +68,14 @@ export class EtcdDatabase implements ExternalDatabase {
   readonly #quotaBytes: number;
   readonly #header: MemberStatus['header'];
   readonly #followers: readonly Member[];
-  #lease: string | null = null;
-  #keepAliveTimer: NodeJS.Timeout | undefined;
+  readonly #leases: Leases;
+  #openWriters = 0;
 
   private constructor(server: EtcdClient, found: FoundDatabase, { quota, header, followers }: Membership) {
     this.#followers = followers;
     this.#header = header;
     this.#client = server;
+    this.#leases = new Leases(server);
     this.found = found;
     this.#quotaBytes = quota;
   }
@@ -88,7 +90,7 @@ export class EtcdDatabase implements ExternalDatabase {
       const leader = members.find(({ ID }) => ID === status.leader);
       if (leader === undefined && status.hidesLeader !== true)
         throw new KvctlError('not_ready', `${address.shown} has no leader now, so it takes no writes`);
-      if (status.errors?.some((error) => error.includes('NOSPACE')))
+      if (hasSpaceAlarm(status))
         throw new KvctlError(
           'not_ready',
           `${address.shown} takes no writes, because its space quota is used up: ${spaceRecoveryHint(status)}`,
@@ -140,24 +142,22 @@ export class EtcdDatabase implements ExternalDatabase {
 
   async prepare(): Promise<void> {
     try {
-      this.#lease = (await this.#client.call<{ ID: string }>('lease/grant', { TTL: `${EXPIRE_S}` })).ID;
-      await this.#client.call('kv/put', { key: encode(`${this.#prefix}probe`), lease: this.#lease });
+      const lease = await this.#leases.idFor('probe');
+      await this.#client.call('kv/put', { key: encode(`${this.#prefix}probe`), lease });
     } catch (error) {
       const { message } = error as Error;
       const text = `could not write a key that begins with ${NAME}/: ${message}${permissionHint(message)}`;
       throw new KvctlError('not_ready', text, {}, error);
     }
-    const keepLeaseAlive = () => void this.#client.call('lease/keepalive', { ID: this.#lease }).catch(() => undefined);
-    this.#keepAliveTimer = setInterval(keepLeaseAlive, LEASE_KEEPALIVE_MS).unref();
   }
 
   writer(quorum: number): LoadClient {
     const closing = new AbortController();
-    const timedCall = (path: string, body: object, onSuccess: () => Partial<LoadResponse>) =>
+    const timedCall = (send: () => Promise<unknown>, success: Partial<LoadResponse> = {}) =>
       timed(async () => {
         try {
-          await this.#client.call(path, body, closing.signal);
-          return onSuccess();
+          await send();
+          return success;
         } catch (error) {
           if (!(error instanceof EtcdError)) throw error;
           if (!NO_MAJORITY.includes(error.code)) await this.#abortRun(error);
@@ -165,20 +165,28 @@ export class EtcdDatabase implements ExternalDatabase {
         }
       });
     const fullKey = (key: string) => encode(this.#prefix + key);
+    const get = (key: string) => timedCall(() => this.#client.call('kv/range', { key: fullKey(key) }, closing.signal));
+    const reserveLeases = () => this.#leases.reserve(WRITES_AHEAD * this.#openWriters);
+    const put = async (key: string, valueText: string): Promise<void> => {
+      const lease = await this.#leases.idFor(key);
+      void reserveLeases();
+      await this.#client.call('kv/put', { key: fullKey(key), value: encode(valueText), lease }, closing.signal);
+    };
+    this.#openWriters += 1;
+    closing.signal.addEventListener('abort', () => {
+      this.#openWriters -= 1;
+    });
     return {
-      open: async () => void (await timedCall('kv/range', { key: fullKey('') }, () => ({}))),
-      put: (key, valueText) =>
-        timedCall('kv/put', { key: fullKey(key), value: encode(valueText), lease: this.#lease }, () => ({ acks: quorum })),
-      get: (key) => timedCall('kv/range', { key: fullKey(key) }, () => ({})),
+      open: async () => void (await Promise.all([get(''), reserveLeases()])),
+      put: (key, valueText) => timedCall(() => put(key, valueText), { acks: quorum }),
+      get,
       close: async () => closing.abort(),
     };
   }
 
   /** Ends the run with the error of the server, and with the commands that make it writable again if its space is used up. */
   async #abortRun(error: EtcdError): Promise<void> {
-    const status = /space exceeded/.test(error.message)
-      ? await this.#client.call<MemberStatus>('maintenance/status').catch(() => null)
-      : null;
+    const status = isSpaceError(error) ? await this.#client.call<MemberStatus>('maintenance/status').catch(() => null) : null;
     this.refusal.refuse(error, status === null ? '' : `. No client can write now: ${spaceRecoveryHint(status)}`);
   }
 
@@ -198,9 +206,7 @@ export class EtcdDatabase implements ExternalDatabase {
   }
 
   async close(): Promise<readonly string[]> {
-    clearInterval(this.#keepAliveTimer);
-    const revoke = () => this.#client.call('lease/revoke', { ID: this.#lease });
-    const failures = this.#lease === null ? [] : await removeKeys(this.#prefix, revoke);
+    const failures = await removeKeys(this.#prefix, () => this.#leases.revoke());
     await this.#client.close();
     return failures;
   }

@@ -148,11 +148,13 @@ function addKeyRoutes({ router, gateway, node, id, bodies, metrics, lacksToken }
     if (read === 'committed') gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
     const { primary } = gateway.roles;
+    // Without the parameter, the primary makes its strongest read.
+    const isLocal = context.query['read'] === 'local';
     const isPending = gateway.hasHiddenWrite(node, key);
     const row = await gateway.servers.awaitResponse(
       node,
       timeoutMs,
-      gateway.engine.read(node, key, { primary, isOwnOnly: lacksToken(context) }),
+      gateway.engine.read(node, key, { primary, isLocal, isOwnOnly: lacksToken(context) }),
     );
     // After the read, because the primary may have been fenced while it was under way.
     if (read === 'committed') await gateway.requireOpenLeader(node, timeoutMs);

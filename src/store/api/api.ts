@@ -153,6 +153,8 @@ export const nodeStatus = z.object({
   /** Present if a session on a database's replica blocks its replay. `waiting_for` names the session. */
   is_blocked: z.optional(z.literal(true)),
   stuck: z.optional(stuckReport),
+  /** Present if a database has used up its space quota, and takes only deletes. */
+  is_full: z.optional(z.literal(true)),
   /** Present if the server of a database has no data, and if its log and that of the primary have diverged. */
   is_empty: z.optional(z.literal(true)),
   has_diverged: z.optional(z.literal(true)),
