@@ -1,6 +1,6 @@
 /**
- * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. Its runs and its cluster in `testdata` were written by that release.
- * Its cluster is opened by test/e2e/released.test.ts.
+ * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. Its runs and its cluster in `testdata` were written by that release,
+ * except the run "timelines", which eb9cb45 wrote. The cluster is opened by test/e2e/released.test.ts.
  */
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
