@@ -1,0 +1,25 @@
+# yaml-language-server: $schema=scenario.schema.json
+name: stale-reads
+why: >-
+  How often does a read at a follower miss a write that was acknowledged t milliseconds ago? Measured at quorum 1, 3 and 5, beside what the delays really drawn
+  for these writes predict. Right after the answer (N - k)/N of the followers lack it: 80 %, 40 %, none.
+cluster:
+  followers: 5
+  quorum: 1
+  store: memory
+  network: { delay: 0-400 }
+steps:
+  - name: one-ack
+    stale-reads: { writes: 120, keys: 40, quorum: 1, after: [0ms, 50ms, 100ms, 150ms, 200ms, 300ms, 400ms] }
+  - name: three-acks
+    stale-reads: { writes: 120, keys: 40, quorum: 3, after: [0ms, 50ms, 100ms, 150ms, 200ms, 300ms, 400ms] }
+  - name: all-acks
+    stale-reads: { writes: 60, keys: 40, quorum: 5, after: [0ms, 100ms, 400ms] }
+  - parity: { within: 10s }
+expect:
+  one-ack: [gap<0.15]
+  one-ack after=0ms: [share>0.6]
+  three-acks: [gap<0.15]
+  three-acks after=0ms: [share>0.2, share<0.6]
+  # Whoever acked has it: with all of five acks no read can be stale.
+  all-acks: [stale==0]

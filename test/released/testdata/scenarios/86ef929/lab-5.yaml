@@ -1,0 +1,36 @@
+# yaml-language-server: $schema=scenario.schema.json
+name: lab-5
+why: >-
+  Lab 5, a SQLite file per node and no simulated delay: 100 writes at once, latency at quorum 1, 3 and 5, reads and writes at the same time, a restart that
+  keeps the data, and its table of failures: one of five followers down works at quorum 3, three down do not; with the leader down reads go
+  on and writes do not.
+cluster:
+  followers: 5
+  quorum: 3
+  store: sqlite
+  network: { delay: 0 }
+steps:
+  - sweep: { quorum: [1, 3, 5] }
+    load: { executor: shared-iterations, writes: 100, concurrency: 100, keys: 20, warmup: 200 }
+  - quorum: 3
+  - name: reads-and-writes
+    load: { executor: shared-iterations, writes: 200, concurrency: 20, keys: 20, read_share: 0.5 }
+  - put: { key: kept, value: across a restart }
+  - restart: all
+  - get: { key: kept, expect: { value: across a restart } }
+  - parity: { within: 20s }
+  - kill: n6
+  - name: one-down
+    load: { executor: shared-iterations, writes: 20, concurrency: 10, keys: 10 }
+  - kill: n4,n5
+  - name: three-down
+    load: { executor: shared-iterations, writes: 10, concurrency: 10, keys: 10 }
+  - kill: leader
+  - get: { key: kept, node: n2, read: local, expect: { value: across a restart } }
+  - put: { key: kept, value: nobody takes it, expect: { error: unreachable } }
+expect:
+  sweep: [failed==0, parity==match]
+  reads-and-writes: [failed==0, reads_failed==0, reads>0, parity==match]
+  one-down: [failed==0]
+  three-down: [ok==0, failed==n]
+accept_inconclusive: true
