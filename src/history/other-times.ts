@@ -17,7 +17,8 @@ interface Stamp {
   readonly isEnd: boolean;
 }
 
-const CLOCK_TIME = /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d:\d\d(?::\d\d)?)(?:[.,](\d+))? ?(Z|[+-]\d\d:?\d\d)?/;
+const DECIMAL = /^\d+\.\d+$/;
+const CLOCK_TIME = /^(?:(\d{4}[-/]\d\d[-/]\d\d)[T ])?(\d\d:\d\d(?::\d\d)?)(?:[.,](\d+))? ?(Z|[+-]\d\d:?\d\d)?/;
 
 export class OtherTimes {
   readonly #stamps: Stamp[] = [];
@@ -54,10 +55,11 @@ export class OtherTimes {
 
 /** Reads a number, or a time of ISO 8601 with or without its date. */
 function timeIn(value: unknown): Time | null {
+  if (typeof value === 'string' && DECIMAL.test(value)) return parseTime(Number(value));
   const match = typeof value === 'string' ? CLOCK_TIME.exec(value) : null;
   if (match === null) return parseTime(value);
   const [, date = '1970-01-01', clock, fraction = '0', zone = 'Z'] = match;
   // biome-ignore lint/style/noRestrictedGlobals: parsing a date with its zone reads no clock
-  const rounded = Date.parse(`${date}T${clock}${zone}`);
+  const rounded = Date.parse(`${date.replaceAll('/', '-')}T${clock}${zone}`);
   return Number.isNaN(rounded) ? null : { rounded, remainder: Number(`0.${fraction}`) };
 }

@@ -231,6 +231,8 @@ describe('a field that no check uses', () => {
     ...['t_ns', 'timestamp', 'startTime', 'Time', 'ts', 'invoked_at'].map((name) => [name, 9, 10] as const),
     ['ns', '1780000000000000001', '1780000000000000002'],
     ['logged', '2026-01-01T11:00:00+02:00', '2026-01-01T10:00:00Z'],
+    ['timestamp', '9.5', '10.25'],
+    ['logged_at', '2026/01/01 11:00:00', '2026/01/02 10:00:00'],
     ['at', '10:00:00.0001', '10:00:00.0002'],
   ])('is refused only if %s contradicts the order of a history without times', (name, earlier, later) => {
     const first = { [name]: earlier };
