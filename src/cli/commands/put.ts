@@ -84,8 +84,8 @@ function mustBeText(name: string, text: string): void {
 }
 
 /**
- * Returns the value as JSON. Text that is valid JSON is not changed. As in the HTTP API, a fraction is rounded to a double, and a whole
- * number that a double cannot hold throws `usage`. If only the notation would change, a remark says how to keep it: 1.10 may be a
+ * Returns the value as JSON. Text that is valid JSON is not changed. As in the HTTP API, a number with a point or an exponent is rounded,
+ * and an integer that a double cannot hold throws `usage`. If only the notation would change, a remark says how to keep it: 1.10 may be a
  * version and 7e10 a commit, but 1.50 is hardly a text.
  */
 export function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: boolean): string {

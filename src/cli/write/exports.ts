@@ -22,13 +22,15 @@ const etcdNumber = z.custom((value) => value !== undefined);
 
 /** `etcdctl get -w json`. etcd omits whatever is empty: the list, a value, `count` and `more`. */
 export const etcdRange = z.looseObject({
-  header: z.object({ revision: etcdNumber }),
+  header: z.looseObject({ revision: etcdNumber }),
   kvs: z.optional(z.array(z.looseObject({ key: z.string() }))),
 });
 export type EtcdRange = z.infer<typeof etcdRange>;
 
+const ETCD_HEADER_MEMBERS: ReadonlySet<string> = new Set(['cluster_id', 'member_id', 'revision', 'raft_term']);
+
 /** Members that only describe the list beside them. */
-const PAGE_MEMBERS: ReadonlySet<string> = new Set(['next', 'more', 'total', 'count', 'page', 'offset', 'limit']);
+const PAGE_MEMBERS: ReadonlySet<string> = new Set(['next', 'more', 'has_more', 'total', 'count', 'page', 'offset', 'limit']);
 
 /** True if the object has records, or has nothing besides what an export without records has. */
 export function isCertainExport(members: Members): boolean {
@@ -37,8 +39,14 @@ export function isCertainExport(members: Members): boolean {
   const hasOnly = (...names: readonly string[]): boolean =>
     Object.keys(members).every((name) => names.includes(name) || PAGE_MEMBERS.has(name));
   const { data: range } = etcdRange.safeParse(members);
-  if (range === undefined) return Array.isArray(members['items']) && members['items'].length === 0 && hasOnly('items');
-  return (range.kvs ?? []).length > 0 || hasOnly('header', 'kvs');
+  const emptyList = emptyListOf(members);
+  if (range === undefined) return emptyList !== undefined && hasOnly(emptyList);
+  const hasEtcdHeader = Object.keys(range.header).every((name) => ETCD_HEADER_MEMBERS.has(name));
+  return (range.kvs ?? []).length > 0 || (hasEtcdHeader && hasOnly('header', 'kvs'));
+}
+
+export function emptyListOf(members: Members): ListName | undefined {
+  return LIST_NAMES.find((name) => Array.isArray(members[name]) && members[name].length === 0);
 }
 
 /** Returns the name of the list whose elements are to be read as records. */

@@ -23,7 +23,7 @@ import {
   parseHeader,
   refuseEntriesAbove,
 } from './csv-header.ts';
-import { type EtcdRange, etcdRange, isCertainExport, type ListName, listNameOf } from './exports.ts';
+import { type EtcdRange, emptyListOf, etcdRange, isCertainExport, type ListName, listNameOf } from './exports.ts';
 import {
   adviseFields,
   describeMissingFields,
@@ -206,6 +206,8 @@ export class EntryReader {
       this.#tombstoneCount += 1;
       return [];
     }
+    // A record that lacks its key must not pass for an empty page.
+    if ('value' in members && !isCertainExport(members)) return null;
     const listName = listNameOf(members);
     const { data: range } = etcdRange.safeParse(members);
     if (range !== undefined && listName !== 'items') return this.#parseEtcdRange(range);
@@ -241,6 +243,8 @@ export class EntryReader {
   *#parseMap(members: Members): Generator<Entry> {
     if ('error' in members && ('message' in members || 'schema_version' in members))
       throw usage(`the input is the error of a failed export: ${jsonStart(members, 200)}`);
+    const emptyList = emptyListOf(members);
+    if (emptyList !== undefined) this.#listRemark = `the empty list "${emptyList}" is stored as a value, like the members beside it`;
     const name = recordListOf(members);
     if (name !== null) {
       const [record] = members[name] as [Members];

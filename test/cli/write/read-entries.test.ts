@@ -73,6 +73,8 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   ['{"schema_version":1,"node":"n1","items":[{"key":"t","value":1}]}', [1], ['ignored field: "node"']],
   ['{"items":[],"next":null}', [], []],
   ['{"items":[]}', [], []],
+  ['{"kvs":[],"count":0}', [], ['ignored field: "count"']],
+  ['{"items":[],"shard":1}', [[], 1], [/^the empty list "items" is stored as a value/]],
   ['{"header":{"revision":3}}', [], []],
   ['{"items":[],"total":0}', [], ['ignored field: "total"']],
   ['{"items":[{"key":"t","value":1}],"theme":"dark","next":2}', [1], ['ignored field: "theme"', /^the list is not complete/]],
@@ -268,6 +270,7 @@ test.each([
   { items: [], theme: 'dark' },
   { items: [{ key: 'a', value: 1 }, { key: 'b' }], theme: 'dark' },
   { items: ['a'], total: 1 },
+  { header: { revision: 3, title: 'Spec' }, count: 5 },
   { header: { revision: 3, cluster_id: 1 }, theme: 'dark' },
 ])('%j only resembles an export, and is read as keys with their values', async (members) => {
   expect((await read(JSON.stringify(members))).entries).toEqual(Object.entries(members));
@@ -280,6 +283,7 @@ test('a large object of keys and values may have a key named "key"', async () =>
 
 test.each<[string, ReadOptions, string]>([
   ['{"schema_version":1,"error":{"error":"no_cluster"}}', {}, 'the error of a failed export'],
+  ['{"key":"a","value":1}\n{"id":"b","value":2,"items":[]}', {}, 'entry 2'],
   ['{"error":"not_leader","message":"x"}', {}, 'the error of a failed export'],
   ['{"idd":1,"tags":[{"id":7}]}\n{"id":2}', { keyField: 'id' }, 'entry 1: expected the field "id"'],
   ['AT\ncode\nfr', { keyField: 'code' }, 'could be an entry'],
