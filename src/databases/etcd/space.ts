@@ -19,7 +19,7 @@ export function isSpaceError({ message }: Error): boolean {
   return message.includes('space exceeded');
 }
 
-/** If there is an alarm, discards the old versions of all keys. The alarm stays if a member reports that it is still full. */
+/** If there is an alarm, discards the old versions of all keys. The alarm ends only if every running member reports free space. */
 export async function reclaimSpace(asked: EtcdClient, members: readonly EtcdClient[]): Promise<void> {
   const { alarms = [] } = await asked.call<{ alarms?: object[] }>('maintenance/alarm', { action: 'GET', alarm: 'NOSPACE' });
   if (alarms.length === 0) return;
@@ -28,7 +28,7 @@ export async function reclaimSpace(asked: EtcdClient, members: readonly EtcdClie
   const running = members.filter((_, index) => areRunning[index]);
   // One at a time, because each makes a copy of its data on the same disk. After a failure the cluster must still open, for deletes.
   for (const member of running) await shrink(member, header.revision).catch(() => undefined);
-  if ((await Promise.all(running.map(isOverQuota))).includes(true)) return;
+  if ((await Promise.all(running.map(hasSpace))).includes(false)) return;
   for (const alarm of alarms) await asked.call('maintenance/alarm', { action: 'DEACTIVATE', ...alarm });
 }
 
@@ -45,8 +45,9 @@ async function shrink(member: EtcdClient, revision: string): Promise<void> {
   await member.call('maintenance/defragment');
 }
 
-async function isOverQuota(member: EtcdClient): Promise<boolean> {
+async function hasSpace(member: EtcdClient): Promise<boolean> {
   const metrics = await member.metrics();
-  const quota = metrics.get('etcd_server_quota_backend_bytes') ?? Number.POSITIVE_INFINITY;
-  return (metrics.get('etcd_mvcc_db_total_size_in_bytes') ?? 0) >= quota;
+  const quota = metrics.get('etcd_server_quota_backend_bytes');
+  const used = metrics.get('etcd_mvcc_db_total_size_in_bytes');
+  return quota !== undefined && used !== undefined && used < quota;
 }
