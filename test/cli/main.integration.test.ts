@@ -38,7 +38,7 @@ test('the warning of Node before 24.15 that SQLite is experimental is hidden, an
   const warnings = ['SQLite is an experimental feature', 'Glob is an experimental feature'];
   const calls = warnings.map((text) => `process.emitWarning('${text}', 'ExperimentalWarning');`);
   writeFileSync(script, `setImmediate(() => { ${calls.join(' ')} });`);
-  const { stderr } = await home.kvctl(['--version'], { env: { NODE_OPTIONS: `--require ${script}` } });
+  const { stderr } = await home.kvctl(['--version'], { env: { NODE_OPTIONS: `--require ${JSON.stringify(script)}` } });
   expect(warnings.filter((text) => stderr.includes(text))).toEqual(['Glob is an experimental feature']);
 });
 

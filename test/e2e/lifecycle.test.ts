@@ -88,7 +88,7 @@ describe('up', () => {
     needs(context, 'a terminal of `script -c`');
     const home = homeOfTest();
     const args = await upArguments(0);
-    const terminal = spawn(PSEUDO_TERMINAL, ['-qec', [NODE, KVCTL, ...args].join(' '), '/dev/null'], {
+    const terminal = spawn(PSEUDO_TERMINAL, ['-qec', `"${NODE}" "${KVCTL}" ${args.join(' ')}`, '/dev/null'], {
       env: { ...home.env(), TERM: 'xterm' },
       stdio: 'pipe',
     });

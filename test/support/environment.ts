@@ -10,7 +10,7 @@ const INHERITED: readonly RegExp[] = [
   /^(HOME|USER|LOGNAME|XDG_RUNTIME_DIR|LD_LIBRARY_PATH|NIX_LD\w*)$/,
   /^(DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS_VERIFY)|KUBECONFIG)$/,
   // Some tests install packages.
-  /^(npm_config_(registry|userconfig|cache|proxy|https_proxy|noproxy)|NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR))$/i,
+  /^(npm_config_(registry|userconfig|cache)|NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR))$/i,
   /^(SystemRoot|SystemDrive|windir|ComSpec|PATHEXT|USERPROFILE|USERNAME|APPDATA|ProgramFiles|ProgramData|WINE\w+)$/i,
 ];
 
@@ -19,17 +19,21 @@ const CACHE = fileURLToPath(new URL('../../node_modules/.cache', import.meta.url
 
 /** Replaces the environment of this process, which Vitest passes on to its workers. */
 export function defineEnvironment(temporaryDirectory: string): void {
+  const { env } = process;
   const defined = {
     // Windows spells it `Path`, and a copy of the environment with another PATH would then have both.
-    PATH: process.env['PATH'],
+    PATH: env['PATH'],
     LANG: process.platform === 'darwin' ? 'en_US.UTF-8' : 'C.UTF-8',
     TZ: 'UTC',
+    // Only npm gets the proxy, because curl would use it for the nodes, too.
+    npm_config_https_proxy: env['npm_config_https_proxy'] ?? env['HTTPS_PROXY'] ?? env['https_proxy'] ?? '',
+    npm_config_noproxy: env['npm_config_noproxy'] || env['NO_PROXY'] || env['no_proxy'] || '',
     [isWindows ? 'TEMP' : 'TMPDIR']: temporaryDirectory,
     [isWindows ? 'LOCALAPPDATA' : 'XDG_CACHE_HOME']: CACHE,
   };
-  for (const name of Object.keys(process.env)) {
-    if (!INHERITED.some((pattern) => pattern.test(name))) delete process.env[name];
+  for (const name of Object.keys(env)) {
+    if (!INHERITED.some((pattern) => pattern.test(name))) delete env[name];
   }
-  Object.assign(process.env, defined);
+  Object.assign(env, defined);
   process.umask(0o022);
 }

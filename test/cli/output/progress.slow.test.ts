@@ -37,9 +37,8 @@ writeFileSync(
 describe('steps', () => {
   /** Returns what a terminal of 80 columns receives. By default stdout is a file. */
   function onTerminal(command: string, env: Readonly<Record<string, string>> = {}): string {
-    const { CI, ...inherited } = home.env(env);
     const shell = `stty cols 80 rows 24; ${command}`;
-    return execFileSync(TERMINAL, ['-qec', shell, '/dev/null'], { env: { ...inherited, TERM: 'xterm' }, encoding: 'utf8' });
+    return execFileSync(TERMINAL, ['-qec', shell, '/dev/null'], { env: home.env({ ...env, TERM: 'xterm' }), encoding: 'utf8' });
   }
 
   test('are a live list on a terminal, on stderr even if stdout goes elsewhere', (ctx) => {
