@@ -169,6 +169,13 @@
         - 'stdout .first_keys[]: string'
         - stored = [["items",[]]]
       today: stored = [["items","mine"]]
+    - releases: eb9cb45
+      steps:
+        - 'quick/import be124515: STDIN=''{"items":[],"total":0,"has_more":false}'' kvctl put --from - -o json'
+      facts:
+        - 'stdout .first_keys[]: string'
+        - stored = [["has_more",false],["items",[]],["total",0]]
+      today: stored = []
 
 - kind: releases disagree
   reason: One release required reliable means in the scenario failover, which expects no latency.
@@ -256,7 +263,7 @@
         - exit 0
 
 - kind: corrected result
-  reason: A plain object was mistaken for an empty export, so the import succeeded without storing anything.
+  reason: A plain object was mistaken for an empty export, so the import succeeded without storing it.
   differences:
     - releases: 108c129..508242e
       steps:
@@ -267,8 +274,14 @@
     - releases: de57c11..508242e
       steps:
         - 'quick/import 094f60b4: STDIN=''{"header":{"revision":3,"cluster_id":1},"theme":"dark"}'' kvctl put --from - -o json'
+        - 'quick/import ea94c0bb: STDIN=''{"header":{"revision":3,"title":"Spec"},"count":5}'' kvctl put --from - -o json'
       facts:
         - stored = []
+    - releases: 108c129..508242e
+      steps:
+        - 'quick/import 0ca1cded: STDIN=''{"key":"a","value":1} {"id":"b","value":2,"items":[]}'' kvctl put --from - -o json'
+      facts:
+        - exit 0
 
 - kind: corrected result
   reason: An integer that a double cannot hold was stored as another number.

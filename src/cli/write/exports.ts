@@ -39,8 +39,7 @@ export function isCertainExport(members: Members): boolean {
   const hasOnly = (...names: readonly string[]): boolean =>
     Object.keys(members).every((name) => names.includes(name) || PAGE_MEMBERS.has(name));
   const { data: range } = etcdRange.safeParse(members);
-  const emptyList = emptyListOf(members);
-  if (range === undefined) return emptyList !== undefined && hasOnly(emptyList);
+  if (range === undefined) return emptyListOf(members) === 'items' && hasOnly('items');
   const hasEtcdHeader = Object.keys(range.header).every((name) => ETCD_HEADER_MEMBERS.has(name));
   return (range.kvs ?? []).length > 0 || (hasEtcdHeader && hasOnly('header', 'kvs'));
 }

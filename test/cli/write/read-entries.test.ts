@@ -73,7 +73,7 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   ['{"schema_version":1,"node":"n1","items":[{"key":"t","value":1}]}', [1], ['ignored field: "node"']],
   ['{"items":[],"next":null}', [], []],
   ['{"items":[]}', [], []],
-  ['{"kvs":[],"count":0}', [], ['ignored field: "count"']],
+  ['{"kvs":[],"count":0}', [[], 0], [/^the empty list "kvs" is stored as a value/]],
   ['{"items":[],"shard":1}', [[], 1], [/^the empty list "items" is stored as a value/]],
   ['{"header":{"revision":3}}', [], []],
   ['{"items":[],"total":0}', [], ['ignored field: "total"']],
