@@ -14,7 +14,7 @@ import { DATA_FILE, openWriter, queryNumber, ROW_COLUMNS } from '../../src/store
 import { median } from './cluster.ts';
 
 const ROUNDS = 5;
-const BATCH = 10_000;
+const BATCH = 100_000;
 const GOAL = 4;
 
 const { values: options } = parseArgs({ options: { keys: { type: 'string', default: '1000000' } } });
@@ -52,7 +52,9 @@ async function fill(): Promise<void> {
   for (let first = 0; first < keys; first += BATCH) {
     const records = Array.from({ length: Math.min(BATCH, keys - first) }, (_, index) => {
       const seq = first + index + 1;
-      return { key: `key${seq}`, value: '"sixteen bytes ok"', version: { epoch: 1, seq }, quorum: 3, timestampMs: 1_700_000_000_000 + seq };
+      // In random order, because the check then finds each row in another page.
+      const key = `key${Math.imul(seq, 2_654_435_761) >>> 0}`;
+      return { key, value: '"sixteen bytes ok"', version: { epoch: 1, seq }, quorum: 3, timestampMs: 1_700_000_000_000 + seq };
     });
     await store.commit({ records });
   }
