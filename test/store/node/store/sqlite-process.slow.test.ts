@@ -75,7 +75,9 @@ describe.each([
     const dataDir = await makeTempDirectory();
     const limited = ['sh', '-c', 'ulimit -f 4096 && exec "$@"', 'sh'];
     const lines = await runCommitter([dataDir, '20000'], () => {}, limited);
-    expect(lines.at(-2)).toMatch(/^failed expected to write .*data\.sqlite, got ".+" because the disk .+: .+, then restart the node/);
+    expect(lines.at(-2)).toMatch(
+      /^failed expected to write .*data\.sqlite, got ".+" because (?:the disk is full|a disk quota is exceeded.*): .+, then restart the node/,
+    );
     expect(lines.at(-1)).toMatch(/^again expected to write/);
     const store = await open(dataDir);
     expect(store.position().watermark.seq).toBeGreaterThanOrEqual(lastAcked(lines));
