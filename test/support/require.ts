@@ -19,6 +19,7 @@ type Requirement =
   | 'swarm'
   | 'zsh'
   | 'flock'
+  | 'faketime'
   | 'django'
   | 'mysql'
   | 'patroni'

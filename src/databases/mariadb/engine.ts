@@ -136,7 +136,7 @@ export class MariadbEngine implements Engine {
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connectClient(node),
       openControl: (node) => this.#connect(node, USERS.admin, CONTROL_CONNECT_MS),
-      identify: startTimeOf,
+      identify: startIdOf,
       close: (connection) => connection.close(),
     });
   }
@@ -406,10 +406,13 @@ function epochOf(position: number): number {
   return Math.floor(position / EPOCH_SIZE) + 1;
 }
 
-/** The upper bits of this number are the id of the server and the second of its start. */
-async function startTimeOf(server: Connection): Promise<string> {
-  const [row] = await server.query<{ time: string }>('select cast(uuid_short() >> 24 as char) as time');
-  return `${row?.time}`;
+/**
+ * The upper bits of `uuid_short` are the id of the server and the second of its start. `init_slave` differs even between two starts
+ * within one second, but is empty if an older kvctl has started the server.
+ */
+async function startIdOf(server: Connection): Promise<string> {
+  const [row] = await server.query<{ id: string }>(`select concat_ws('', uuid_short() >> 24, @@init_slave) as id`);
+  return `${row?.id}`;
 }
 
 /** The server becomes semi-synchronous again only when a replica has acknowledged all commits. */

@@ -40,6 +40,8 @@ export function startStatements(token: string, applicationPassword: string): str
     ...[APPLICATION, 'test'].map((prefix) => `grant all on "${prefix}%".* to ${account(APPLICATION)}`),
     `create database if not exists ${DATABASE}`,
     ...SCHEMA_STATEMENTS,
+    // MariaDB has no id of a start, and no global user variables. A statement without an effect keeps one for `startIdOf`.
+    `set global init_slave = concat('do ', quote(uuid()))`,
   ];
   return statements.map((statement) => `${statement};\n`).join('');
 }
