@@ -4,7 +4,7 @@ import type { Mark } from './result-schema.ts';
 
 /** Returns the requests of a load that began at `beganMs`, each with the quorum that the last action before it had set. */
 export function withQuorumsInForce(samples: readonly Sample[], beganMs: Ms, marks: readonly Mark[]): readonly Sample[] {
-  // A part of a load begins just after its change, and the setting of a row has no mark.
+  // Earlier marks are outdated, because the setting of a row has no mark.
   const changes = marks.filter(({ quorum, at_ms: atMs }) => quorum !== undefined && atMs >= beganMs);
   if (changes.length === 0) return samples;
   return samples.map((sample) => {

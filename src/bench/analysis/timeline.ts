@@ -1,6 +1,8 @@
 /**
- * Derives the phases and the outages of each load from its requests, the actions and the changes of leader. It uses only what a run
- * folder has, so runs of older versions get them too. It records what followed what, and no cause.
+ * The timeline of a load. An event has one time, at which it began, and a request has one time, at which it was due. Both count from
+ * the beginning of the load. `cutLoad` compares the two, for the phases and for the rows named `from=`.
+ *
+ * A timeline uses only what a run folder has, so runs of older versions get one too. It records what followed what, and no cause.
  */
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -12,8 +14,6 @@ import { gapsOf } from './write-outage.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
 
-/** Events that begin within this time of each other are simultaneous. */
-const SIMULTANEOUS_MS: Ms = 25;
 /** A request that is due at the same time as an action belongs to its phase, however the two times were rounded. */
 const ROUNDING_MS: Ms = 0.001;
 /** A wait without a failed write is an outage only from this length on, and only from twice the usual latency. */
@@ -35,6 +35,24 @@ export function addTimelines(result: RunResult, samples: Samples): RunResult {
   return { ...result, timelines: loadsOf(result).flatMap((load) => timelineOf(load, result.marks, samples) ?? []) };
 }
 
+/**
+ * Returns each boundary with the requests that were due from its time until the next boundary. The warm-up belongs to the first one.
+ * @param boundaries in the order of their times
+ */
+export function cutLoad<Cut extends { readonly fromMs: Ms }>(
+  requests: readonly Sample[],
+  boundaries: readonly Cut[],
+): (Cut & { readonly requests: readonly Sample[] })[] {
+  const byIndex = Map.groupBy(requests, ({ phase, intendedMs }) => (phase === 'warmup' ? 0 : phaseAt(boundaries, intendedMs)));
+  return boundaries.map((boundary, index) => ({ ...boundary, requests: byIndex.get(index) ?? [] }));
+}
+
+/** A run folder counts the times of a request from the beginning of its row, which can be later than that of its load. */
+export function shifted(sample: Sample, byMs: Ms): Sample {
+  if (byMs === 0) return sample;
+  return { ...sample, intendedMs: sample.intendedMs + byMs, startMs: sample.startMs + byMs, endMs: sample.endMs + byMs };
+}
+
 /** Returns the faults that had taken effect at this time of the run, and were not yet undone. */
 export function faultsAt(marks: readonly Mark[], atMs: Ms): Mark[] {
   return marks.filter(({ at_ms: fromMs, until_ms: untilMs }) => fromMs <= atMs && untilMs !== null && untilMs > atMs);
@@ -54,8 +72,7 @@ function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples
   const boundaries = boundariesOf(marks, originMs, load.rows.at(-1)?.ended_ms ?? originMs);
   const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => measuredFrom(samples.get(row) ?? [], beganMs - originMs));
   if (boundaries.length === 1 || requests.length === 0) return null;
-  const byPhase = Map.groupBy(requests, ({ intendedMs }) => phaseAt(boundaries, intendedMs));
-  const phases = boundaries.map(({ marks: own, fromMs, effectMs: doneMs }, index): Phase => {
+  const phases = cutLoad(requests, boundaries).map(({ marks: own, fromMs, effectMs: doneMs, requests: due }, index): Phase => {
     const past = boundaries.slice(0, index + 1);
     const events = past.flatMap((each) => each.marks);
     const effectMs = Math.max(originMs, ...events.map(({ at_ms: atMs }) => atMs));
@@ -67,7 +84,7 @@ function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples
       quorum: events.findLast(({ quorum }) => quorum !== undefined)?.quorum ?? load.rows[0].quorum,
       leader: elected.at(-1)?.nodes[0] ?? first.leaders?.[0] ?? load.sweep.cluster.leader,
       down: downNodes(faultsAt(marks, effectMs).filter((mark) => beginningOf(mark) < originMs || events.includes(mark))),
-      ...countsOf(byPhase.get(index) ?? []),
+      ...countsOf(due),
     };
   });
   const writes = requests.filter(({ op }) => op === 'put');
@@ -81,32 +98,27 @@ function eventOf({ kind, text, quorum }: Mark): Phase['events'][number] {
 }
 
 function measuredFrom(samples: readonly Sample[], offsetMs: Ms): Sample[] {
-  const own = samples.filter(({ phase }) => phase === 'load');
-  return offsetMs === 0 ? own : own.map((each) => ({ ...each, intendedMs: each.intendedMs + offsetMs, endMs: each.endMs + offsetMs }));
+  return samples.filter(({ phase }) => phase === 'load').map((sample) => shifted(sample, offsetMs));
 }
 
-function beginningOf({ began_ms: beganMs, at_ms: atMs }: Mark): Ms {
+/** A failover has only the time at which kvctl detected it. */
+export function beginningOf({ began_ms: beganMs, at_ms: atMs }: Mark): Ms {
   return beganMs ?? atMs;
 }
 
 /** The first boundary is the beginning of the load. */
 function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary[] {
   const during = marks.filter((mark) => beginningOf(mark) >= originMs && beginningOf(mark) <= endMs);
-  const groups: [Mark, ...Mark[]][] = [];
-  for (const mark of during.toSorted((a, b) => beginningOf(a) - beginningOf(b))) {
-    const last = groups.at(-1);
-    if (last !== undefined && beginningOf(mark) - beginningOf(last[0]) <= SIMULTANEOUS_MS) last.push(mark);
-    else groups.push([mark]);
-  }
-  const later = groups.map((group) => ({
+  const inOrder = during.toSorted((a, b) => beginningOf(a) - beginningOf(b));
+  const later = [...Map.groupBy(inOrder, beginningOf)].map(([beganMs, group]) => ({
     marks: group,
-    fromMs: Number((beginningOf(group[0]) - originMs).toFixed(3)),
+    fromMs: Number((beganMs - originMs).toFixed(3)),
     effectMs: Math.max(...group.map(({ at_ms: atMs }) => atMs)) - originMs,
   }));
   return [{ marks: [], fromMs: 0, effectMs: 0 }, ...later];
 }
 
-function phaseAt(boundaries: readonly Boundary[], atMs: Ms): number {
+function phaseAt(boundaries: readonly { readonly fromMs: Ms }[], atMs: Ms): number {
   return boundaries.findLastIndex(({ fromMs }, index) => index === 0 || fromMs <= atMs + ROUNDING_MS);
 }
 

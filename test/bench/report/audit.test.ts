@@ -81,8 +81,7 @@ function experimentOf(lab: DrawnLab, { run: { samples, trace } }: Drawn): Experi
     const inSync = Object.keys(writes[0]!.acks).filter((id) => writes.every(({ acks }) => acks[id] !== null)).length;
     return { quorum: own[0]!.quorum, writes, inSync };
   });
-  const hasFault = lab.down !== undefined || lab.slowDisks !== undefined;
-  return { followers: lab.followers, needsMajority: lab.store === undefined, loads, hasFault };
+  return { followers: lab.followers, needsMajority: lab.store === undefined, loads };
 }
 
 /** Returns the headline, the advice, the texts, the notes of the tables and the titles of the charts. */

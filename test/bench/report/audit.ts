@@ -28,8 +28,6 @@ export interface Experiment {
   /** True if a new leader needs a majority of the nodes. */
   readonly needsMajority: boolean;
   readonly loads: readonly SeenLoad[];
-  /** True if a node was down, or its disk slow, during all loads. */
-  readonly hasFault: boolean;
 }
 
 type Check = (words: readonly string[], experiment: Experiment) => boolean;
@@ -146,13 +144,6 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     ([all, outcome], { loads }) => {
       const writes = loads.flatMap((load) => load.writes);
       return writes.length === Number(all) && writes.every(({ isOk }) => isOk === (outcome === 'succeeded'));
-    },
-  ],
-  failedDuringFault: [
-    String.raw`(\d+) of (\d+) writes failed, all of them during a fault`,
-    ([failed, all], { loads, hasFault }) => {
-      const writes = loads.flatMap((load) => load.writes);
-      return hasFault && writes.length === Number(all) && writes.filter(({ isOk }) => !isOk).length === Number(failed);
     },
   ],
   notAtEveryStep: [

@@ -89,12 +89,15 @@ describe('the time chart', () => {
     return timeChart(result, input.requests)!;
   };
 
-  test('says how many failed, and how many of them during a fault', () => {
+  test('says how many failed, and draws a fault from the beginning of its action to that of its repair', () => {
     const down = singleLoad('load', { failShare: () => 1, writes: 10 });
-    const title = (marks: readonly Mark[]) => (timeOf({ sweeps: [down, singleLoad('up')], marks }).spec['title'] as { text: string }).text;
-    expect(title([])).toBe('10 of 110 writes failed');
-    expect(title([markOf('kill', 'kill n6', 200, 3000)])).toBe('10 of 110 writes failed, all of them during a fault');
-    expect(title([markOf('network', 'delay 0-10', 200, 3000)])).toBe('10 of 110 writes failed');
+    const marks: Mark[] = [
+      { ...markOf('kill', 'kill n6', 700, 3000), began_ms: 200 },
+      { ...markOf('restart', 'restart n6', 3000), began_ms: 2000 },
+    ];
+    const { spec } = timeOf({ sweeps: [down, singleLoad('up')], marks });
+    expect(spec['title']).toMatchObject({ text: '10 of 110 writes failed' });
+    expect(JSON.stringify(spec)).toContain('{"s":0.2,"to":2,');
   });
 
   test('ten thousand requests are thinned, no outlier is lost, and the picture says so', () => {

@@ -1,6 +1,6 @@
 /** Holds a run against its file, and its CSV files against its raw data. Each function returns what is wrong. It shares no code with kvctl. */
 import { parse } from 'csv-parse/sync';
-import { failuresIn, meanOf, percentileOf, provenLosses, type RawLoad, type RawRun, silencesOf } from './raw-run.ts';
+import { failuresIn, meanOf, percentileOf, provenLosses, type RawLoad, type RawRun, silencesOf, type Write } from './raw-run.ts';
 
 /** Checks that every load began as written, and that each of its actions took place. */
 export function checkExperiment({ loads }: RawRun): string[] {
@@ -21,9 +21,17 @@ export function checkExperiment({ loads }: RawRun): string[] {
       early.some(({ ok, acks }) => ok && (acks ?? 0) < quorum) && `did not begin at quorum ${quorum}`,
       early.some(({ version }) => (traced.get(version ?? '')?.need ?? quorum) !== quorum) && `did not begin at quorum ${quorum}`,
       delays.some((ms) => ms < low || ms > high) && `did not begin with delay ${delay}`,
+      writes.some((write) => write.row !== name && msOf(write.row.replace(/.* from=/, '')) !== lastChangeBefore(load, write)) &&
+        'has a write in the row of another time',
       missing.length > 0 && `lacks the effect of ${missing}`,
     ].flatMap((problem) => (problem ? [`${name} ${problem}`] : []));
   });
+}
+
+/** Returns the time in the file of the last change of the quorum or the network until the write was due. */
+function lastChangeBefore({ during }: RawLoad, { intendedMs }: Write): number {
+  const times = during.filter((entry) => 'quorum' in entry || 'network' in entry).map(({ at }) => msOf(at));
+  return Math.max(0, ...times.filter((ms) => ms <= intendedMs + 0.001));
 }
 
 function msOf(time: string): number {

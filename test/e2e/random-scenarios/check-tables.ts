@@ -48,12 +48,12 @@ export interface RawPhase {
   readonly writes: readonly Write[];
 }
 
-/** Actions of the same planned time begin one phase, and so does a failover within 25 ms of them. */
+/** Actions of the same planned time begin one phase. */
 export function phasesOf(load: RawLoad): RawPhase[] {
   const starts: { events: Event[]; fromMs: number }[] = [{ events: [], fromMs: 0 }];
   for (const event of load.events.filter(({ beganMs }) => beganMs <= endOf(load))) {
     const last = starts.at(-1) as (typeof starts)[number];
-    if (starts.length > 1 && event.beganMs - last.fromMs <= 25) last.events.push(event);
+    if (starts.length > 1 && event.beganMs === last.fromMs) last.events.push(event);
     else starts.push({ events: [event], fromMs: event.beganMs });
   }
   return starts.map((phase, index) => ({

@@ -7,6 +7,7 @@
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import type { Mark, RunResult } from '../../analysis/result-schema.ts';
+import { beginningOf } from '../../analysis/timeline.ts';
 import { short } from '../format.ts';
 import { nameRows, rowsInRunOrder } from '../sweep.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, TEXT, widthOf } from './chart.ts';
@@ -39,9 +40,14 @@ interface PlacedMark extends Placed {
   readonly label: string;
 }
 
-/** Sorts marks by the time when they took effect. The chart and the table beside it number them in this order. */
+/**
+ * Dates each mark by the beginning of its action, and ends a fault at the beginning of the action that undid it. The chart and the
+ * table beside it number the marks in this order.
+ */
 export function marksInOrder(marks: readonly Mark[]): readonly Mark[] {
-  return marks.toSorted((a, b) => a.at_ms - b.at_ms);
+  const beginnings = new Map<number | null, number>(marks.map((mark) => [mark.at_ms, beginningOf(mark)]));
+  const dated = marks.map((mark) => ({ ...mark, at_ms: beginningOf(mark), until_ms: beginnings.get(mark.until_ms) ?? mark.until_ms }));
+  return dated.sort((a, b) => a.at_ms - b.at_ms);
 }
 
 export function markStrip(result: RunResult, scale: TimeScale): MarkStrip {

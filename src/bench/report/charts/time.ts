@@ -4,14 +4,13 @@
  * A failed request has no latency. It is shown as a cross in a row above the others.
  */
 
-import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
-import type { Mark, RunResult } from '../../analysis/result-schema.ts';
+import type { RunResult } from '../../analysis/result-schema.ts';
 import { ms } from '../format.ts';
 import type { RawRequest as TimePoint } from '../input.ts';
 import { roundUp, ticksTo } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, onAxis, stackViews, TEXT, UPRIGHT_TITLE } from './chart.ts';
-import { markStrip, type TimeScale } from './time-marks.ts';
+import { markStrip, marksInOrder, type TimeScale } from './time-marks.ts';
 
 /** Sizes in px. */
 const WIDTH = 880;
@@ -28,15 +27,12 @@ const FAILED_ROW_PX = 10;
 /** If the largest latency is more than this many times the median, the axis is logarithmic. */
 const MAX_LINEAR_RATIO = 60;
 
-/** Kinds of marks that are faults. */
-const FAULT_KINDS = Object.entries(TRAITS).flatMap(([kind, { endedBy }]) => (endedBy.length === 0 ? [] : kind));
-
 /** Returns null if no request was made. */
 export function timeChart(result: RunResult, points: readonly TimePoint[]): Chart | null {
   if (points.length === 0) return null;
   const writes = points.filter((point) => point.op === 'put');
   const reads = points.filter((point) => point.op === 'get');
-  const title = writes.length === 0 ? chartTitle(result, reads, 'read') : chartTitle(result, writes, 'write');
+  const title = writes.length === 0 ? outcomeText(reads, 'read') : outcomeText(writes, 'write');
   const alt = `${title}. ${altText(result, writes, reads)}`;
   const scale = scaleOf(result, points);
   const { strip, lines } = markStrip(result, scale);
@@ -154,18 +150,11 @@ function latencyAxis(latencies: readonly number[], end: number): LatencyAxis {
   return { scale: { domain: [0, at(1)], nice: false }, ticks: ticksTo(top), at, share: (value) => (value / top) * end };
 }
 
-function chartTitle({ marks }: RunResult, points: readonly TimePoint[], noun: string): string {
+function outcomeText(points: readonly TimePoint[], noun: string): string {
   const failed = points.filter((point) => !point.ok);
   if (failed.length === 0) return points.length === 1 ? `The ${noun} succeeded` : `All ${count(points.length, noun)} succeeded`;
   if (failed.length === points.length) return `All ${count(points.length, noun)} failed`;
-  const during = failed.filter((point) => marks.some((mark) => FAULT_KINDS.includes(mark.kind) && isDuring(mark, point))).length;
-  const failures = `${failed.length} of ${count(points.length, noun)} failed`;
-  if (during === 0) return failures;
-  return `${failures}, ${during === failed.length ? 'all' : during} of them during a fault`;
-}
-
-function isDuring({ at_ms, until_ms }: Mark, point: TimePoint): boolean {
-  return point.at_ms + point.latency_ms >= at_ms && point.at_ms <= (until_ms ?? at_ms);
+  return `${failed.length} of ${count(points.length, noun)} failed`;
 }
 
 function altText({ marks }: RunResult, writes: readonly TimePoint[], reads: readonly TimePoint[]): string {
@@ -177,7 +166,9 @@ function altText({ marks }: RunResult, writes: readonly TimePoint[], reads: read
     const outcome = points.some(({ ok }) => ok) ? `the slowest took ${ms(slowest)}` : 'none of which succeeded';
     return points.length === 0 ? [] : [`${count(points.length, noun)}, ${outcome}`];
   });
-  const done = marks.slice(0, 12).map((mark) => `${mark.text} at ${ms(mark.at_ms)}`);
+  const done = marksInOrder(marks)
+    .slice(0, 12)
+    .map((mark) => `${mark.text} at ${ms(mark.at_ms)}`);
   return `Latency against the time since the run began: ${kinds.join('; ')}.${done.length === 0 ? '' : ` Marks: ${done.join('; ')}.`}`;
 }
 

@@ -26,11 +26,11 @@ import { withQuorumsInForce } from '../../analysis/quorum-in-force.ts';
 import type { QuorumResult } from '../../analysis/result-schema.ts';
 import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
 import type { RowEvidence } from '../../analysis/threshold-metrics.ts';
+import { cutLoad, shifted } from '../../analysis/timeline.ts';
 import { parityFromTrace } from '../../analysis/trace-parity.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, partName, type TimedAction } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
-import { type LoadSegment, segmentsOf } from './load-segments.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { ownTrace } from './other-clients.ts';
@@ -54,6 +54,13 @@ interface RowData {
   readonly row: string;
   readonly samples: readonly Sample[];
   readonly trace: readonly WriteTrace[];
+}
+
+/** The phases of a load between two changes of the quorum or the network. A segment has a row of its own. */
+interface Segment extends RowData {
+  readonly settings: RowSettings;
+  readonly fromMs: Ms;
+  readonly toMs: Ms;
 }
 
 /** The state right before the load, to be compared with that after it. */
@@ -198,13 +205,12 @@ class RowMeasurement {
       changes: [...after.changes, ...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
       lost,
     });
-    const whole = { samples: this.#samples, trace: this.#trace, elapsedMs: load.elapsedMs };
-    const segments = step.isSplit ? segmentsOf(settings, load.settings, whole) : [];
+    const segments = this.#cutAtChanges(observed);
     const results = segments.map((segment) => ({
       ...segment,
       result: this.#summarizeSegment(observed, segment, segment === segments.at(-1)),
     }));
-    this.#segments = results.map(({ result, samples, trace }) => ({ row: result.row, samples, trace }));
+    this.#segments = segments.map(({ row: name, samples, trace }) => ({ row: name, samples, trace }));
     const shared = { cluster: settings.facts, atLastAck: parity.atLastAck, settled: parity.settled, comparedAtMs: parity.comparedAtMs };
     this.#context.recorder.recordRow(
       step,
@@ -214,15 +220,36 @@ class RowMeasurement {
     return row;
   }
 
+  /** Returns no segments unless a request was due after a change. */
+  #cutAtChanges({ settings: initial, load }: Observations): Segment[] {
+    if (load.settings.size === 0) return [];
+    const settingsByTime = new Map([[0, initial], ...load.settings]);
+    const changes = [...settingsByTime].map(([fromMs, settings]) => ({ fromMs, settings })).sort((a, b) => a.fromMs - b.fromMs);
+    const all = cutLoad(this.#samples, changes);
+    const reached = all.slice(0, all.findLastIndex(({ requests }) => requests.length > 0) + 1);
+    if (reached.every(({ settings }) => settings === initial)) return [];
+    return reached.map(({ fromMs, settings, requests }, index) => {
+      const versions = new Set(requests.map(({ version }) => version));
+      return {
+        row: partName(this.#step.step, fromMs),
+        settings,
+        fromMs,
+        toMs: reached[index + 1]?.fromMs ?? load.elapsedMs,
+        samples: requests.map((request) => shifted(request, -fromMs)),
+        trace: this.#trace.filter(({ version }) => versions.has(version)),
+      };
+    });
+  }
+
   /** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
-  #summarizeSegment(observed: Observations, segment: LoadSegment<RowSettings>, isLast: boolean): QuorumResult {
+  #summarizeSegment(observed: Observations, segment: Segment, isLast: boolean): QuorumResult {
     const { load, after, lost } = observed;
-    const { found: settings, plannedMs, fromMs, toMs, samples, trace } = segment;
+    const { row, settings, fromMs, toMs, samples, trace } = segment;
     const step = this.#step;
     return summarizeRow({
       ...this.#commonInput(observed),
       ...settingsFor(settings),
-      row: partName(step.step, plannedMs),
+      row,
       followersUp: [...settings.up.keys()],
       // The settings are constant within a segment, so its model holds unless a fault was injected.
       isSteady: step.during.every(({ action }) => changesSettings(action)),

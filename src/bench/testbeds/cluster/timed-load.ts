@@ -10,7 +10,6 @@ import { requestLimitOf } from '../../plan/request-limit.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import type { Connect } from '../../workload/connect.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
-import type { TimedChange } from './load-segments.ts';
 import { type RowSettings, readRowSettings } from './settings-in-force.ts';
 import { perform, type StepContext } from './step-context.ts';
 
@@ -19,8 +18,8 @@ const COST_MS = 2;
 
 export interface TimedLoad extends LoadOutcome {
   readonly beganMs: Ms;
-  /** The settings after each change of the quorum or the network. */
-  readonly settings: readonly TimedChange<RowSettings>[];
+  /** The settings after each change of the quorum or the network, by the time of the change in the load. */
+  readonly settings: ReadonlyMap<Ms, RowSettings>;
   /** Resolves when all actions have ended, also those that come after the end of the load. Rejects with the first failure. */
   readonly actions: Promise<void>;
 }
@@ -53,11 +52,10 @@ export async function runTimedLoad(
   const signal = AbortSignal.any([context.signal, failure.signal]);
   let actions: Promise<void> = Promise.resolve();
   let beganMs = 0;
-  const settings: TimedChange<RowSettings>[] = [];
+  const settings = new Map<Ms, RowSettings>();
   const onChange = async (plannedMs: Ms) => {
-    const fromMs = context.nowMs() - beganMs;
     const found = await readRowSettings(context.cluster, context.control.faults.unavailable).catch(() => null);
-    if (found !== null) settings.push({ plannedMs, fromMs, found });
+    if (found !== null) settings.set(plannedMs, found);
   };
   const onBegin = () => {
     beganMs = context.nowMs();
