@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
+import { judgeRow } from '../../src/bench/analysis/row-reliability.ts';
 import { thisProcess } from '../../src/io/process.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';
 import { writeRunFolder } from '../bench/run-folder/run-folder.ts';
@@ -25,11 +26,19 @@ function fileCommands({ home }: CliFixture): Commands {
         quorums: list,
         delay: text.optional(),
         overhead: number.optional(),
-        state: z.enum(['killed', 'damaged', 'busy', 'other-machine', 'no-fsync']).optional(),
+        others: number.optional(),
+        dropped: number.optional(),
+        seed: number.optional(),
+        writes: number.optional(),
+        state: z.enum(['killed', 'interrupted', 'older', 'damaged', 'busy', 'other-machine', 'no-fsync']).optional(),
       },
-      run: async ({ name, quorums, delay, overhead, state }) => {
+      run: async ({ name, quorums, delay, overhead, others = null, dropped = 0, seed = 1, writes = 100, state }) => {
         const run = makeBenchRun({
           quorums: quorums.map(Number),
+          dropped,
+          seed,
+          writes,
+          override: (row) => ({ others_busy: others, ...judgeRow({ ...row, others_busy: others }) }),
           ...(delay !== undefined && { delay }),
           ...(overhead !== undefined && { overheadMs: overhead }),
           ...(state === 'busy' && { busy: { generator: 0.95 } }),
@@ -39,6 +48,8 @@ function fileCommands({ home }: CliFixture): Commands {
           ...run,
           ...(state === 'no-fsync' && { result: { ...run.result, sweeps: unsynced } }),
           ...(state === 'killed' && { outcome: { ending: 'running' } }),
+          ...(state === 'interrupted' && { outcome: { ending: 'interrupted' } }),
+          ...(state === 'older' && { outcome: { started_at: '2001-01-01T00:00:00.000Z' } }),
           ...(state === 'damaged' && { samples: quorums.map((quorum) => ({ row: `quorum=${quorum}` })) }),
           ...(state === 'other-machine' && { environment: OTHER_MACHINE }),
         });

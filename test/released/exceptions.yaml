@@ -391,6 +391,50 @@
         - exit 3
 
 - kind: corrected result
+  reason: A limit of compare was undecided in a marked row, even if the whole range from floor to measurement broke it or met it.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'quick/compare-limits 5c75fcf0: kvctl compare short base --fail-on "mean>10%"'
+        - 'quick/compare-limits 5c75fcf0: kvctl compare base large --fail-on "mean>10%"'
+      facts:
+        - exit 0
+      today: exit 99
+    - releases: eb9cb45
+      steps:
+        - 'quick/compare-limits 5c75fcf0: kvctl compare base short --expect "mean<10%"'
+      facts:
+        - exit 99
+      today: exit 0
+    - releases: 108c129..eb9cb45
+      steps:
+        - 'quick/saved-runs bd121056: kvctl compare before after --expect "mean<90%" --expect "p95<200ms" -o json'
+      facts:
+        - stdout .limits[2].verdict = "undecided"
+        - stdout .limits[3].verdict = "undecided"
+
+- kind: corrected result
+  reason: An interrupted run met a limit of compare.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'quick/compare-limits c6485678: kvctl compare base interrupted --expect "mean<10%"'
+        - 'quick/compare-limits c6485678: kvctl compare interrupted base --fail-on "mean>10%"'
+      facts:
+        - exit 0
+      today: exit 5
+
+- kind: corrected result
+  reason: compare took the folder of --runs for a damaged run.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'quick/compare-limits 5fc1f533: kvctl compare series series'
+      facts:
+        - exit 1
+      today: exit 0
+
+- kind: corrected result
   reason: A comparison gave a verdict on unreliable latencies.
   differences:
     - releases: 9ffc147

@@ -16,8 +16,10 @@ export interface ParityChange {
   readonly b: FollowerCounts;
 }
 
-/** Returns the rows after which both runs compared their replicas, in the order of a. */
-export function compareParity(a: Pick<RunResult, 'parity'>, b: Pick<RunResult, 'parity'>): ParityChange[] {
+type Runs = readonly Pick<RunResult, 'parity'>[];
+
+/** Returns the rows after which both sides compared their replicas, in the order of a. The followers of several runs are added up. */
+export function compareParity(a: Runs, b: Runs): ParityChange[] {
   const ofB = finalCounts(b);
   return [...finalCounts(a)].flatMap(([row, counts]) => {
     const other = ofB.get(row);
@@ -25,9 +27,14 @@ export function compareParity(a: Pick<RunResult, 'parity'>, b: Pick<RunResult, '
   });
 }
 
-function finalCounts({ parity }: Pick<RunResult, 'parity'>): Map<string, FollowerCounts> {
+function finalCounts(runs: Runs): Map<string, FollowerCounts> {
+  const byStep = Map.groupBy(runs.flatMap(finalComparisons), ({ step }) => step);
+  return new Map([...byStep].map(([step, columns]) => [step, countsOf(columns.flatMap(({ rows }) => rows))]));
+}
+
+function finalComparisons({ parity }: Runs[number]): RunResult['parity'] {
   const final = parity.filter(({ moment, rows }) => moment !== 'last ack' && rows.length > 0);
-  return new Map(final.map(({ step, rows }) => [step, countsOf(rows)]));
+  return [...new Map(final.map((column) => [column.step, column])).values()];
 }
 
 function countsOf(rows: readonly ParityRow[]): FollowerCounts {

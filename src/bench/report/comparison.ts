@@ -1,5 +1,6 @@
 /** The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare-runs.ts decides what counts as a change. */
 import { capitalised, count, list } from '../../lib/text.ts';
+import type { LimitResult } from '../analysis/compare-limits.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare-parity.ts';
 import { type Change, nameOfFigure } from '../analysis/compare-runs.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
@@ -16,7 +17,10 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
     value: ({ unit, change }) => (change === null ? null : signed(unit === 'share' ? change * 100 : change)),
   },
   { heading: '95 % interval', isNumber: true, value: intervalText },
-  { heading: 'verdict', value: ({ verdict, is_doubted: isUnreliable }) => (isUnreliable ? 'unreliable' : verdict) },
+  {
+    heading: 'verdict',
+    value: ({ verdict, is_doubted: isUnreliable }) => (isUnreliable && verdict === 'inconclusive' ? 'unreliable' : verdict),
+  },
 ];
 
 /** Returns one row per figure of each row. `differences` are sentences about what else differs between the runs. */
@@ -65,16 +69,37 @@ export function comparisonSentence(changes: readonly Change[]): string {
   const unjudged = [...Map.groupBy(open, whyNotJudged)].flatMap(([why, some]) =>
     why === null
       ? []
-      : [`the mean latency is not compared${some.length === means.length ? '' : ` at ${rowsText(some, means)}`}, because ${why}`],
+      : [`the mean latency has no verdict${some.length === means.length ? '' : ` at ${rowsText(some, means)}`}, because ${why}`],
   );
-  return [...(judged.length === 0 ? [] : [list(judged)]), ...unjudged].map((text) => `${capitalised(text)}.`).join(' ');
+  return [...(judged.length === 0 ? [] : [list(judged)]), ...unjudged, ...worsePercentiles(changes, means)]
+    .map((text) => `${capitalised(text)}.`)
+    .join(' ');
 }
 
-/** Returns why a change has no verdict, whatever its size is; null if it was tested. */
+/** Names the percentiles that got worse in rows whose mean did not. */
+function worsePercentiles(changes: readonly Change[], means: readonly Change[]): string[] {
+  const rows = means.filter(({ verdict }) => verdict !== 'worse').map(({ row }) => row);
+  const worse = changes.filter(({ row, unit, verdict }) => unit === 'ms' && verdict === 'worse' && rows.includes(row));
+  const parts = [...Map.groupBy(worse, ({ figure }) => figure)].map(
+    ([figure, some]) => `${figure} is higher by ${msRange(some.map(({ change }) => change ?? 0))} at ${rowsText(some, means)}`,
+  );
+  return parts.length === 0 ? [] : [`in run b, ${list(parts)}`];
+}
+
+/** Returns the line for a limit that is broken or undecided. */
+export function limitWarning({ limit, change, verdict }: LimitResult): string {
+  const start = `limit ${verdict}: ${limit} in ${change.row}`;
+  if (verdict !== 'undecided') return start;
+  const why = whyNotJudged(change) ?? `the change may be anything from ${intervalText(change)} ${change.unit === 'ms' ? 'ms' : 'points'}`;
+  return `${start} could not be checked, because ${why}`;
+}
+
+/** Returns why a change has no verdict; null if only the width of its interval is the reason. */
 function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: Change): string | null {
   if (a === null || b === null) return `no write of run ${a === null ? 'a' : 'b'} succeeded`;
-  if (run !== null) return run === 'both' ? 'both runs are unreliable' : `run ${run} is unreliable`;
-  return low === null ? 'there are too few writes' : null;
+  if (low === null) return 'there are too few writes';
+  if (run === null) return null;
+  return run === 'both' ? 'both runs are unreliable' : `run ${run} is unreliable`;
 }
 
 const PARITY_COLUMNS: readonly ColumnDefinition<ParityChange>[] = [

@@ -24,6 +24,7 @@ import { withCodes } from './older-runs.ts';
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result'> {
   /** The absolute path, in which links such as `runs/latest` are resolved. */
   readonly dir: string;
+  readonly ending: z.infer<typeof outcomeSchema>['ending'];
   /** The requests by the name of their row or step; empty if the file is missing. */
   readonly samples: ReadonlyMap<string, readonly RowSample[]>;
   /** The trials of a durability run, in the order in which they were made. */
@@ -102,7 +103,7 @@ export async function readRun(dir: string): Promise<SavedRun> {
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);
   }
-  return { dir, environment, startedAt, command, result, samples, trials, remarks };
+  return { dir, ending, environment, startedAt, command, result, samples, trials, remarks };
 }
 
 /** Reads a JSON file that every run has. */

@@ -9,7 +9,7 @@
 import { normalQuantile } from '../../lib/normal.ts';
 import type { Prng } from '../../lib/prng.ts';
 import { percentileRank } from '../../lib/quantile.ts';
-import { BATCHES, batchOf, student95 } from './statistics.ts';
+import { BATCHES, batchOf, mean, meanInterval95, standardDeviation, student95 } from './statistics.ts';
 
 export type Interval = readonly [low: number, high: number];
 
@@ -37,6 +37,24 @@ export function newcombe(a: Trials, b: Trials): Interval {
   const [[lowA, highA], [lowB, highB]] = [wilson(a), wilson(b)];
   const change = shareB - shareA;
   return [change - Math.hypot(shareB - lowB, highA - shareA), change + Math.hypot(highB - shareB, shareA - lowA)];
+}
+
+/** Returns Welch's interval of the mean of `b` minus the mean of `a`, for independent values; null unless both have two. */
+export function welch(a: readonly number[], b: readonly number[]): Interval | null {
+  if (a.length < 2 || b.length < 2) return null;
+  const change = mean(b) - mean(a);
+  const varianceA = standardDeviation(a) ** 2 / a.length;
+  const varianceB = standardDeviation(b) ** 2 / b.length;
+  const variance = varianceA + varianceB;
+  if (variance === 0) return [change, change];
+  const df = variance ** 2 / (varianceA ** 2 / (a.length - 1) + varianceB ** 2 / (b.length - 1));
+  const half = student95(Math.round(df)) * Math.sqrt(variance);
+  return [change - half, change + half];
+}
+
+/** Returns the interval of the mean of b[i] - a[i]; null with fewer than two pairs. */
+export function pairedInterval(a: readonly number[], b: readonly number[]): Interval | null {
+  return meanInterval95(b.map((value, i) => value - (a[i] as number)));
 }
 
 export interface BootstrapOptions {

@@ -1,24 +1,25 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 import { type Command, Option } from 'commander';
+import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts';
+import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare-limits.ts';
 import { compareParity } from '../../bench/analysis/compare-parity.ts';
-import {
-  type ComparedRowData,
-  compareRows,
-  judgeLimit,
-  type Limit,
-  parseLimit,
-  rowsOfSamples,
-  rowsOfTrials,
-} from '../../bench/analysis/compare-runs.ts';
+import { type ComparedRowData, compareRuns, rowsOfSamples, rowsOfTrials } from '../../bench/analysis/compare-runs.ts';
 import { isUntimed } from '../../bench/analysis/metrics.ts';
+import type { QuorumResult } from '../../bench/analysis/result-schema.ts';
 import { classify } from '../../bench/report/classify.ts';
-import { comparisonSentence, comparisonTable, parityComparisonSentence, parityComparisonTable } from '../../bench/report/comparison.ts';
+import {
+  comparisonSentence,
+  comparisonTable,
+  limitWarning,
+  parityComparisonSentence,
+  parityComparisonTable,
+} from '../../bench/report/comparison.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { programsText } from '../../bench/report/program.ts';
-import { findRun, readRun, type SavedRun } from '../../bench/run-folder/reader.ts';
-import { EXIT } from '../../lib/errors.ts';
+import { findRun, type SavedRun } from '../../bench/run-folder/reader.ts';
+import { readSeries, type Series } from '../../bench/run-folder/series.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { markdownText, visible } from '../../lib/text.ts';
+import { count, markdownText, visible } from '../../lib/text.ts';
 import { describeStore } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
@@ -48,64 +49,89 @@ export function describe(command: Command): void {
       )}
 
 Two programs are measured first, with the same delays and the same load: directories with a Compose file, or kvctl.
+Two folders of \`--runs N --out FOLDER\` are compared run by run.
 
 Figures: mean, p(50), p(95) and p(99) of the write latency, and the share of failed writes; of two runs of \`bench --durability\`, the \
 shares of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
 The followers that were in sync with the leader in the end are compared, too.
-Exit codes: 0, or 99 if a limit of --fail-on is exceeded for certain, or one of --expect is not met for certain.`,
+Exit codes: 99 a limit is broken for certain, or one of --expect is undecided; 5 a run under a limit ended early; otherwise 0.`,
     );
 }
 
 export async function run(context: Context, { minChange, failOn }: Options, nameA: string, nameB: string): Promise<number> {
   const { out } = context;
   const [runA, runB] = await runsOf(context, [nameA, nameB]);
-  const a = await readRun(await findRun(runA));
-  const b = await readRun(await findRun(runB));
+  const seriesA = await readSeries(await findRun(runA));
+  const seriesB = await readSeries(await findRun(runB));
+  requireSameUnit(seriesA, seriesB);
+  // The runs of a series differ only in their seeds, so the first one has the settings of all.
+  const [a] = seriesA.runs;
+  const [b] = seriesB.runs;
   if (a.result.kind !== b.result.kind) throw usage(`expected two runs of the same kind, got ${describeKind(a)} and ${describeKind(b)}`);
   // A row is one measured configuration, such as `quorum=3`. Rows with the same name are compared.
-  const rowsA = rowsOf(a);
-  const rowsB = rowsOf(b);
-  const changes = compareRows(rowsA, rowsB, minChange);
+  const runsA = seriesA.runs.map(rowsOf);
+  const runsB = seriesB.runs.map(rowsOf);
+  const rowsA = runsA.flat();
+  const rowsB = runsB.flat();
+  const changes = compareRuns(runsA, runsB, minChange);
   if (changes.length === 0)
     throw usage(`the runs have no row in common: ${nameA} has ${listRowNames(rowsA)}, but ${nameB} has ${listRowNames(rowsB)}`);
   const limits = failOn.flatMap((limit) => {
     const results = judgeLimit(limit, changes);
     // A limit that applies to no row must not look like a success.
     if (results.length === 0) throw usage(`${limit.option}: no row has ${limit.text}; both runs have ${listRowNames(changes)}`);
-    // As in a scenario, an expectation fails unless it is shown to hold.
-    return results.map((result) => ({
-      ...result,
-      fails: result.verdict === 'failed' || (limit.option === '--expect' && result.verdict !== 'ok'),
-    }));
+    return results;
   });
 
-  const remarks = [...comparabilityWarnings('a', a, rowsA, rowsB), ...comparabilityWarnings('b', b, rowsB, rowsA)];
-  for (const warning of [...remarks, ...reliabilityWarnings(a, b), ...environmentWarnings(a, b)]) out.warn(warning);
+  if (seriesA.dir === seriesB.dir) out.warn(`a and b are the same folder, so no change can be found: ${seriesA.dir}`);
+  const remarks = [...comparabilityWarnings('a', seriesA, rowsA, rowsB), ...comparabilityWarnings('b', seriesB, rowsB, rowsA)];
+  for (const warning of [...remarks, ...reliabilityWarnings(seriesA, seriesB), ...environmentWarnings(a, b)]) out.warn(warning);
   const settings = differingSettings(a, b, changes);
   const hasPrograms = a.result.lab !== undefined || b.result.lab !== undefined;
   const shown = hasPrograms && !out.isWide ? changes.filter(({ figure }) => figure === 'mean') : changes;
-  const parity = compareParity(a.result, b.result);
+  const parity = compareParity(resultsOf(seriesA), resultsOf(seriesB));
   const tables = [comparisonTable(shown, settings), parityComparisonTable(parity)].filter((table) => table !== null);
   const conclusion = [comparisonSentence(changes), parityComparisonSentence(parity)].filter((text) => text !== null).join(' ');
   const explanations = programsText(a.result, b.result);
-  const runs = `a  ${a.dir}\n   ${a.command}\nb  ${b.dir}\n   ${b.command}`;
+  const runs = `a  ${describeFolder(seriesA)}\n   ${a.command}\nb  ${describeFolder(seriesB)}\n   ${b.command}`;
   out.result({
     table: () => [runs, ...tables.map((table) => out.reportTable(table)), out.paint('bold', conclusion), ...explanations].join('\n\n'),
     json: {
       answer: { sentence: [conclusion, ...explanations].join(' ') },
-      a: { run: a.dir, command: a.command },
-      b: { run: b.dir, command: b.command },
+      a: { run: seriesA.dir, command: a.command, runs: runsA.length },
+      b: { run: seriesB.dir, command: b.command, runs: runsB.length },
       min_change: minChange,
       settings,
       changes,
       parity,
-      limits,
+      limits: limits.map(({ limit, change, verdict, fails }) => ({ limit, row: change.row, verdict, fails })),
     },
     rows: changes,
     md: () => [...tables.map((table) => markdownTable(table, out.isWide)), ...[conclusion, ...explanations].map(markdownText)].join('\n\n'),
   });
-  for (const { limit, row, verdict } of limits) if (verdict !== 'ok') out.warn(`limit ${verdict}: ${limit} in ${row}`);
-  return limits.some(({ fails }) => fails) ? EXIT.threshold : EXIT.ok;
+  for (const result of limits) if (result.verdict !== 'ok') out.warn(limitWarning(result));
+  return exitCodeOfLimits(limits, isComplete(seriesA) && isComplete(seriesB));
+}
+
+/** A single run does not show the spread between runs, by which a series is judged. */
+function requireSameUnit(a: Series, b: Series): void {
+  const [series, other] = [a, b].filter(({ runs }) => runs.length > 1);
+  if (series === undefined || other !== undefined) return;
+  throw usage(
+    `a single run cannot be compared with ${series.runs.length} runs: measure both with --runs, or name one run, such as ${series.runs[0].dir}`,
+  );
+}
+
+function isComplete({ runs }: Series): boolean {
+  return runs.every(({ ending }) => ending === 'complete');
+}
+
+function resultsOf({ runs }: Series): SavedRun['result'][] {
+  return runs.map(({ result }) => result);
+}
+
+function describeFolder({ dir, runs }: Series): string {
+  return runs.length === 1 ? dir : `${dir} (average of ${count(runs.length, 'run')})`;
 }
 
 const KIND_DESCRIPTIONS = {
@@ -121,33 +147,41 @@ function describeKind({ result }: SavedRun): string {
 
 function rowsOf(saved: SavedRun): ComparedRowData[] {
   if (saved.result.kind === 'durability') return rowsOfTrials(saved.trials);
-  const results = saved.result.sweeps.flatMap((sweep) => sweep.results);
-  const unreliable = results.filter(({ verdict }) => verdict === 'inconclusive').map(({ row }) => row);
-  return rowsOfSamples(saved.samples, unreliable);
+  return rowsOfSamples(saved.samples, saved.result.sweeps);
 }
 
 function listRowNames(rows: readonly { readonly row: string }[]): string {
   return [...new Set(rows.map(({ row }) => row))].join(', ') || 'none';
 }
 
+const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: QuorumResult) => boolean])[] = [
+  ['not compared, because not timed', isUntimed],
+  ['writes that were never sent count as failed', ({ dropped }) => dropped > 0],
+  ['the machine was busy, so the intervals extend over the whole overhead', (row) => hadBusyMachine(row) && doubtOf(row).overheadShare > 0],
+  ['the machine was busy, which the intervals do not cover', (row) => hadBusyMachine(row) && doubtOf(row).overheadShare === 0],
+];
+
 /** Returns why one of the runs is not fully comparable: what is wrong with its folder, and the rows that the other run lacks. */
 function comparabilityWarnings(
   name: string,
-  saved: SavedRun,
+  series: Series,
   own: readonly ComparedRowData[],
   others: readonly ComparedRowData[],
 ): string[] {
   const unmatched = own.filter(({ row }) => !others.some((other) => other.row === row));
-  const missing = unmatched.length === 0 ? [] : [`the other run lacks ${listRowNames(unmatched)}`];
-  const untimed = saved.result.sweeps.flatMap(({ results }) => results.filter(isUntimed));
-  const skipped = untimed.length === 0 ? [] : [`not compared, because not timed: ${listRowNames(untimed)}`];
-  return [...saved.remarks, ...missing, ...skipped].map((remark) => `${name}: ${remark}`);
+  const missing = unmatched.length === 0 ? [] : [`not compared, because the other run lacks ${listRowNames(unmatched)}`];
+  const early = isComplete(series) ? [] : ['the run was interrupted or ended with an error, so it cannot show that a limit is met'];
+  const rows = resultsOf(series).flatMap(({ sweeps }) => sweeps.flatMap(({ results }) => results));
+  const ofRows = ROW_REMARKS.flatMap(([remark, applies]) =>
+    rows.some(applies) ? [`${remark}: ${listRowNames(rows.filter(applies))}`] : [],
+  );
+  return [...series.remarks, ...early, ...missing, ...ofRows].map((remark) => `${name}: ${remark}`);
 }
 
 /** Returns the reasons for which rows of the runs are unreliable. One that both runs have in the same rows is given once. */
-function reliabilityWarnings(a: SavedRun, b: SavedRun): string[] {
-  const ofA = caveatsOf(a);
-  const ofB = caveatsOf(b);
+function reliabilityWarnings(a: Series, b: Series): string[] {
+  const ofA = a.runs.flatMap(caveatsOf);
+  const ofB = b.runs.flatMap(caveatsOf);
   return [...new Set([...ofA, ...ofB])].map((caveat) => {
     if (!ofA.includes(caveat)) return `run b is unreliable${caveat}`;
     return ofB.includes(caveat) ? `both runs are unreliable${caveat}` : `run a is unreliable${caveat}`;

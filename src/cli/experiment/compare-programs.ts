@@ -3,13 +3,11 @@
  * with a Compose file, or `kvctl` for nodes of kvctl.
  */
 
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { describePlan, planExperiment } from '../../bench/plan/command-plans.ts';
 import { LAB_LOAD } from '../../bench/plan/load.ts';
 import { runExperiment } from '../../bench/run-experiment.ts';
-import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { findRun } from '../../bench/run-folder/reader.ts';
+import { hasRuns } from '../../bench/run-folder/series.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseTemporarySpec } from '../../cluster/spec/spec.ts';
@@ -47,10 +45,7 @@ export async function runsOf(context: Context, names: readonly [string, string])
 
 /** A run with this name comes first, as it always did. */
 async function isProgram(name: string): Promise<boolean> {
-  const isRun = await findRun(name).then(
-    (folder) => existsSync(join(folder, RUN_FILES.outcome)),
-    () => false,
-  );
+  const isRun = await findRun(name).then(hasRuns, () => false);
   return !isRun && (name === KVCTL || isSubmission(name));
 }
 

@@ -20,13 +20,16 @@ function runOf(...ends: readonly (readonly ParityRow['status'][])[]): Pick<RunRe
 const IN_SYNC = runOf(['match', 'match'], ['match', 'match']);
 
 test('two runs whose followers are in sync get a sentence and no table', () => {
-  const changes = compareParity(IN_SYNC, IN_SYNC);
+  const changes = compareParity([IN_SYNC], [IN_SYNC]);
   expect(parityComparisonSentence(changes)).toBe('In both runs, all followers were in sync with the leader in the end.');
   expect(parityComparisonTable(changes)).toBeNull();
 });
 
 test('followers that differ are counted for each row that both runs have', () => {
-  const changes = compareParity(runOf(['mismatch', 'lag'], ['match', 'match'], ['lag']), runOf(['match', 'lag'], ['match', 'mismatch']));
+  const changes = compareParity(
+    [runOf(['mismatch', 'lag'], ['match', 'match'], ['lag'])],
+    [runOf(['match', 'lag'], ['match', 'mismatch'])],
+  );
   expect(parityComparisonTable(changes)?.rows).toEqual([
     ['quorum=1', '0 of 2', '1 of 2'],
     ['quorum=2', '2 of 2', '1 of 2'],
@@ -37,7 +40,7 @@ test('followers that differ are counted for each row that both runs have', () =>
 });
 
 test('a follower that could not be read is neither in sync nor different', () => {
-  const changes = compareParity(runOf(['match', 'unreachable'], ['unknown']), IN_SYNC);
+  const changes = compareParity([runOf(['match', 'unreachable'], ['unknown'])], [IN_SYNC]);
   expect(parityComparisonTable(changes)?.rows.map(([, a]) => a)).toEqual(['1 of 1 (1 other not read)', 'not compared']);
   expect(parityComparisonSentence(changes)).toBeNull();
 });

@@ -1,14 +1,8 @@
 /** The comparison of two benchmarks or two durability runs, and the limits of `--fail-on`. */
 
 import { expect, test } from 'vitest';
-import {
-  type ComparedRowData,
-  compareRows,
-  judgeLimit,
-  parseLimit,
-  rowsOfSamples,
-  rowsOfTrials,
-} from '../../../src/bench/analysis/compare-runs.ts';
+import { judgeLimit, parseLimit } from '../../../src/bench/analysis/compare-limits.ts';
+import { type ComparedRowData, compareRuns, rowsOfSamples, rowsOfTrials } from '../../../src/bench/analysis/compare-runs.ts';
 import { comparisonSentence, comparisonTable } from '../../../src/bench/report/comparison.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { command, text } from '../../support/datadriven/command.ts';
@@ -26,13 +20,16 @@ function rowsOf(run: Run): ComparedRowData[] {
   const { failing = 0, ...lab } = membersOf<Run>(run, names);
   if (lab.lostAlone !== undefined) return rowsOfTrials(makeTrials(lab.quorums?.[0] ?? 1, lab));
   const { samples } = makeBench({ quorums: [1, 3], delay: '0-400', ...lab, failShare: () => failing });
-  return rowsOfSamples(Map.groupBy(samples, ({ row }) => row));
+  return rowsOfSamples(
+    Map.groupBy(samples, ({ row }) => row),
+    [],
+  );
 }
 
 /** The body has the options of the runs `a` and `b`. */
-function changesOf(body: string): ReturnType<typeof compareRows> {
+function changesOf(body: string): ReturnType<typeof compareRuns> {
   const { a, b } = membersOf<{ a: Run; b: Run }>(body, ['a', 'b']);
-  return compareRows(rowsOf(a), rowsOf(b), 0.01);
+  return compareRuns([rowsOf(a)], [rowsOf(b)], 0.01);
 }
 
 const compare = command({
@@ -49,7 +46,7 @@ const failOn = command({
   run: ({ limit, body }) => {
     const parsed = parseLimit(limit);
     if (!parsed.ok) return parsed.message;
-    const verdicts = judgeLimit(parsed.value, changesOf(body)).map(({ row, verdict }) => `${row}: ${verdict}`);
+    const verdicts = judgeLimit(parsed.value, changesOf(body)).map(({ change, verdict }) => `${change.row}: ${verdict}`);
     return verdicts.join('\n') || 'no row';
   },
 });
@@ -59,18 +56,23 @@ goldenTests(import.meta, () => ({ commands: { compare, 'fail-on': failOn }, chec
 test('a change in an unreliable row is not called insignificant', () => {
   const [a, b] = [rowsOf({}), rowsOf({ overheadMs: 43 })];
   const unreliable = (rows: readonly ComparedRowData[], ...names: readonly string[]) =>
-    rows.map((row) => ({ ...row, isUnreliable: names.includes(row.row) }));
-  expect(comparisonSentence(compareRows(a, unreliable(b, 'quorum=1', 'quorum=3'), 0.01))).toBe(
-    'The mean latency is not compared, because run b is unreliable.',
+    rows.map((row) => (names.includes(row.row) ? { ...row, doubt: { ...row.doubt, overheadShare: 1, isMarked: true } } : row));
+  expect(comparisonSentence(compareRuns([a], [unreliable(b, 'quorum=1', 'quorum=3')], 0.01))).toBe(
+    'The mean latency has no verdict, because run b is unreliable.',
   );
-  expect(comparisonSentence(compareRows(unreliable(a, 'quorum=1'), b, 0.01))).toMatch(
-    /^Run b is slower by .* at quorum=3\. The mean latency is not compared at quorum=1, because run a is unreliable\.$/,
+  expect(comparisonSentence(compareRuns([a], [unreliable(b, 'quorum=1')], 0.01))).toMatch(
+    /^Run b is slower by .* at quorum=3\. The mean latency has no verdict at quorum=1, because run b is unreliable\.$/,
   );
 });
 
 test('writes are paired in the order in which the leader took them, not in that of the answers', () => {
   const { samples } = makeBench({ quorums: [1, 3] });
   const byAnswer = samples.toSorted((x, y) => x.endMs - y.endMs);
-  const [rows, others] = [samples, byAnswer].map((each) => rowsOfSamples(Map.groupBy(each, ({ row }) => row)));
+  const [rows, others] = [samples, byAnswer].map((each) =>
+    rowsOfSamples(
+      Map.groupBy(each, ({ row }) => row),
+      [],
+    ),
+  );
   expect(others).toEqual(expect.arrayContaining(rows!));
 });

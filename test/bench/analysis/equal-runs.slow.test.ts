@@ -1,6 +1,7 @@
 /** How often equal runs count as different. golden/compare-runs has what is said of others. */
 import { expect, test } from 'vitest';
-import { type Change, type ComparedRowData, compareRows } from '../../../src/bench/analysis/compare-runs.ts';
+import { NO_DOUBT } from '../../../src/bench/analysis/compare-bounds.ts';
+import { type Change, type ComparedRowData, compareRuns } from '../../../src/bench/analysis/compare-runs.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 
 /** The delays that writes with a quorum of 3 wait for: the third of five between 0 and 1000 ms. */
@@ -13,7 +14,7 @@ const runOf = (waits: readonly number[], prng: Prng, slowerMs = 0): ComparedRowD
     {
       row: 'quorum=3',
       writes,
-      isUnreliable: false,
+      doubt: NO_DOUBT,
       shares: { failed: { hits: waits.filter(() => prng.next() < 0.03).length, trials: waits.length } },
     },
   ];
@@ -27,7 +28,7 @@ test.each([
   const prng = new Prng(7);
   const found = Array.from({ length: 100 }, () => {
     const waits = delays(100, prng);
-    return compareRows(runOf(waits, prng), runOf(isPaired ? waits : delays(100, prng), prng), 0.01);
+    return compareRuns([runOf(waits, prng)], [runOf(isPaired ? waits : delays(100, prng), prng)], 0.01);
   });
   for (const figure of ['mean', 'p(50)', 'p(95)', 'p(99)', 'failed']) {
     const wrong = found.filter((changes) => ['better', 'worse'].includes(figureOf(changes, figure).verdict)).length;
@@ -45,9 +46,9 @@ test('equal runs that a machine slowed at other moments are hardly ever better o
         if (prng.next() < 0.1) slowMs = prng.next() < 0.3 ? 50 * prng.next() : 0;
         return { delayMs: null, latencyMs: 10 + slowMs + prng.next() };
       });
-      return [{ row: 'quorum=1', writes, isUnreliable: false, shares: {} }];
+      return [{ row: 'quorum=1', writes, doubt: NO_DOUBT, shares: {} }];
     });
-    return compareRows(a!, b!, 0.01);
+    return compareRuns([a!], [b!], 0.01);
   });
   for (const figure of ['mean', 'p(50)', 'p(95)', 'p(99)']) {
     const wrong = found.filter((changes) => ['better', 'worse'].includes(figureOf(changes, figure).verdict)).length;

@@ -1,0 +1,67 @@
+/** The limits of `kvctl compare`: how they are written, whether a change meets them, and the exit code that follows. */
+import { EXIT } from '../../lib/errors.ts';
+import { fail, ok, type Result } from '../../lib/result.ts';
+import { jsonStart } from '../../lib/text.ts';
+import { LATENCY_FIGURES } from './compare-latencies.ts';
+import { absoluteChange, type Change, nameOfFigure, SHARE_FIGURES } from './compare-runs.ts';
+
+/** A limit of --fail-on or --expect: by how much a figure may grow. */
+export interface Limit {
+  readonly option: '--fail-on' | '--expect';
+  readonly text: string;
+  readonly figure: string;
+  /** The name of a row or the end of it; null for every row. */
+  readonly row: string | null;
+  readonly size: number;
+  readonly unit: '%' | 'ms';
+}
+
+/** Reads `p(95)>10%`, `mean>20ms` or `failed{quorum=3}>5%`, and for --expect the same with `<`. */
+export function parseLimit(text: string, option: Limit['option'] = '--fail-on'): Result<Limit> {
+  const [, name = '', row = null, operator, size, unit] =
+    /^([^\s{<>]+) *(?:\{([^{}]+)\} *)?([<>])=? *(\d+(?:\.\d+)?) *(%|ms)$/.exec(text.trim()) ?? [];
+  const given = name.replace(/^p(\d+)$/, 'p($1)');
+  const [expectedOperator, otherOption] = option === '--expect' ? ['<', '--fail-on'] : ['>', '--expect'];
+  if (operator !== undefined && operator !== expectedOperator)
+    return fail(`${option} takes a limit with ${expectedOperator}; use ${otherOption} for one with ${operator}`);
+  const figure = SHARE_FIGURES.find((name) => nameOfFigure(name) === given) ?? given;
+  const isShare = SHARE_FIGURES.some((name) => name === figure);
+  const isKnown = isShare || LATENCY_FIGURES.some((each) => each.figure === figure);
+  if (isKnown && !(isShare && unit === 'ms')) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
+  const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map(nameOfFigure)].join(', ');
+  return fail(
+    `expected a limit like "p(95) ${expectedOperator} 10%" or "mean{quorum=3} ${expectedOperator} 20ms", of one of ${names} (shares in % only), got ${jsonStart(text)}`,
+  );
+}
+
+export interface LimitResult {
+  readonly limit: string;
+  readonly change: Change;
+  /** `failed` if the figure certainly grew by more than the limit, or b has no such figure; `ok` if it grew by at most the limit. */
+  readonly verdict: 'ok' | 'failed' | 'undecided';
+  /** As in a scenario, an expectation fails unless it is shown to hold. */
+  readonly fails: boolean;
+}
+
+export function judgeLimit({ option, text, figure, row, size, unit }: Limit, changes: readonly Change[]): LimitResult[] {
+  const matching = changes.filter((change) => change.figure === figure && (row === null || ` ${change.row}`.endsWith(` ${row}`)));
+  return matching.map((change) => {
+    const verdict = verdictOf(change, unit === 'ms' ? size : absoluteChange(size / 100, change));
+    const fails = option === '--expect' ? verdict !== 'ok' : verdict === 'failed';
+    return { limit: text, change, verdict, fails };
+  });
+}
+
+function verdictOf({ a, b, at_least: atLeast, at_most: atMost }: Change, maxChange: number): LimitResult['verdict'] {
+  // A run in which nothing succeeded must not pass.
+  if (a !== null && b === null) return 'failed';
+  if (atLeast !== null && atLeast > maxChange) return 'failed';
+  return atMost !== null && atMost <= maxChange ? 'ok' : 'undecided';
+}
+
+/** `areComplete` is false if one of the runs ended early. Such a run can break a limit, but cannot meet it. */
+export function exitCodeOfLimits(results: readonly LimitResult[], areComplete: boolean): number {
+  if (results.some(({ verdict }) => verdict === 'failed')) return EXIT.threshold;
+  if (results.length > 0 && !areComplete) return EXIT.inconclusive;
+  return results.some(({ fails }) => fails) ? EXIT.threshold : EXIT.ok;
+}
