@@ -12,7 +12,7 @@ import type { Document } from '../../lib/document.ts';
 import { normalQuantile } from '../../lib/normal.ts';
 import { type Interval, wilson } from '../stats/confidence-intervals.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
-import { mean, meanInterval95 } from '../stats/statistics.ts';
+import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
 import type { DurabilityResult, DurabilityRow, LossRow } from './result-schema.ts';
 
 /**
@@ -93,7 +93,7 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
     quorum,
     writes: latencies.length,
     avg_latency_ms: latencies.length === 0 ? null : mean(latencies),
-    ci95_ms: meanInterval95(latencies),
+    ci95_ms: notBelowZero(meanInterval95(latencies)),
     model_ms: expectedKth(delays, quorum),
     held_by: held,
     alone,

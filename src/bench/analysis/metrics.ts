@@ -5,6 +5,7 @@
 
 import type { ParityTotals } from '../../cluster/model/parity-schema.ts';
 import { toleratedOutages } from '../../lib/majority.ts';
+import { notBelowZero } from '../stats/statistics.ts';
 import type { QuorumResult } from './result-schema.ts';
 import { LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 
@@ -34,7 +35,7 @@ export const METRICS: readonly Metric[] = [
     isOfReads: true,
     value: (row) => row.avg_latency_ms,
   },
-  { csv: 'ci95_low_ms', value: (row) => row.ci95_ms?.[0] ?? null },
+  { csv: 'ci95_low_ms', value: (row) => notBelowZero(row.ci95_ms)?.[0] ?? null },
   { csv: 'ci95_high_ms', value: (row) => row.ci95_ms?.[1] ?? null },
   {
     csv: 'median_latency_ms',
@@ -99,9 +100,9 @@ export function rowOfReads(row: QuorumResult): QuorumResult | null {
   return row.reads === null ? null : { ...row, ...row.reads, thin: thinFields(LATENCY_PERCENTILES, row.reads.successes) };
 }
 
-/** Returns half the width of the mean's 95 % interval, in ms; null with fewer than two successes. */
-export function halfInterval({ ci95_ms: interval }: Pick<QuorumResult, 'ci95_ms'>): number | null {
-  return interval === null ? null : (interval[1] - interval[0]) / 2;
+/** Returns the distance from the mean to the upper end of its 95 % interval, in ms, because the lower end may be cut at zero. */
+export function halfInterval({ ci95_ms: interval, avg_latency_ms: mean }: Pick<QuorumResult, 'ci95_ms' | 'avg_latency_ms'>): number | null {
+  return interval === null || mean === null ? null : interval[1] - mean;
 }
 
 /** Returns true for a row of an existing database whose writes succeeded, and whose times are left out. */

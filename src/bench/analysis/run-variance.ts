@@ -1,6 +1,6 @@
 /** How the mean latencies of several runs of one measurement differ. What differs between runs, no single run can know. */
 import { levelNameOf } from '../../databases/traits.ts';
-import { mean, meanInterval95 } from '../stats/statistics.ts';
+import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
 import type { RunResult } from './result-schema.ts';
 
 export interface Spread {
@@ -30,7 +30,7 @@ export function spreadOf(results: readonly Pick<RunResult, 'sweeps' | 'database'
       row,
       means_ms: means,
       mean_ms: hasMeans ? mean(means) : null,
-      ci95_ms: meanInterval95(means),
+      ci95_ms: notBelowZero(meanInterval95(means)),
       lowest_ms: hasMeans ? Math.min(...means) : null,
       highest_ms: hasMeans ? Math.max(...means) : null,
       inconclusive: runs.filter(({ verdict }) => verdict === 'inconclusive').length,

@@ -23,13 +23,18 @@ export function summarise(values: readonly number[]): LatencySummary | null {
   return {
     n,
     mean: mean(values),
-    ci95: serialInterval95(values),
+    ci95: notBelowZero(serialInterval95(values)),
     median: percentile(sorted, 50),
     p95: percentile(sorted, 95),
     p99: percentile(sorted, 99),
     p999: percentile(sorted, 99.9),
     max: percentile(sorted, 100),
   };
+}
+
+/** Cuts the interval of a latency at zero. A few very slow values can make it wider than the mean. */
+export function notBelowZero(interval: LatencySummary['ci95']): LatencySummary['ci95'] {
+  return interval === null ? null : [Math.max(0, interval[0]), interval[1]];
 }
 
 /** Returns NaN if there are no values. */

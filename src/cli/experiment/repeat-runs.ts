@@ -6,6 +6,7 @@
  */
 
 import { join } from 'node:path';
+import { halfInterval } from '../../bench/analysis/metrics.ts';
 import { type Spread, spreadOf } from '../../bench/analysis/run-variance.ts';
 import { describeUnmet, unmetOf } from '../../bench/analysis/run-verdict.ts';
 import { estimatedQuorums } from '../../bench/report/existing-database.ts';
@@ -24,7 +25,7 @@ const COLUMNS: readonly ColumnDefinition<Spread>[] = [
   { heading: 'row', value: ({ row }) => row },
   { heading: 'runs', isNumber: true, value: ({ means_ms }) => `${means_ms.length}` },
   { heading: 'mean', unit: 'ms', isNumber: true, value: ({ mean_ms }) => mean_ms },
-  { heading: '±95 %', unit: 'ms', isNumber: true, value: ({ ci95_ms }) => (ci95_ms === null ? null : (ci95_ms[1] - ci95_ms[0]) / 2) },
+  { heading: '±95 %', unit: 'ms', isNumber: true, value: ({ ci95_ms, mean_ms }) => halfInterval({ ci95_ms, avg_latency_ms: mean_ms }) },
   { heading: 'lowest', unit: 'ms', isNumber: true, value: ({ lowest_ms }) => lowest_ms },
   { heading: 'highest', unit: 'ms', isNumber: true, value: ({ highest_ms }) => highest_ms },
   { heading: 'inconclusive', isNumber: true, value: ({ inconclusive }) => `${inconclusive}` },

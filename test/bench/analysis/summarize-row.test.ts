@@ -77,7 +77,7 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     dropped: 0,
     avg_latency_ms: 150,
     // The standard deviation is 70.7, and t is 12.706 with one degree of freedom, so the interval is 150 ± 635.
-    ci95_ms: [expect.closeTo(150 - 635.31, 1), expect.closeTo(150 + 635.31, 1)],
+    ci95_ms: [0, expect.closeTo(150 + 635.31, 1)],
     median_latency_ms: 100,
     p95_latency_ms: 200,
     p99_latency_ms: 200,

@@ -68,3 +68,8 @@ test('a summary does not touch its input and speaks of no values as null', () =>
   expect(values).toEqual([30, 10, 20]);
   expect(summarise([])).toBeNull();
 });
+
+test('the interval of a latency does not begin below zero, even after one long stall', () => {
+  const latencies = [...new Array<number>(19).fill(100), 4_000];
+  expect(summarise(latencies)?.ci95).toEqual([0, serialInterval95(latencies)?.[1]]);
+});
