@@ -17,10 +17,10 @@ steps:
     stale-reads: { writes: 60, keys: 40, quorum: 5, after: [0ms, 100ms, 400ms] }
   - parity: { within: 10s }
 expect:
-  one-ack: [distance<0.15]
+  one-ack: [distance<0.15, failed==0]
   one-ack after=0ms: [share>0.6]
-  three-acks: [distance<0.15]
+  three-acks: [distance<0.15, failed==0]
   three-acks after=0ms: [share>0.2, share<0.6]
   # Every follower that acked has the write: with all five acks no read can be stale.
-  all-acks: [stale==0]
+  all-acks: [stale==0, failed==0, reads_failed==0]
 accept_slow_machine: true

@@ -8,7 +8,7 @@ import { suggest } from '../lib/suggested-command.ts';
 import type { Sample } from '../store/client/sample.ts';
 import { addTradeoffs } from './analysis/add-tradeoffs.ts';
 import type { RunResult } from './analysis/result-schema.ts';
-import { hasFindings } from './analysis/run-verdict.ts';
+import { hasMeasurements } from './analysis/run-verdict.ts';
 import { addTimelines } from './analysis/timeline.ts';
 import { type ExecuteOptions, type ExperimentEvent, executePlan, type PlanOutcome, type Testbed } from './execute/execute-plan.ts';
 import { requireHostSupport } from './execute/host-support.ts';
@@ -93,12 +93,12 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
 
   const { error, remarks, isInterrupted } = outcome;
   const result = withHeadline(addTimelines(addTradeoffs(outcome.result, samples), samples));
-  const exitCode = isInterrupted ? EXIT.interrupted : exitCodeOf(result, error);
+  const exitCode = exitCodeOf(result, error);
   // The result is stored before anything is drawn, because drawing may fail.
   await folder.finish(result, isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });
   for (const remark of remarks) out.warn(remark);
 
-  const wantsReport = experiment.report !== false && hasFindings(result);
+  const wantsReport = experiment.report !== false && hasMeasurements(result);
   const report = wantsReport ? await tryWriteReport(context, folder, result, samples) : null;
   return {
     result: report?.result ?? result,

@@ -7,6 +7,8 @@ export interface CommandTraits {
   readonly group: string;
   /** True if the command has to put something back when it is interrupted. */
   readonly cleansUp?: boolean;
+  /** True if wrong or lost data that the command found before an interrupt still give exit code 3. */
+  readonly keepsViolation?: boolean;
   /** True if the command works on processes and files of this machine. Such a command refuses --leader. */
   readonly isLocal?: boolean;
   /** True if Compose has a command that does the same to its containers (no-cluster.ts). */
@@ -27,6 +29,7 @@ const JUDGE = 'Checking';
 const HELP = 'Help';
 
 const CLEANS_UP = { cleansUp: true } as const;
+const EXPERIMENT = { ...CLEANS_UP, keepsViolation: true } as const;
 const LOCAL = { isLocal: true } as const;
 const ON_PROCESSES = { ...LOCAL, hasComposeEquivalent: true } as const;
 const NO_CLUSTER = { hasNoCluster: true } as const;
@@ -49,10 +52,10 @@ export const COMMAND_LIST = {
   del: { group: DATA, summary: 'delete a key', ...DESTRUCTIVE },
   list: { group: DATA, summary: 'list keys and values' },
 
-  bench: { group: MEASURE, summary: 'measure what each write quorum costs', ...CLEANS_UP },
+  bench: { group: MEASURE, summary: 'measure what each write quorum costs', ...EXPERIMENT },
   dashboard: { group: MEASURE, summary: 'watch and control a cluster in the browser', ...CLEANS_UP },
   playground: { group: MEASURE, summary: 'open a simulated cluster in the browser', ...CLEANS_UP, ...NO_CLUSTER },
-  run: { group: MEASURE, summary: 'run a scenario file and check its expectations', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
+  run: { group: MEASURE, summary: 'run a scenario file and check its expectations', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
   scenarios: { group: MEASURE, summary: 'list the scenarios that come with kvctl', ...NO_CLUSTER },
   report: { group: MEASURE, summary: 'regenerate the report of an earlier run', ...NO_CLUSTER },
   compare: { group: MEASURE, summary: 'compare two runs: better, worse or inconclusive', ...CLEANS_UP, ...NO_CLUSTER },
@@ -62,7 +65,7 @@ export const COMMAND_LIST = {
 
   check: { group: JUDGE, summary: 'grade an implementation of the lab assignment', feature: 'programs', ...CLEANS_UP, ...NO_CLUSTER },
   'check-history': { group: JUDGE, summary: 'check whether a recorded history is linearizable', ...NO_CLUSTER },
-  chaos: { group: JUDGE, summary: 'inject faults under load and check consistency', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
+  chaos: { group: JUDGE, summary: 'inject faults under load and check consistency', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
 
   kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...ON_PROCESSES, ...DESTRUCTIVE },
   pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', feature: 'pause', ...ON_PROCESSES, ...DESTRUCTIVE },

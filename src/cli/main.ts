@@ -69,6 +69,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     exitCode = failure.exitCode;
   }
   setInvocation();
+  if (exitCode === EXIT.violation && commands[command.name()]?.keepsViolation) return exitCode;
   return interrupts.isInterrupted ? EXIT.interrupted : exitCode;
 }
 

@@ -103,7 +103,7 @@ test('a sweep without a majority shows which quorums fail, and a later load name
   expect(stderr).toContain('warning: quorum 1 is set without a majority');
   expect(stdout).toContain('All 10 writes failed at quorum 2 in "sweep", and in "after" with n3 and n4 down.');
   expect(stdout).toContain('Load "after" ran at quorum 2, which step "sweep" left in force.');
-  expect(stdout).toContain('\ninconclusive: the scenario does not expect 10 failed writes');
+  expect(stdout).toMatch(/\ninconclusive: .* 10 of 10 writes failed; to expect that/);
   const [, advised] = /add\n +expect: (.*)/.exec(stdout) ?? [];
   expect((await runHere(home, ['run', file, '--dry-run', '--set', `expect=${advised}`])).stdout).toContain('sweep quorum=2: failed>0');
 });

@@ -61,6 +61,6 @@ export function firstMissing(lines: readonly string[], output: string): string |
     position = found + part.length;
     return found >= 0;
   };
-  const expected = /\b\d+ means? (?:is|are) not reliable/.test(printed) ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line)) : lines;
+  const expected = /\b\d+ rows? (?:is|are) not reliable/.test(printed) ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line)) : lines;
   return expected.find((line) => !masked(line).split(OMITTED).every(isNext));
 }

@@ -19,6 +19,9 @@ export const staleReadsSchema = z.object({
   delay: z.string(),
   /** The followers that were read; absent if all were. */
   nodes: z.array(z.string()).optional(),
+  /** The number of writes, and of those that failed. These and `reads_failed` are absent in runs of older versions. */
+  writes: count.optional(),
+  failed: count.optional(),
   points: z.array(
     z.object({
       /** `after=50ms` with the name of the step in front, unique in the run. */
@@ -26,7 +29,9 @@ export const staleReadsSchema = z.object({
       /** When the reads were to be sent, since the answer to the write, and the mean of when they were. */
       after_ms: number,
       sent_ms: number,
+      /** The reads that got a response, and the others. */
       reads: count,
+      reads_failed: count.optional(),
       stale: count,
       /** 0 to 1; null without reads. */
       share: numberOrNull,
@@ -107,6 +112,8 @@ export const chaosSchema = z.object({
       effect: z.string(),
     }),
   ),
+  /** The kinds that `--faults` named; absent without that option. */
+  named_kinds: z.array(z.string()).optional(),
   /** Whether followers were promoted unsafely: without collecting data from the other nodes. */
   promotes_alone: z.boolean().default(false),
   /** From when everything was healed until all replicas were equal; null if they were not in time. */

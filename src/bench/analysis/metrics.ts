@@ -83,7 +83,7 @@ export const METRICS: readonly Metric[] = [
   { csv: 'settle_ms', names: ['settle'], value: (row) => row.settle_ms },
   { csv: 'generator_busy', value: (row) => row.generator_busy },
   { csv: 'leader_busy', value: (row) => row.leader_busy },
-  { csv: 'dropped', value: (row) => row.dropped },
+  { csv: 'dropped', names: ['dropped'], value: (row) => row.dropped },
   { csv: 'verdict', value: (row) => row.verdict },
   { csv: 'reasons', value: (row) => row.reasons.join('; ') },
   { csv: 'thin', value: (row) => row.thin.join(' ') },
@@ -94,6 +94,13 @@ export const METRICS: readonly Metric[] = [
   { csv: 'gap_is_over', value: (row) => (row.gap == null ? null : Number(row.gap.is_over)) },
   { csv: 'may_be_away', value: toleratedOutagesIn },
 ];
+
+const LATENCY_NAMES = ['min', 'p', ...METRICS.flatMap(({ isLatency, names = [] }) => (isLatency ? names : []))];
+
+/** Returns true if a threshold with these metrics needs reliable latencies of writes, and settings that do not change. */
+export function needsLatency(metrics: readonly string[]): boolean {
+  return metrics.some((name) => LATENCY_NAMES.includes(name));
+}
 
 /** Returns the row of the reads, whose metrics are among those of the writes. */
 export function rowOfReads(row: QuorumResult): QuorumResult | null {

@@ -12,6 +12,7 @@ import type { Document } from '../../lib/document.ts';
 import { chaosSchema, databaseSchema, durabilitySchema, labSchema, staleReadsSchema } from './kind-schemas.ts';
 import { sweepSchema, type tradeoffsSchema } from './sweep-schema.ts';
 import { timelineSchema } from './timeline-schema.ts';
+import { findingSchema } from './verdict/finding.ts';
 
 const number = z.number();
 const maybe = z.number().nullable();
@@ -36,6 +37,8 @@ export const runSchema = z.object({
    */
   verdict: z.enum(['ok', 'violation', 'interrupted', 'failed', 'threshold', 'inconclusive']),
   reason: z.string(),
+  /** What the verdict follows from, the worst first. Absent in runs of older versions. */
+  findings: z.array(findingSchema).optional(),
   target: z.string(),
   seed: number,
   /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs. */

@@ -18,7 +18,7 @@ export const MANY_OTHERS = 0.2;
 /** A busy machine delays the load generator by some ms, or some hundred; longer standstills have another cause. */
 const STANDSTILL_MS = 1_000;
 /** Largest share of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
-const MAX_FAILED = 0.01;
+export const MAX_FAILED_SHARE = 0.01;
 
 type JudgedRow = Pick<
   QuorumResult,
@@ -51,7 +51,7 @@ export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDi
   const isOwn = !isStill && !isDisturbed;
   const caveats: readonly (readonly [isFound: boolean, Caveat])[] = [
     [requests === 0, { code: 'no_writes' }],
-    [successes > 0 && fails > MAX_FAILED * requests, { code: 'failed_writes' }],
+    [successes > 0 && fails > MAX_FAILED_SHARE * requests, { code: 'failed_writes' }],
     [dropped > 0, { code: 'dropped_requests' }],
     [isStill, { code: 'generator_stalled' }],
     [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), { code: 'machine_busy' }],

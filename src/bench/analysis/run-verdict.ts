@@ -1,14 +1,13 @@
-/**
- * Derives the verdict of every kind of run, and with it the exit code.
- *
- * The worst finding decides, in this order: acknowledged data that is lost or wrong; an interrupt, because its results are
- * incomplete; an error that ended the run; an expectation that is not met; a figure that is not reliable.
- */
+/** Concludes a run: collects the findings in its data, has verdict/decide.ts judge them, and words the reason. */
 import { count } from '../../lib/text.ts';
-import { reasonsWhere } from './caveats.ts';
-import { expectsLatency, isFailureExpected, isLossExpected, unexpectedFailures } from './failed-writes.ts';
-import { loadsOf, lostIn, type MeasuredLoad, totalOf } from './loads.ts';
+import { loadsOf } from './loads.ts';
 import type { ExpectationResult, RunResult } from './result-schema.ts';
+import { metricsIn } from './threshold-metrics.ts';
+import { chaosFindings } from './verdict/chaos-findings.ts';
+import { decide, decidingFindings, type Policy } from './verdict/decide.ts';
+import { describeFinding, type Finding, findingAt, type Place, runFinding } from './verdict/finding.ts';
+import { loadFindings } from './verdict/load-findings.ts';
+import { partialValues } from './verdict/partial-values.ts';
 
 /** The `detail` of a step that Ctrl-C ended. */
 export const INTERRUPTED = 'interrupted';
@@ -21,65 +20,90 @@ export interface Ending {
 
 /** What the plan itself says is not a fault of the run. */
 export interface Accepted {
-  /** Failed writes: whether writes should fail is what the expectations of a scenario are for. */
+  /** True for a scenario and for chaos, in which requests may fail on purpose. */
   readonly failures: boolean;
   readonly inconclusive: boolean;
   /** A missed threshold that depends on the speed of the machine is inconclusive. */
   readonly slowMachine?: boolean;
 }
 
-export type Conclusion = Pick<RunResult, 'verdict' | 'reason'>;
-type Findings = Omit<RunResult, keyof Conclusion>;
+export type Conclusion = Required<Pick<RunResult, 'verdict' | 'reason' | 'findings'>>;
+type Measured = Omit<RunResult, keyof Conclusion>;
 
-export function conclude(found: Findings, { isInterrupted, error }: Ending, accepted: Accepted): Conclusion {
-  const violations = violationsOf(found);
-  if (violations.length > 0) return { verdict: 'violation', reason: firstOf(violations) };
-  if (isInterrupted) return { verdict: 'interrupted', reason: 'the results are incomplete' };
-  if (error !== null) return { verdict: 'failed', reason: error.message };
-  const unmet = unmetOf(found);
-  // Chaos always requires that the replicas become equal. That is not a threshold of the user.
-  if (unmet.length > 0) return { verdict: found.chaos === null ? 'threshold' : 'failed', reason: firstOf(unmet.map(describeUnmet)) };
-  const rows = found.sweeps.flatMap(({ results }) => results);
-  // A program that takes none of the quorums was not measured.
-  const refusals = rows.map(({ not_set: why }) => why);
-  if (refusals.length > 0 && refusals.every((why) => why !== undefined)) return { verdict: 'failed', reason: refusals[0] ?? '' };
-  const failed = rows.reduce((sum, row) => sum + row.fails + (row.reads?.fails ?? 0), 0);
-  if (failed > 0 && !accepted.failures) return { verdict: 'failed', reason: `${count(failed, 'request')} failed` };
-  const tooSlow = found.expectations.filter(({ is_inconclusive: isInconclusive }) => isInconclusive);
-  const failing = accepted.inconclusive ? [] : unexpectedFailures(found);
-  const caveats = [
-    ...failing.map(
-      ({ name, rows: own }) => `${name}: ${count(totalOf(own, 'fails'), 'write')} failed, and the scenario does not expect that`,
-    ),
-    ...tooSlow.map((each) => `this machine may be too slow or too busy: ${describeUnmet(each)}`),
-    ...(accepted.inconclusive ? [] : loadsOf(found).flatMap((load) => loadCaveats(load, found))),
-    ...otherCaveats(found),
+/** @param recorded the findings of the steps that the other data of the run do not show */
+export function conclude(run: Measured, ending: Ending, accepted: Accepted, recorded: readonly Finding[] = []): Conclusion {
+  const found = [
+    ...endingFindings(ending),
+    ...(run.chaos === null ? [] : chaosFindings(run.chaos)),
+    ...durabilityFindings(run),
+    ...parityFindings(run),
+    ...programFindings(run),
+    ...loadsOf(run).flatMap(loadFindings),
+    ...run.expectations.flatMap((expectation) => thresholdFindings(expectation, run)),
+    ...recorded,
   ];
-  return caveats.length > 0 ? { verdict: 'inconclusive', reason: firstOf(caveats) } : { verdict: 'ok', reason: praise(found) };
+  const { verdict, findings } = decide(found, policyOf(run, accepted));
+  const [first, ...others] = decidingFindings(findings);
+  if (first === undefined) return { verdict, reason: describeSuccess(run), findings };
+  const more = others.length === 0 ? '' : `, and ${others.length} more`;
+  return { verdict, reason: describeFinding(first) + more, findings };
 }
 
-/** The mean of a load whose failures are its expected result does not matter, unless a threshold needs it. */
-function loadCaveats(load: MeasuredLoad, found: Findings): string[] {
-  const needsMean = !isFailureExpected(load, found) || expectsLatency(load, found);
-  return load.rows.flatMap((row) =>
-    reasonsWhere(row, ({ code }) => (needsMean ? code !== 'failed_writes' : code === 'late_fault')).map((why) => `${row.row}: ${why}`),
+function policyOf(run: Measured, accepted: Accepted): Policy {
+  const disturbed = loadsOf(run).filter(({ rows }) => rows[0].leaders !== undefined);
+  return {
+    isScenario: accepted.failures,
+    acceptsInconclusive: accepted.inconclusive,
+    thresholds: run.expectations.map((each) => ({ ...placeOf(each, run), metrics: metricsIn(each.threshold), isMet: each.is_met })),
+    disturbedSteps: disturbed.map(({ name }) => name),
+  };
+}
+
+/** The subject of an expectation is a step, a row of a load, or a point of stale reads. */
+function placeOf({ step: subject }: ExpectationResult, run: Measured): Place {
+  const load = loadsOf(run).find(({ rows }) => rows.some(({ row }) => row === subject));
+  const reads = run.stale_reads.find(({ points }) => points.some(({ row }) => row === subject));
+  return { step: load?.name ?? reads?.name ?? subject, row: subject };
+}
+
+function endingFindings({ isInterrupted, error }: Ending): Finding[] {
+  if (isInterrupted) return [runFinding('interrupted', 'the results are incomplete')];
+  return error === null ? [] : [runFinding('error', error.message)];
+}
+
+function durabilityFindings({ durability }: Measured): Finding[] {
+  const rows = (durability?.results ?? []).filter(({ verdict }) => verdict !== 'ok');
+  return rows.flatMap(({ verdict, reasons }) =>
+    reasons.map((text) => runFinding(verdict === 'violation' ? 'wrong_data' : 'undecided', text)),
   );
 }
 
+function parityFindings({ parity }: Measured): Finding[] {
+  const mismatches = parity.flatMap(({ rows }) => rows).filter(({ status }) => status === 'mismatch');
+  const nodes = [...new Set(mismatches.map(({ node }) => node))];
+  return nodes.length === 0 ? [] : [runFinding('wrong_data', `${nodes.join(', ')} had other data than the leader`)];
+}
+
+/** A program that starts with none of the quorums was not measured. */
+function programFindings({ sweeps }: Measured): Finding[] {
+  const refusals = sweeps.flatMap(({ results }) => results).map((row) => row.not_set);
+  const [first] = refusals;
+  return first === undefined || refusals.includes(undefined) ? [] : [runFinding('broken_cluster', first)];
+}
+
+function thresholdFindings(expectation: ExpectationResult, run: Measured): Finding[] {
+  const place = placeOf(expectation, run);
+  if (expectation.is_met) return partialValues(expectation, place, run);
+  const text = `expected ${expectation.threshold}, got ${describeGot(expectation.got)}`;
+  if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', `${text}; this machine may be too slow or too busy`)];
+  // Chaos always requires that the replicas become equal. That is not a threshold of the user.
+  return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
+}
+
 /** Returns false if the run has nothing to draw. */
-export function hasFindings({ steps, sweeps, durability, chaos }: RunResult): boolean {
+export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult): boolean {
   const isMeasured = sweeps.some(({ results }) => results.length > 0) || (durability?.results.length ?? 0) > 0 || chaos !== null;
   return isMeasured || steps.some(({ status, kind }) => status === 'done' && kind !== 'durability');
-}
-
-/** Returns the expectations that fail the run. */
-export function unmetOf({ expectations }: Pick<RunResult, 'expectations'>): readonly ExpectationResult[] {
-  return expectations.filter((expectation) => !expectation.is_met && !expectation.is_inconclusive);
-}
-
-/** `lab-2 quorum=3: expected p(95)<900, got 1010.2`. */
-export function describeUnmet({ step, threshold, got }: ExpectationResult): string {
-  return `${step}: expected ${threshold}, got ${describeGot(got)}`;
 }
 
 export function describeGot(got: ExpectationResult['got']): string {
@@ -87,67 +111,10 @@ export function describeGot(got: ExpectationResult['got']): string {
   return typeof got === 'number' ? `${Number(got.toPrecision(6))}` : got;
 }
 
-/** Returns the loads whose lost writes are a violation. Quorum 0 and a forced promotion promise nothing. */
-export function unexpectedLosses(found: Findings): MeasuredLoad[] {
-  const waivers = found.marks.filter((mark) => mark.is_forced || mark.quorum === 0);
-  const isWaived = ({ rows: [{ quorum, began_ms: began }] }: MeasuredLoad): boolean => {
-    // A step lasts until its last action, which can come after its load.
-    const ended = found.steps.find((step) => (step.ended_ms ?? 0) > began)?.ended_ms ?? Number.POSITIVE_INFINITY;
-    return quorum === 0 || waivers.some(({ at_ms: at }) => began <= at && at <= ended);
-  };
-  return loadsOf(found).filter((load) => (lostIn(load) ?? 0) > 0 && !isWaived(load) && !isLossExpected(load, found));
-}
-
-function violationsOf(found: Findings): string[] {
-  const { parity, durability, chaos } = found;
-  const wrong = new Set(parity.flatMap(({ rows }) => rows.filter(({ status }) => status === 'mismatch').map(({ node }) => node)));
-  return [
-    ...unexpectedLosses(found).map(
-      (load) => `${load.name}: ${lostIn(load)} acknowledged ${lostIn(load) === 1 ? 'write is' : 'writes are'} lost`,
-    ),
-    ...(chaos?.judgement?.verdict === 'violation' ? [`${whatHappened(chaos.judgement)}${causeOf(chaos)}`] : []),
-    ...(chaos?.local_reads?.violations ?? []),
-    ...(durability?.results ?? []).filter(({ verdict }) => verdict === 'violation').flatMap(({ reasons }) => reasons),
-    ...(wrong.size > 0 ? [`${[...wrong].join(', ')} had other data than the leader`] : []),
-  ];
-}
-
-/** Says what became of the data, where a judge knows it: that is what a reader has to hear first. */
-function whatHappened({ why, judges }: NonNullable<NonNullable<RunResult['chaos']>['judgement']>): string {
-  const lost = judges.find(({ judge, verdict }) => judge === 'acknowledged-writes' && verdict === 'violation');
-  return lost === undefined ? why : `acknowledged writes were lost: ${lost.why}`;
-}
-
-function causeOf({ promotes_alone: isAlone, faults }: NonNullable<RunResult['chaos']>): string {
-  if (!isAlone || !faults.some(({ kind, took_effect: isDone }) => kind === 'promote' && isDone)) return '';
-  const cause = 'a replica was promoted that lacked writes which clients had been told of, and they are lost';
-  return `; ${cause}; with --gather all it first receives what the others have`;
-}
-
-const NOTHING_WRONG = 'no answer was wrong, no acknowledged write is lost';
-
-function otherCaveats({ durability, chaos }: Findings): string[] {
-  const rows = (durability?.results ?? []).filter(({ verdict }) => verdict === 'inconclusive').flatMap(({ reasons }) => reasons);
-  return [...rows, ...(chaos === null ? [] : historyCaveats(chaos))];
-}
-
-function historyCaveats({ judgement, faults }: NonNullable<RunResult['chaos']>): string[] {
-  if (judgement === null || judgement.verdict === 'unknown') return [judgement?.why ?? 'the history was not judged'];
-  // That no acknowledged write is lost is only known of a history that reads after its last write.
-  const kept = judgement.judges.find(({ judge }) => judge === 'acknowledged-writes');
-  const kinds = new Set(faults.map(({ kind }) => kind));
-  const idle = [...kinds].filter((kind) => !faults.some((fault) => fault.kind === kind && fault.took_effect));
-  return [
-    ...(kept?.verdict === 'ok' ? [] : [`whether acknowledged writes are kept: ${kept?.why ?? 'not judged'}`]),
-    // A correct history proves little if nothing went wrong while it was recorded.
-    ...(idle.length === 0 ? [] : [`${NOTHING_WRONG}; but no fault of the kind ${idle.join(', ')} took effect: try a longer --for`]),
-  ];
-}
-
-function praise({ durability, chaos, expectations, sweeps }: Findings): string {
+function describeSuccess({ durability, chaos, expectations, sweeps }: Measured): string {
   if (chaos !== null) {
     const done = chaos.faults.filter((fault) => fault.took_effect).length;
-    return `${count(done, 'fault')} took effect, ${NOTHING_WRONG}, and the replicas are equal`;
+    return `${count(done, 'fault')} took effect, no answer was wrong, no acknowledged write is lost, and the replicas are equal`;
   }
   if (durability !== null) {
     const safe = durability.results.reduce((sum, row) => sum + row.safe.trials, 0);
@@ -163,8 +130,4 @@ function praise({ durability, chaos, expectations, sweeps }: Findings): string {
   const areAcknowledged = rows.some(({ requests }) => requests > 0) && rows.every(({ fails }) => fails === 0);
   if (expectations.length === 0) return areAcknowledged ? 'all writes were acknowledged' : 'the run has no expectations';
   return expectations.length === 1 ? 'the expectation is met' : `all ${expectations.length} expectations are met`;
-}
-
-function firstOf(reasons: readonly string[]): string {
-  return `${reasons[0]}${reasons.length > 1 ? `, and ${reasons.length - 1} more` : ''}`;
 }

@@ -21,26 +21,32 @@ export interface StaleRead {
   /** When the read should have been sent and when it was sent, counted from the moment at which the client got the answer to the write. */
   readonly afterMs: Ms;
   readonly sentMs: Ms;
-  /** Null if the read failed; it is then not counted. */
+  /** Null if the read failed. */
   readonly isStale: boolean | null;
 }
 
 /**
- * Returns one point for each distinct `afterMs`, in ascending order. `name` is put in front of the name of each point. Without a trace, or
- * with simulated loss, there is no prediction.
+ * Returns one point for each distinct `afterMs`, in ascending order. Without a trace, or with simulated loss, there is no prediction.
  */
-export function stalePoints(name: string, reads: readonly StaleRead[], trace: readonly WriteTrace[], hasLoss: boolean): StalePoint[] {
+export function stalePoints(
+  step: { readonly step: string; readonly afterMs: readonly Ms[] },
+  reads: readonly StaleRead[],
+  trace: readonly WriteTrace[],
+  hasLoss: boolean,
+): StalePoint[] {
   const writes = new Map(trace.map((write) => [write.version, write]));
-  const times = [...new Set(reads.map((read) => read.afterMs))].sort((a, b) => a - b);
+  const times = [...new Set(step.afterMs)].sort((a, b) => a - b);
   return times.map((afterMs) => {
-    const made = reads.filter((read) => read.afterMs === afterMs && read.isStale !== null);
+    const sent = reads.filter((read) => read.afterMs === afterMs);
+    const made = sent.filter((read) => read.isStale !== null);
     const stale = made.filter((read) => read.isStale).length;
     const predicted = hasLoss ? [] : made.flatMap((read) => predict(read, writes.get(read.version)));
     return {
-      row: `${name} after=${afterMs}ms`,
+      row: `${step.step} after=${afterMs}ms`,
       after_ms: afterMs,
       sent_ms: made.length === 0 ? afterMs : mean(made.map((read) => read.sentMs)),
       reads: made.length,
+      reads_failed: sent.length - made.length,
       stale,
       share: made.length === 0 ? null : stale / made.length,
       ci95: made.length === 0 ? null : wilson({ hits: stale, trials: made.length }),

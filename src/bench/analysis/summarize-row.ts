@@ -69,7 +69,7 @@ interface RowInput {
   readonly lockedInFlight?: number;
   /** The leaders during the load, in order, and the number of acknowledged writes that were lost; absent if that was not checked. */
   readonly leaders?: readonly string[] | undefined;
-  readonly lost?: number | undefined;
+  readonly losses?: Pick<QuorumResult, 'lost' | 'lost_unprotected'>;
   /** Number of requests of an open loop that were due but never sent, because too many waited for their answers. */
   readonly dropped: number;
 }
@@ -114,7 +114,7 @@ export function summarizeRow(run: RowInput): QuorumResult {
     writes_per_s: throughputOf(run, acknowledged),
     gap: gap === null ? null : { ...gap, at_ms: run.beganMs + gap.at_ms },
     ...(run.leaders === undefined ? {} : { leaders: run.leaders }),
-    ...(run.lost === undefined ? {} : { lost: run.lost }),
+    ...run.losses,
     floor_ms: floors.length === 0 ? null : mean(floors.map(({ floorMs }) => floorMs)),
     replication_ms:
       replicated === null ? null : { mean: replicated.mean, median: replicated.median, p95: replicated.p95, p99: replicated.p99 },

@@ -44,10 +44,12 @@ const row = reads.extend({
    * write succeeded at all; absent in runs of older versions.
    */
   gap: z.object({ ms: number, at_ms: number, is_over: z.boolean() }).nullable().optional(),
-  /** The leaders during the load, in order. This and `lost` are absent if nothing was planned to happen meanwhile. */
+  /** The leaders during the load, in order. Absent if nothing was planned to happen meanwhile. */
   leaders: z.array(z.string()).optional(),
-  /** Acknowledged writes that were missing at the end. Absent for real databases, and if the leader could not be read. */
+  /** Acknowledged writes that were missing at the end. Absent if they were not counted. */
   lost: count.optional(),
+  /** How many of them had quorum 0, or came before a forced promotion; absent if none. */
+  lost_unprotected: count.optional(),
   /**
    * Mean of the k-th smallest delay of the followers that were up. Null if messages were lost, if fewer followers than the quorum
    * were up, and if quorum, network or followers changed during the load.

@@ -25,8 +25,9 @@ export const ROW_MEANINGS: Meanings = {
   replication_p95: '95th percentile of the replication times',
   unacked: "number of followers' confirmations that the leader had not received when kvctl read its trace",
   settle: 'time after the load until all followers were in sync',
-  lost: 'number of acknowledged writes known to be lost; only for a load with `during` or a failover, and not for databases',
-  failed_max: 'longest time until a failed write got its response',
+  dropped: 'number of requests of the whole load that were never sent, because the cluster did not keep up with `rate`',
+  lost: 'number of acknowledged writes of the whole load that are [known to be lost](verdicts.md#lost-writes) at its end',
+  failed_max: 'longest time until a failed write got its response; 0 if none failed',
   gap: 'longest time without a successful write',
   level: 'number of followers that were in sync at the last acknowledgement',
   reads: 'number of reads',
@@ -39,12 +40,15 @@ export const ROW_MEANINGS: Meanings = {
 };
 
 export const STALE_MEANINGS: Meanings = {
-  reads: 'number of reads',
+  reads: 'number of successful reads',
   stale: 'number of reads that returned an older value than the acknowledged one',
   share: 'fraction of the reads that were stale',
   model: 'the fraction that the delays predict',
   distance: 'absolute difference between `share` and `model`',
   gap: 'the same as `distance`',
+  failed: 'number of failed writes of the step',
+  failed_share: 'fraction of these writes that failed',
+  reads_failed: 'number of failed reads',
 };
 
 export const PARITY_MEANINGS: Meanings = {

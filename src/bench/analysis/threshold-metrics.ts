@@ -9,8 +9,8 @@ import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { percentile } from '../../lib/quantile.ts';
 import { mean } from '../stats/statistics.ts';
 import { METRICS } from './metrics.ts';
-import type { QuorumResult, StalePoint } from './result-schema.ts';
-import { type AtLeast, judge, type Lookup, type Threshold, type Vocabulary } from './threshold.ts';
+import type { QuorumResult, StalePoint, StaleReads } from './result-schema.ts';
+import { figuresIn, judge, type Lookup, type Threshold, type Vocabulary } from './threshold.ts';
 
 const STATUSES = ['match', 'lag', 'mismatch', 'unreachable', 'unknown'] as const;
 
@@ -26,7 +26,7 @@ export interface RowEvidence {
   readonly settled: readonly ParityRow[];
 }
 
-type RowFigures = Readonly<Record<string, (evidence: RowEvidence) => number | string | AtLeast | null>>;
+type RowFigures = Readonly<Record<string, (evidence: RowEvidence) => ReturnType<Lookup>>>;
 
 const ROW_NUMBERS: RowFigures = {
   ...Object.fromEntries(
@@ -34,18 +34,18 @@ const ROW_NUMBERS: RowFigures = {
       names.map((name) => [name, ({ row }: RowEvidence) => (needsWrites && row.requests === 0 ? null : value(row))]),
     ),
   ),
-  failed_max: ({ failures = [] }) => (failures.length === 0 ? null : failures.reduce((a, b) => Math.max(a, b))),
+  failed_max: longestFailureMs,
   min: ({ latencies }) => (latencies.length === 0 ? null : latencies.reduce((a, b) => Math.min(a, b))),
   gap: ({ row: { gap = null } }) => (gap === null || gap.is_over ? (gap?.ms ?? null) : { atLeast: gap.ms }),
   level: ({ row, atLastAck }) => (atLastAck.length === 0 ? null : row.parity_at_last_ack.match),
   reads: ({ row }) => row.reads?.requests ?? 0,
-  reads_failed: ({ row }) => row.reads?.fails ?? null,
+  reads_failed: ({ row }) => row.reads?.fails ?? (row.requests === 0 ? null : 0),
   reads_mean: ({ row }) => row.reads?.avg_latency_ms ?? null,
   reads_p95: ({ row }) => row.reads?.p95_latency_ms ?? null,
 };
 const ROW_WORDS: RowFigures = {
-  parity: ({ settled }) => worstOf(settled),
-  parity_at_last_ack: ({ atLastAck }) => worstOf(atLastAck),
+  parity: ({ settled }) => parityWord(settled),
+  parity_at_last_ack: ({ atLastAck }) => parityWord(atLastAck),
   verdict: ({ row }) => row.verdict,
 };
 
@@ -54,6 +54,16 @@ export const ROW_METRICS: Vocabulary = {
   functions: ['p'],
   words: { parity: STATUSES, parity_at_last_ack: STATUSES, verdict: ['ok', 'inconclusive'] },
 };
+
+/** Returns the metrics that the threshold of a row, of stale reads or of a parity step names. */
+export function metricsIn(threshold: string): string[] {
+  return figuresIn(threshold, ROW_METRICS);
+}
+
+function longestFailureMs({ row, failures = [] }: RowEvidence): number | null {
+  const isMeasured = row.requests > 0 && (row.fails === 0 || failures.length > 0);
+  return isMeasured ? failures.reduce((a, b) => Math.max(a, b), 0) : null;
+}
 
 export function rowMetrics(evidence: RowEvidence): Lookup {
   const sorted = Float64Array.from(evidence.latencies).sort();
@@ -64,7 +74,11 @@ export function rowMetrics(evidence: RowEvidence): Lookup {
 }
 
 /** `distance` is between the measured and the predicted share of stale reads. Scenarios may also call it `gap`. */
-export const STALE_METRICS: Vocabulary = { numbers: ['reads', 'stale', 'share', 'model', 'distance', 'gap'], functions: [], words: {} };
+export const STALE_METRICS: Vocabulary = {
+  numbers: ['reads', 'stale', 'share', 'model', 'distance', 'gap', 'failed', 'failed_share', 'reads_failed'],
+  functions: [],
+  words: {},
+};
 
 /** Figures of a parity check: how many replicas have each status, and as `parity` the worst status of all. */
 export const PARITY_METRICS: Vocabulary = {
@@ -73,7 +87,8 @@ export const PARITY_METRICS: Vocabulary = {
   words: { parity: STATUSES },
 };
 
-export function staleMetrics({ reads, stale, share, model }: StalePoint): Lookup {
+export function staleMetrics(point: StalePoint, { writes = 0, failed = 0 }: Pick<StaleReads, 'writes' | 'failed'>): Lookup {
+  const { reads, stale, share, model } = point;
   const distance = share === null || model === null ? null : Math.abs(share - model);
   const values: Readonly<Record<string, number | null>> = {
     reads,
@@ -82,16 +97,28 @@ export function staleMetrics({ reads, stale, share, model }: StalePoint): Lookup
     model,
     distance,
     gap: distance,
+    failed,
+    failed_share: writes === 0 ? null : failed / writes,
+    reads_failed: point.reads_failed ?? null,
   };
   return (name) => values[name] ?? null;
 }
 
 export function parityMetrics(rows: readonly ParityRow[]): Lookup {
-  const { missing, stale, unknown = 0, ...statuses } = parityTotals(rows);
-  // If no replica was compared, the number of missing and stale keys is unknown, not 0.
-  const lacks = rows.every(({ status }) => status === 'unreachable' || status === 'unknown') ? {} : { missing, stale };
-  const totals: Readonly<Record<string, number>> = rows.length === 0 ? {} : { ...statuses, unknown, ...lacks };
-  return (name) => (name === 'parity' ? worstOf(rows) : (totals[name] ?? null));
+  const { match, unreachable, unknown = 0, lag, mismatch, missing, stale } = parityTotals(rows);
+  // If no replica was compared, the differences are unknown, not 0.
+  const differences = rows.some(isCompared) ? { lag, mismatch, missing, stale } : {};
+  const totals: Readonly<Record<string, number>> = rows.length === 0 ? {} : { match, unreachable, unknown, ...differences };
+  return (name) => (name === 'parity' ? parityWord(rows) : (totals[name] ?? null));
+}
+
+export function isCompared({ status }: ParityRow): boolean {
+  return status !== 'unreachable' && status !== 'unknown';
+}
+
+function parityWord(rows: readonly ParityRow[]): ReturnType<Lookup> {
+  const word = worstOf(rows);
+  return word === null || rows.some(isCompared) ? word : { word, mayHide: ['lag', 'mismatch'] };
 }
 
 /** Returns the worst status of all replicas: mismatch, then unreachable, unknown, lag, match. Returns null without replicas. */

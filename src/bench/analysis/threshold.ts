@@ -32,8 +32,14 @@ export interface AtLeast {
   readonly atLeast: number;
 }
 
+/** A word that stands in for an unknown one: a follower that is `unreachable` may also have wrong data. */
+export interface UncertainWord {
+  readonly word: string;
+  readonly mayHide: readonly string[];
+}
+
 /** Returns the value of a figure by its name and argument, or null if it does not exist. */
-export type Lookup = (name: string, argument: number | null) => number | string | AtLeast | null;
+export type Lookup = (name: string, argument: number | null) => number | string | AtLeast | UncertainWord | null;
 
 export interface ThresholdJudgement {
   /** Value of the left side, `>1483` if only a bound of it is known; null if one of the two sides has no value. */
@@ -124,13 +130,45 @@ function callOf({ callee, arguments: given }: Extract<Expression, { readonly typ
 }
 
 export function judge({ comparison: { left, operator, right } }: Threshold, lookup: Lookup): ThresholdJudgement {
-  const word = left.type === 'Identifier' ? lookup(left.name, null) : null;
-  if (typeof word === 'string') {
-    return { got: word, isMet: (right.type === 'Identifier' && right.name === word) === (operator === '==') };
+  const found = left.type === 'Identifier' ? wordOf(lookup(left.name, null)) : null;
+  if (found !== null) {
+    const named = right.type === 'Identifier' ? right.name : '';
+    const isTrue = (named === found.word) === (operator === '==');
+    return { got: found.word, isMet: isTrue && !found.mayHide.includes(named) };
   }
   const [got, wanted] = [evaluate(left, lookup), evaluate(right, lookup)];
   if (!isKnown(got) || !isKnown(wanted)) return { got: null, isMet: false };
   return { got: textOf(got), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
+}
+
+function wordOf(value: ReturnType<Lookup>): UncertainWord | null {
+  if (typeof value === 'string') return { word: value, mayHide: [] };
+  return typeof value === 'object' && value !== null && 'word' in value ? value : null;
+}
+
+/** Returns the figures that a threshold names, with `p` for `p(95)`. In `verdict==ok`, `ok` is a value and not a figure. */
+export function figuresIn(text: string, { words }: Vocabulary): string[] {
+  const comparison = comparisonIn(text);
+  if (comparison === null) return [];
+  const { left } = comparison;
+  return left.type === 'Identifier' && Object.hasOwn(words, left.name) ? [left.name] : namesIn(comparison);
+}
+
+function namesIn(expression: Expression): string[] {
+  switch (expression.type) {
+    case 'Identifier':
+      return [expression.name];
+    case 'UnaryExpression':
+      return namesIn(expression.argument);
+    case 'BinaryExpression':
+      return [...namesIn(expression.left), ...namesIn(expression.right)];
+    case 'CallExpression': {
+      const { name, argument } = callOf(expression);
+      return name === 'abs' && argument !== undefined ? namesIn(argument) : [name];
+    }
+    default:
+      return [];
+  }
 }
 
 /** Drops the error of binary fractions, so that `0.1+0.2==0.3` holds. */
@@ -172,7 +210,7 @@ function evaluate(expression: Expression, lookup: Lookup): Range {
 }
 
 function rangeOf(value: ReturnType<Lookup>): Range {
-  if (typeof value === 'object' && value !== null) return [value.atLeast, Infinity];
+  if (typeof value === 'object' && value !== null && 'atLeast' in value) return [value.atLeast, Infinity];
   return typeof value === 'number' ? [value, value] : NOTHING;
 }
 

@@ -13,6 +13,7 @@ import type { DurabilityTrial } from '../analysis/durability.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 import { INTERRUPTED } from '../analysis/run-verdict.ts';
 import type { StaleRead } from '../analysis/stale-reads.ts';
+import type { Finding } from '../analysis/verdict/finding.ts';
 import type { ExperimentPlan, Step } from '../plan/plan.ts';
 import { Recorder } from './recorder.ts';
 
@@ -26,6 +27,8 @@ export interface Testbed {
   execute(step: Step, run: PlanRun): Promise<StepOutcome | null>;
   /** Returns true for a step that sends no request, and therefore takes place after Ctrl-C, too. */
   isComputed?(step: Step): boolean;
+  /** Returns findings that belong to no recorded row. */
+  findings?(): readonly Finding[];
   /** Adds results that only this kind of testbed has. */
   complete?(result: RunResult): RunResult;
   /**
@@ -149,7 +152,7 @@ class Execution {
   /** Returns the results so far. */
   result(ending?: Pick<PlanOutcome, 'isInterrupted' | 'error'>): RunResult {
     const { recorder, nowMs } = this.#run;
-    const recorded = recorder.result(this.#endedMs ?? nowMs(), ending);
+    const recorded = recorder.result(this.#endedMs ?? nowMs(), ending, this.#testbed.findings?.());
     return this.#testbed.complete?.(recorded) ?? recorded;
   }
 

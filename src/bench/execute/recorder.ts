@@ -13,7 +13,7 @@ import type { Ms } from '../../lib/units.ts';
 import { reliabilityOf } from '../analysis/caveats.ts';
 import { counterfactual } from '../analysis/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
-import { isAboutLatency } from '../analysis/failed-writes.ts';
+import { needsLatency } from '../analysis/metrics.ts';
 import type {
   BenchCluster,
   BenchResult,
@@ -31,7 +31,16 @@ import type {
 import { overlappingQuorums } from '../analysis/row-reliability.ts';
 import { conclude, type Ending, INTERRUPTED } from '../analysis/run-verdict.ts';
 import { judge, type Lookup, type Threshold } from '../analysis/threshold.ts';
-import { idealMetrics, isMetWhenFaster, parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../analysis/threshold-metrics.ts';
+import {
+  idealMetrics,
+  isMetWhenFaster,
+  metricsIn,
+  parityMetrics,
+  type RowEvidence,
+  rowMetrics,
+  staleMetrics,
+} from '../analysis/threshold-metrics.ts';
+import { type Finding, failedRequests, wholeStep } from '../analysis/verdict/finding.ts';
 import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
 import { Marks } from './marks.ts';
@@ -88,6 +97,7 @@ export class Recorder {
   /** What each row would show on a machine that takes no time, by its name. */
   readonly #ideals = new Map<string, Lookup>();
   readonly #trials: DurabilityTrial[] = [];
+  readonly #findings: Finding[] = [];
   #chaos: ChaosResult | null = null;
   /** Null if the testbed has no warm-up. */
   #warmUpWrites: number | null = null;
@@ -127,15 +137,18 @@ export class Recorder {
     for (const segment of segments) {
       const { row: segmentResult } = segment;
       const segmentName = segmentResult.row;
+      // Lost writes and dropped requests are counted only for the whole load.
+      const metrics = rowMetrics({ ...segment, row: { ...segmentResult, lost: rowResult.lost, dropped: rowResult.dropped } });
       // The step's expectations about latency apply to each segment. A segment can also be the subject of expectations itself.
-      this.#judge(stepName, rowMetrics(segment), ({ text }) => isAboutLatency(text), segmentName);
-      this.#judge(segmentName, rowMetrics(segment));
+      this.#judge(stepName, metrics, ({ text }) => isAboutLatency(text), segmentName);
+      this.#judge(segmentName, metrics);
     }
   }
 
-  /** Judges the expectations of a load that is in no table. */
+  /** Judges a load that is in no table. */
   judgeLoad(step: string, evidence: RowEvidence): void {
     this.#judge(step, rowMetrics(evidence));
+    this.recordFindings(failedRequests(wholeStep(step), 'write', evidence.row.fails, evidence.row.requests));
   }
 
   recordWarmUp(writes: number): void {
@@ -156,7 +169,12 @@ export class Recorder {
 
   recordStaleReads(found: StaleReads): void {
     this.#staleReads.push(found);
-    for (const point of found.points) this.#judge(point.row, staleMetrics(point));
+    for (const point of found.points) this.#judge(point.row, staleMetrics(point, found));
+  }
+
+  /** Records findings that do not follow from the other results. */
+  recordFindings(findings: readonly Finding[]): void {
+    this.#findings.push(...findings);
   }
 
   recordTrial(trial: DurabilityTrial): void {
@@ -177,7 +195,7 @@ export class Recorder {
   }
 
   /** Returns the document of the run, as of `nowMs`. Expectations about something that was not measured count as not met. */
-  result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }): RunResult {
+  result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }, ofTestbed: readonly Finding[] = []): RunResult {
     const begun = new Set(this.#steps.map(({ step }) => step));
     const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
     const unjudged = this.#plan.expectations.filter(({ subject, threshold }) => !this.#judged.has(expectationKey(subject, threshold)));
@@ -210,7 +228,7 @@ export class Recorder {
         ...unjudged.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text, got: null, is_met: false })),
       ],
     } as const;
-    return { ...measured, ...conclude(measured, ending, accepted) };
+    return { ...measured, ...conclude(measured, ending, accepted, [...this.#findings, ...ofTestbed]) };
   }
 
   #durabilityResult(): DurabilityResult | null {
@@ -274,6 +292,10 @@ export class Recorder {
       this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...(isTooSlow && { is_inconclusive: true }) });
     }
   }
+}
+
+function isAboutLatency(threshold: string): boolean {
+  return needsLatency(metricsIn(threshold));
 }
 
 function expectationKey(subject: string, threshold: Threshold): string {

@@ -307,6 +307,7 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
     step: 'chaos',
     title: `chaos for ${forMs / 1000} s, ${schedule.value.episodes.length} faults`,
     schedule: schedule.value,
+    namedKinds: faults,
     load: { clients, keys, rate, seed },
     hasFailover: failoverMs > 0,
     expectedMs: forMs,

@@ -270,6 +270,8 @@ export type PlannedTrial = Pick<DurabilityTrial, 'quorum' | 'way' | 'trial' | 's
 export interface ChaosStep extends StepBase {
   readonly kind: 'chaos';
   readonly schedule: ChaosSchedule;
+  /** The kinds of faults that the user asked for; null for all that the schedule has room for. */
+  readonly namedKinds: readonly string[] | null;
   readonly load: ClientLoad;
   readonly forMs: Ms;
   /** Whether nodes are promoted unsafely: without collecting data from the other nodes. */

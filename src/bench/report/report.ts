@@ -14,6 +14,7 @@ import type { ReportKind } from './kinds/kind.ts';
 import { programReport } from './kinds/program.ts';
 import { scenarioReport } from './kinds/scenario.ts';
 import { hasManyFollowers, parityTable } from './parity-table.ts';
+import { uncheckedBlocks } from './verdict.ts';
 
 export function documentOf(input: ReportInput): ReportDocument {
   const { result, environment, startedAt, command } = input;
@@ -34,6 +35,7 @@ export function documentOf(input: ReportInput): ReportDocument {
   ];
   return {
     ...others,
+    summary: [...others.summary, ...uncheckedBlocks(result)],
     headline,
     headlineAt,
     parts,

@@ -13,7 +13,7 @@ import { sampleSchema } from '../../store/client/sample.ts';
 import { addTradeoffs } from '../analysis/add-tradeoffs.ts';
 import { type DurabilityTrial, trialSchema } from '../analysis/durability.ts';
 import { runSchema } from '../analysis/result-schema.ts';
-import { hasFindings } from '../analysis/run-verdict.ts';
+import { hasMeasurements } from '../analysis/run-verdict.ts';
 import { addTimelines } from '../analysis/timeline.ts';
 import type { ReportInput } from '../report/input.ts';
 import { withHeadline } from '../report/report.ts';
@@ -81,7 +81,7 @@ async function newestRun(): Promise<string | null> {
   }
   for (const { dir } of ended.sort((a, b) => b.at.localeCompare(a.at))) {
     const result = await readDocument(dir, RUN_FILES.summary, runSchema).catch(() => null);
-    if (result !== null && hasFindings(withCodes(result))) return dir;
+    if (result !== null && hasMeasurements(withCodes(result))) return dir;
   }
   return null;
 }

@@ -8,7 +8,7 @@ import { loadState } from '../../cluster/state/state-file.ts';
 import { environmentOf } from '../../io/installation.ts';
 import { type Distribution, formatDistribution } from '../../lib/distribution.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
-import { hasFindings } from '../analysis/run-verdict.ts';
+import { hasMeasurements } from '../analysis/run-verdict.ts';
 import type { StepData } from '../execute/execute-plan.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';
 import type { ReportInput } from '../report/input.ts';
@@ -54,7 +54,7 @@ export async function openFolder(plan: ExperimentPlan, out: string | undefined, 
       await run.writeJson(RUN_FILES.summary, result);
       const ending = more.error === null ? 'complete' : 'failed';
       await writeOutcome(isInterrupted ? 'interrupted' : ending, { ended_at: new Date().toISOString(), ...more });
-      if (hasFindings(result)) await run.finish();
+      if (hasMeasurements(result)) await run.finish();
     },
     fail: async (error, isInterrupted) => {
       const message = error instanceof Error ? error.message : String(error);

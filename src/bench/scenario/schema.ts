@@ -298,7 +298,7 @@ export const scenarioSchema = z
     name: title,
     description: z.string().min(1).describe('The question that the scenario answers.').default(''),
     why: z.string().min(1).optional().describe('Another name for `description`.'),
-    shows: z.string().min(1).optional().describe('The headline of the report if all expectations are met.'),
+    shows: z.string().min(1).optional().describe('The headline of the report, if nothing but an unreliable mean speaks against the run.'),
     target: z.enum(['local', 'compose']).default('local').describe('Where the nodes run (default local).'),
     seed: z.int().min(0).max(Number.MAX_SAFE_INTEGER).default(1).describe('The seed of keys, operations and delays (default 1).'),
     cluster: z
@@ -338,7 +338,10 @@ export const scenarioSchema = z
       .describe(
         'Set it to true to get exit code 5 instead of 99 if the run misses a threshold that depends on the speed of the machine, such as `mean<200`.',
       ),
-    accept_inconclusive: z.boolean().default(false).describe('Set it to true so that an unreliable mean does not give exit code 5.'),
+    accept_inconclusive: z
+      .boolean()
+      .default(false)
+      .describe('Set it to true so that unreliable means, failed or dropped requests, and a fault after its load do not give exit code 5.'),
   })
   .describe('A scenario of kvctl: a cluster, steps in order, and what they have to show.')
   // The loader leaves these out before it checks the rest.

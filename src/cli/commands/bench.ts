@@ -32,8 +32,8 @@ export function describe(command: Command): void {
       '\nWith --durability, it always uses a temporary cluster.' +
       '\nCtrl-C ends it early, and reports what was measured until then.' +
       '\nA running cluster gets its quorum and delays back at the end. If the run was killed, --restore does that.' +
-      '\nExit codes: 0 ok, 1 an error or failed writes, 3 a replica is wrong or a safe promotion lost a write, ' +
-      '5 a mean is not reliable (without a limit), 99 a limit of --expect or --fail-on was broken, 105 interrupted.',
+      '\nExit codes: 0 ok, 1 an error or failed requests that no limit allows, 3 a replica is wrong or a safe promotion lost a write, ' +
+      '5 dropped requests or, without a limit, an unreliable mean, 99 a limit of --expect or --fail-on was broken, 105 interrupted.',
   );
 }
 

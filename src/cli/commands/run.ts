@@ -62,7 +62,7 @@ A minimal scenario, my.yaml:
   expect: { all: ["p(95)<1000", failed==0] }
 
 \`kvctl scenarios\` lists files to copy. It runs on a temporary cluster.
-Exit codes: 0 ok, 99 a threshold failed, 104 invalid scenario, 3 a replica is wrong, 4 nodes were not ready or a promotion was refused, 5 a mean is not reliable, 105 interrupted.`,
+Exit codes: 0 ok, 99 a threshold failed, 104 invalid scenario, 3 data are wrong or lost, 4 nodes were not ready or a promotion was refused, 5 requests failed unexpectedly or a mean is not reliable, 105 interrupted.`,
     );
 }
 

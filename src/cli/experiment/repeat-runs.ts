@@ -8,16 +8,17 @@
 import { join } from 'node:path';
 import { halfInterval } from '../../bench/analysis/metrics.ts';
 import { type Spread, spreadOf } from '../../bench/analysis/run-variance.ts';
-import { describeUnmet, unmetOf } from '../../bench/analysis/run-verdict.ts';
+import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { estimatedQuorums } from '../../bench/report/existing-database.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { repeatedParityTable } from '../../bench/report/parity-table.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../../bench/report/table.ts';
 import { type FinishedRun, runExperiment } from '../../bench/run-experiment.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
-import { EXIT, KvctlError } from '../../lib/errors.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
+import { runWarnings } from '../views/run.ts';
 import type { ExperimentOptions } from './run-and-print.ts';
 import { createRunContext } from './run-context.ts';
 
@@ -32,7 +33,7 @@ const COLUMNS: readonly ColumnDefinition<Spread>[] = [
 ];
 
 /**
- * Returns the first exit code other than 0. Ctrl-C ends the current run, and no other begins. `describe` returns what is printed
+ * Returns the exit code of the worst run. Ctrl-C ends the current run, and no other begins. `describe` returns what is printed
  * before a run, if that depends on its seed.
  */
 export async function runRepeatedly(
@@ -52,7 +53,7 @@ export async function runRepeatedly(
       const experiment = { ...options, plan, description: describe(plan.seed), out: folder };
       const measured = await runExperiment(experiment, createRunContext(context, plan, options.args));
       runs.push(measured);
-      for (const expectation of unmetOf(measured.result)) out.warn(`run ${run}: threshold failed: ${describeUnmet(expectation)}`);
+      for (const warning of runWarnings(measured.result)) out.warn(`run ${run}: ${warning}`);
       if (measured.error !== null) out.warn(`run ${run}: ${measured.error.message}`);
     } catch (error) {
       // What was measured before is shown anyway.
@@ -67,15 +68,18 @@ export async function runRepeatedly(
   const parity = repeatedParityTable(runs.map(({ result }) => result));
   const tables = [{ title: 'Latency: spread between the runs', table }, ...(parity === null ? [] : [parity])];
   const text = (): string[] => tables.map((each) => `${out.paint('bold', each.title)}\n${out.reportTable(each.table)}`);
+  const { verdict, reason: why, exitCode } = concludeSeries(runs, { isInterrupted: signal.aborted, error: failure });
+  const verdictLines = verdict === 'ok' ? [] : [`${verdict}: ${why}`];
+  const folderLines = runs.map(({ folder }, index) => `run ${index + 1}     ${folder}`);
   out.result({
-    table: () => [...text(), runs.map(({ folder }, index) => `run ${index + 1}     ${folder}`).join('\n')].join('\n\n'),
-    json: { spread, runs: runs.map(({ folder, result: { verdict, reason } }) => ({ run: folder, verdict, why: reason })) },
+    table: () => [...text(), [...verdictLines, ...folderLines].join('\n')].join('\n\n'),
+    json: { verdict, why, spread, runs: runs.map(({ folder, result }) => ({ run: folder, verdict: result.verdict, why: result.reason })) },
     rows: spread.map(({ means_ms: _, ...row }) => row),
     md: () => tables.map((each) => markdownTable(each.table, out.isWide)).join('\n\n'),
   });
   const last = runs.at(-1);
   if (options.openReport && last?.hasReport) await openPage(context, reportPath(last.folder));
-  return failure?.exitCode ?? runs.find(({ exitCode }) => exitCode !== EXIT.ok)?.exitCode ?? EXIT.ok;
+  return exitCode;
 }
 
 /** Runs count from 1. */

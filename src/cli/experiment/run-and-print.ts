@@ -1,12 +1,10 @@
 /** Runs a plan for `bench`, `run` and `chaos`, shows its progress, and prints the result. */
 
-import { describeUnmet, unmetOf } from '../../bench/analysis/run-verdict.ts';
 import { type Experiment, runExperiment } from '../../bench/run-experiment.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
-import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
-import { showRun } from '../views/run.ts';
+import { runWarnings, showRun } from '../views/run.ts';
 import { createRunContext } from './run-context.ts';
 
 export interface ExperimentOptions extends Experiment {
@@ -24,8 +22,7 @@ export async function runAndPrint(context: Context, options: ExperimentOptions):
   out.result(showRun(out, view));
   // The result lists the expectations and the error that ended the run, so warnings are only for a result that is redirected or in another format.
   const isListed = out.format === 'table' && out.isTty;
-  if (exitCode !== EXIT.interrupted && !isListed)
-    for (const expectation of unmetOf(view.result)) out.warn(`threshold failed: ${describeUnmet(expectation)}`);
+  if (!isListed) for (const warning of runWarnings(view.result)) out.warn(warning);
   if (error !== null && !(isListed && view.result.verdict === 'failed')) out.failure(error);
   if (options.openReport && view.hasReport) await openPage(context, reportPath(view.folder));
   return exitCode;

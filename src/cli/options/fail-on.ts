@@ -92,7 +92,5 @@ export function withLimits<Plan extends ExperimentPlan>(
     if (concerned.length === 0) throw usage(`${option}: expected a row among ${names.join(', ')}, got ${row}`);
     return concerned.map((subject) => ({ subject, threshold }));
   });
-  // A busy machine makes writes slower, so a limit that is met holds also for a mean that is not reliable.
-  const accepted = { ...plan.accepted, inconclusive: plan.accepted.inconclusive || limits.length > 0 };
-  return { ...plan, accepted, expectations: [...plan.expectations, ...expectations] };
+  return { ...plan, expectations: [...plan.expectations, ...expectations] };
 }

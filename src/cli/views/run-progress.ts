@@ -5,8 +5,8 @@
  * nor prevent the cluster from being removed.
  */
 
-import { unexpectedFailures } from '../../bench/analysis/failed-writes.ts';
 import type { QuorumResult, RunResult } from '../../bench/analysis/result-schema.ts';
+import { openFindings } from '../../bench/analysis/verdict/decide.ts';
 import type { ExperimentEvent, StepProgress } from '../../bench/execute/execute-plan.ts';
 import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { warmUpOf } from '../../bench/plan/warm-up.ts';
@@ -147,7 +147,8 @@ function endingOf(step: PlannedStep, text: string, result: RunResult): Ending {
   const sweep = step.kind === 'measure' && step.sweep !== null ? result.sweeps[step.sweep] : undefined;
   const row = sweep?.results.find((each) => each.row === step.step);
   if (step.kind === 'measure' && row !== undefined) {
-    const hasFailed = row.successes === 0 && unexpectedFailures(result).some(({ name }) => name === row.row);
+    const isUnexpected = openFindings(result.findings ?? []).some((each) => each.kind === 'failed_writes' && each.row === row.row);
+    const hasFailed = row.successes === 0 && isUnexpected;
     return { title: summaryOf(step.label, row), status: hasFailed ? 'failed' : 'done' };
   }
   const isFailed = result.steps.some((each) => each.step === step.step && each.status === 'failed');

@@ -2,11 +2,13 @@
 
 import { isAbsolute, join, relative } from 'node:path';
 import type { RunResult } from '../../bench/analysis/result-schema.ts';
-import { hasFindings } from '../../bench/analysis/run-verdict.ts';
+import { hasMeasurements } from '../../bench/analysis/run-verdict.ts';
+import { describeFinding } from '../../bench/analysis/verdict/finding.ts';
 import { runRecords, runRows } from '../../bench/report/csv.ts';
 import type { ReportDocument } from '../../bench/report/document.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';
 import { documentOf } from '../../bench/report/report.ts';
+import { uncheckedLines } from '../../bench/report/verdict.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import { host } from '../../io/host/host.ts';
@@ -35,6 +37,17 @@ export function showRun(out: Output, view: RunView): CommandResult {
     rows: result.kind === 'run' && out.format === 'ndjson' ? runRecords(result) : runRows(result),
     md: () => screenMarkdown(document(), out.isWide),
   };
+}
+
+/** Returns the missed thresholds and what was not checked, for a reader who does not see the report. */
+export function runWarnings(result: RunResult): string[] {
+  const { findings = [] } = result;
+  if (findings.some(({ kind }) => kind === 'interrupted')) return [];
+  const missed = findings.filter(({ kind }) => kind === 'missed_threshold');
+  return [
+    ...missed.map((each) => `threshold failed: ${describeFinding(each)}`),
+    ...uncheckedLines(result).map((line) => `not checked: ${line}`),
+  ];
 }
 
 /** Returns the part of the result that belongs to the command. `summary.json` in the run folder has everything. */
@@ -67,7 +80,7 @@ function fileLines({ result, folder: absolute, hasReport, plot }: RunView): stri
   const folder = shortPath(absolute);
   const history = result.chaos === null ? [] : [`history  ${join(folder, RUN_FILES.history)}`];
   if (hasReport) return [...history, ...(plot === null ? [] : [`plot     ${shortPath(plot)}`]), `report   ${reportPath(folder)}`];
-  const advice = hasFindings(result) ? `: ${suggest(`report ${host.quoteForShell(folder)}`)} draws its report` : '';
+  const advice = hasMeasurements(result) ? `: ${suggest(`report ${host.quoteForShell(folder)}`)} draws its report` : '';
   return [...history, `run      ${folder}${advice}`];
 }
 

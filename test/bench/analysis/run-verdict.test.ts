@@ -1,7 +1,12 @@
 // Tests the verdict of a run and its reason, which follow one rule for benchmarks, scenarios, durability runs and chaos.
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ChaosResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { conclude, type Ending } from '../../../src/bench/analysis/run-verdict.ts';
+import { judge } from '../../../src/bench/analysis/threshold.ts';
+import { rowMetrics } from '../../../src/bench/analysis/threshold-metrics.ts';
+import { parseRowLimit } from '../../../src/cli/options/fail-on.ts';
+import { orUsage } from '../../../src/cli/options/parsers.ts';
 import { makeDurability } from '../report/durability-fixture.ts';
 import { lookOf, makeBenchRun, makeRun, NOTHING } from '../report/run-fixture.ts';
 
@@ -39,8 +44,14 @@ test.each<[string, RunResult, Ending, string]>([
     'ok: the run has no expectations',
   ],
   ['one row cannot be trusted', doubtful, DONE, `inconclusive: ${DOUBT}`],
-  ['writes failed, which comes before a doubtful mean', failing, DONE, 'failed: 100 requests failed'],
-  ['reads failed', withRow({ reads: { fails: 1 } }), DONE, 'failed: 1 request failed'],
+  ['writes failed, which comes before a doubtful mean', failing, DONE, 'failed: quorum=3: 100 of 100 writes failed'],
+  ['reads failed', withRow({ reads: { fails: 1, requests: 9 } }), DONE, 'failed: quorum=3: 1 of 9 reads failed'],
+  [
+    'requests were dropped',
+    withRow({ dropped: 7 }),
+    DONE,
+    'inconclusive: quorum=3: kvctl dropped 7 requests, because the cluster did not keep up with the rate',
+  ],
   [
     'expectations are not met, which comes before failed writes',
     { ...failing, expectations: [unmet, unmet] },
@@ -61,21 +72,14 @@ test.each<[string, RunResult, Ending, string]>([
     'violation: n3, n4 had other data than the leader',
   ],
   ['acknowledged writes are lost', withRow({ lost: 1 }), DONE, 'violation: quorum=3: 1 acknowledged write is lost'],
-  ['they are lost at quorum 0, where no follower needs them', withRow({ quorum: 0, lost: 1 }), DONE, 'ok: all writes were acknowledged'],
+  [
+    'they are lost at quorum 0, where no follower needs them',
+    withRow({ lost: 1, lost_unprotected: 1 }),
+    DONE,
+    'ok: all writes were acknowledged',
+  ],
 ])('%s', (_name, found, ending, text) => {
   expect(textOf(found, ending)).toBe(text);
-});
-
-test('writes that a forced promotion loses are not a violation, but those of another step are', () => {
-  const step = (name: string, began: number) => ({ ...right.steps[0]!, name, began_ms: began, ended_ms: began + 1_000 });
-  const promotedAt = (atMs: number, isForced: boolean): RunResult => ({
-    ...withRow({ lost: 2, began_ms: 1_100 }),
-    steps: [step('before', 0), step('load', 1_000), step('after', 2_000)],
-    marks: [{ kind: 'promote', text: 'promote n3', nodes: ['n3'], at_ms: atMs, until_ms: null, is_forced: isForced }],
-  });
-  expect(textOf(promotedAt(1_500, true))).toMatch(/^ok: /);
-  for (const run of [promotedAt(1_500, false), promotedAt(500, true), promotedAt(2_500, true)])
-    expect(textOf(run)).toBe('violation: quorum=3: 2 acknowledged writes are lost');
 });
 
 test('what the plan accepts is not a fault of the run, but saves no expectation', () => {
@@ -86,36 +90,29 @@ test('what the plan accepts is not a fault of the run, but saves no expectation'
   expect(textOf({ ...failing, expectations: [unmet] }, DONE, ALL)).toBe(`threshold: ${UNMET}`);
 });
 
-test('writes that fail during a planned fault matter for expectations about the latency, and if none succeeds that nothing expects', () => {
-  const { reasons, caveats } = makeBenchRun({ quorums: [3], failShare: () => 0.2 }).result.sweeps[0]!.results[0]!;
-  const verdictOf = (change: object, ...thresholds: string[]) => {
-    const expectations = thresholds.map((threshold) => ({ step: 'quorum=3', threshold, got: 0, is_met: true }));
-    return textOf(withRow({ leaders: ['n1', 'n3'], ...change }, expectations), DONE, { failures: true, inconclusive: false });
-  };
-  expect(verdictOf({ reasons, caveats }, 'lost==0')).toBe('ok: the expectation is met');
-  for (const threshold of ['p(95)<900', 'abs(mean-model)<40'])
-    expect(verdictOf({ reasons, caveats }, 'lost==0', threshold)).toMatch(/^inconclusive: /);
-  // Without a fault, or without an expectation, the failed writes are a doubt.
-  for (const told of [verdictOf({ reasons, caveats, leaders: undefined }, 'lost==0'), verdictOf({ reasons, caveats })])
-    expect(told).toMatch(/^inconclusive: /);
-  const none = 'inconclusive: quorum=3: 100 writes failed, and the scenario does not expect that';
-  expect([verdictOf({ successes: 0, fails: 100 }), verdictOf({ successes: 0, fails: 100 }, 'ok==0')]).toEqual([
-    none,
-    'ok: the expectation is met',
-  ]);
-});
-
-test('failed and lost writes that a threshold expects are a result, whatever became of the mean', () => {
-  const { reasons, caveats } = makeBenchRun({ quorums: [3], failShare: () => 0.2, busy: { generator: 0.9 } }).result.sweeps[0]!.results[0]!;
-  const verdictOf = (change: object, ...thresholds: string[]): string => {
-    const expectations = thresholds.map((threshold) => ({ step: 'quorum=3', threshold, got: 2, is_met: true }));
-    const found = withRow({ reasons, caveats, fails: 20, ...change }, expectations);
-    return conclude(found, DONE, { failures: true, inconclusive: false }).verdict;
-  };
-  expect([verdictOf({}, 'failed>0'), verdictOf({ lost: 2 }, 'lost>0')]).toEqual(['ok', 'ok']);
-  expect([verdictOf({}, 'reads_failed==0'), verdictOf({ lost: 2 }, 'failed>0')]).toEqual(['inconclusive', 'violation']);
-  // A threshold about the latency needs a load generator that kept up.
-  expect(verdictOf({}, 'failed>0', 'mean<900')).toBe('inconclusive');
+test('failed/n<x, ok/n>1-x and the negated --fail-on give one verdict', async () => {
+  const law = fc.property(fc.nat(100), fc.integer({ min: 1, max: 99 }), fc.boolean(), (fails, percent, isScenario) => {
+    const run = withRow({ fails, successes: 100 - fails });
+    const lookup = rowMetrics({ row: run.sweeps[0]!.results[0]!, latencies: [], atLastAck: [], settled: [] });
+    const limits = [
+      parseRowLimit(`failed/n<${percent / 100}`, '--expect'),
+      parseRowLimit(`ok/n>1-${percent / 100}`, '--expect'),
+      parseRowLimit(`failed>=${percent}%`, '--fail-on'),
+    ];
+    for (const limit of limits) {
+      const { threshold } = orUsage(limit);
+      const { got, isMet } = judge(threshold, lookup);
+      const expectations = [{ step: 'quorum=3', threshold: threshold.text, got, is_met: isMet }];
+      const { verdict } = conclude({ ...run, expectations }, DONE, { failures: isScenario, inconclusive: false });
+      expect(verdict).toBe(fails < percent ? 'ok' : 'threshold');
+    }
+  });
+  await fc.assert(law, {
+    examples: [
+      [7, 7, false],
+      [30, 30, true],
+    ],
+  });
 });
 
 test.each([
@@ -165,7 +162,13 @@ test.each<[string, object, Ending, string]>([
     'had no fault',
     { faults: [{ ...fault, took_effect: false }] },
     DONE,
-    `inconclusive: ${NO_LOSS}; but no fault of the kind kill took effect: try a longer --for`,
+    'inconclusive: no fault of the kind kill took effect: try a longer --for',
+  ],
+  [
+    'had no time for a named kind',
+    { faults: [fault], named_kinds: ['kill', 'disk'] },
+    DONE,
+    'inconclusive: no fault of the kind disk took effect: try a longer --for',
   ],
   ['found a wrong answer', { judgement: { ...judgement, verdict: 'violation', why: 'a was wrong' } }, DEAD, 'violation: a was wrong'],
   ['read a wrong value at a follower', { local_reads: { reads: 1, violations: ['n2 showed a'] } }, DONE, 'violation: n2 showed a'],

@@ -17,29 +17,53 @@ function read(fields: Partial<StaleRead> = {}): StaleRead {
   return { version: '1.1', follower: 'n2', afterMs: 0, sentMs: 0, isStale: false, ...fields };
 }
 
+function pointsOf(reads: readonly StaleRead[], trace: readonly WriteTrace[], hasLoss: boolean): ReturnType<typeof stalePoints> {
+  return stalePoints({ step: 's', afterMs: reads.map(({ afterMs }) => afterMs) }, reads, trace, hasLoss);
+}
+
 describe('a point', () => {
-  test('counts the reads of its time, those that failed for nothing', () => {
+  test('counts the reads of its time, and those that failed apart', () => {
     const reads = [
       read({ afterMs: 50, sentMs: 51, isStale: true }),
       read({ afterMs: 50, sentMs: 53, isStale: false }),
       read({ afterMs: 50, sentMs: 99, isStale: null }),
       read({ afterMs: 0, sentMs: 1, isStale: true }),
     ];
-    expect(stalePoints('s', reads, [], false)).toEqual([
-      { row: 's after=0ms', after_ms: 0, sent_ms: 1, reads: 1, stale: 1, share: 1, ci95: wilson({ hits: 1, trials: 1 }), model: null },
-      { row: 's after=50ms', after_ms: 50, sent_ms: 52, reads: 2, stale: 1, share: 0.5, ci95: wilson({ hits: 1, trials: 2 }), model: null },
+    expect(pointsOf(reads, [], false)).toEqual([
+      {
+        row: 's after=0ms',
+        after_ms: 0,
+        sent_ms: 1,
+        reads: 1,
+        reads_failed: 0,
+        stale: 1,
+        share: 1,
+        ci95: wilson({ hits: 1, trials: 1 }),
+        model: null,
+      },
+      {
+        row: 's after=50ms',
+        after_ms: 50,
+        sent_ms: 52,
+        reads: 2,
+        reads_failed: 1,
+        stale: 1,
+        share: 0.5,
+        ci95: wilson({ hits: 1, trials: 2 }),
+        model: null,
+      },
     ]);
   });
 
   test('of which every read failed has no share', () => {
-    expect(stalePoints('s', [read({ isStale: null })], [write('1.1', 1, [1, 2])], false)).toEqual([
-      { row: 's after=0ms', after_ms: 0, sent_ms: 0, reads: 0, stale: 0, share: null, ci95: null, model: null },
+    expect(pointsOf([read({ isStale: null })], [write('1.1', 1, [1, 2])], false)).toEqual([
+      { row: 's after=0ms', after_ms: 0, sent_ms: 0, reads: 0, reads_failed: 1, stale: 0, share: null, ci95: null, model: null },
     ]);
   });
 });
 
 describe('the model of a read', () => {
-  const model = (trace: WriteTrace[], ...reads: StaleRead[]) => stalePoints('s', reads, trace, false)[0]?.model;
+  const model = (trace: WriteTrace[], ...reads: StaleRead[]) => pointsOf(reads, trace, false)[0]?.model;
 
   test('is stale if the follower’s own delay is longer than the floor and the time since', () => {
     // With quorum 2 and delays of 10, 30 and 50 ms, the write is acknowledged after 30 ms.
@@ -63,7 +87,7 @@ describe('the model of a read', () => {
     expect(model([write('1.2', 1, [1, 2])], read())).toBeNull();
     expect(model([write('1.1', 1, [1, 2])], read({ follower: 'n9' }))).toBeNull();
     expect(model([write('1.1', 2, [1, 2], ['n3'])], read())).toBeNull();
-    expect(stalePoints('s', [read()], [write('1.1', 1, [1, 2])], true)[0]?.model).toBeNull();
+    expect(pointsOf([read()], [write('1.1', 1, [1, 2])], true)[0]?.model).toBeNull();
   });
 
   test('right after the answer is (N - k)/N of the followers, whatever the delays', async () => {

@@ -56,7 +56,7 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     ],
     trace: [traced('1.1', 95, 400), traced('1.2', 197, null)],
     leaders: ['n1', 'n3'],
-    lost: 1,
+    losses: { lost: 1 },
   });
   expect(row).toEqual({
     row: 'quorum=1',

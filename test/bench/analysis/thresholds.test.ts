@@ -45,8 +45,8 @@ const subjects = (): Readonly<Record<string, readonly [Vocabulary, Lookup]>> => 
     ROW_METRICS,
     rowOf({ ...FAILED, requests: 0, fails: 0, gap: null, replication_samples: 0, replication_unacked: 0 }),
   ],
-  stale: [STALE_METRICS, staleMetrics(POINT)],
-  'stale-without-reads': [STALE_METRICS, staleMetrics({ ...POINT, reads: 0, stale: 0, share: null, ci95: null, model: null })],
+  stale: [STALE_METRICS, staleMetrics({ ...POINT, reads_failed: 3 }, { writes: 50, failed: 5 })],
+  'stale-without-reads': [STALE_METRICS, staleMetrics({ ...POINT, reads: 0, stale: 0, share: null, ci95: null, model: null }, {})],
   replicas: [PARITY_METRICS, parityMetrics(replicas('match', 'lag', 'lag', 'unreachable', 'unknown'))],
   'replicas-wrong': [PARITY_METRICS, parityMetrics(replicas('match', 'unreachable', 'mismatch'))],
   'replicas-late': [PARITY_METRICS, parityMetrics(replicas('match', 'lag'))],
@@ -73,7 +73,7 @@ goldenTests(import.meta, () => {
   const values = command({
     args: { subject },
     run: ({ subject: [vocabulary, find] }) =>
-      [...vocabulary.numbers, ...Object.keys(vocabulary.words)].map((name) => `${name}: ${textOf(find(name, null))}`).join('\n'),
+      [...vocabulary.numbers, ...Object.keys(vocabulary.words)].map((name) => `${name}: ${textOf(wordOf(find(name, null)))}`).join('\n'),
   });
   const judgeCommand = command({
     args: { subject, threshold: text },
@@ -101,3 +101,7 @@ test('nothing throws, whatever the text', async () => {
     { numRuns: 2_000 },
   );
 });
+
+function wordOf(value: ReturnType<Lookup>): ReturnType<Lookup> {
+  return typeof value === 'object' && value !== null && 'word' in value ? `${value.word}, or ${value.mayHide.join(' or ')}` : value;
+}

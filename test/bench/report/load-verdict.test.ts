@@ -1,18 +1,17 @@
 /** The last line of a run whose rows have caveats. */
 import { expect, test } from 'vitest';
-import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
-import { loadVerdict } from '../../../src/bench/report/kinds/loads.ts';
+import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
+import { loadVerdict } from '../../../src/bench/report/verdict.ts';
 import { makeBenchRun } from './run-fixture.ts';
 
+const LIMIT = { step: 'quorum=1', threshold: 'failed==0', got: 0, is_met: true };
+
 test.each([
-  ['bench', [5, 9], '2 means are not reliable; the reason is below the latency table'],
-  ['bench', [null, 9], '2 rows are not reliable; the reason is below the latency table'],
-  ['run', [5, 9], '2 means are not reliable; to accept that, add `accept_inconclusive: true`'],
-] as const)('%s with the means %j says: %s', (kind, means, text) => {
-  const { result } = makeBenchRun({ quorums: [1, 2] });
-  const sweeps = result.sweeps.map((sweep) => ({
-    ...sweep,
-    results: sweep.results.map((row, i) => ({ ...row, avg_latency_ms: means[i] ?? null, ...reliabilityOf([{ code: 'network_changed' }]) })),
-  }));
-  expect(loadVerdict({ ...result, kind, verdict: 'inconclusive', sweeps })?.text).toBe(`inconclusive: ${text}`);
+  ['bench', [], 'inconclusive: 2 rows are not reliable; the reason is below the latency table'],
+  ['bench', [LIMIT], 'ok: the expectation is met'],
+  ['run', [LIMIT], 'inconclusive: 2 rows are not reliable; to accept that, add `accept_inconclusive: true`'],
+] as const)('%s with the expectations %j says: %s', (kind, expectations, text) => {
+  const measured = { ...makeBenchRun({ quorums: [1, 2], busy: { generator: 0.9 } }).result, kind, expectations };
+  const conclusion = conclude(measured, { isInterrupted: false, error: null }, { failures: kind === 'run', inconclusive: false });
+  expect(loadVerdict({ ...measured, ...conclusion })?.text).toBe(text);
 });

@@ -227,5 +227,15 @@ export function makeStale(story: StaleStory = {}): { stale: StaleReads; reads: r
       });
     }
   }
-  return { stale: { name, quorum, followers, delay, points: stalePoints(name, reads, trace, false) }, reads, trace };
+  return {
+    stale: {
+      name,
+      quorum,
+      followers,
+      delay,
+      points: stalePoints({ step: name, afterMs: reads.map((read) => read.afterMs) }, reads, trace, false),
+    },
+    reads,
+    trace,
+  };
 }

@@ -57,7 +57,17 @@ const run = command({
       const counts = { requests: own.length, fails, successes: own.length - fails, errors: fails === 0 ? {} : { unreachable: fails } };
       const caveats = fails === 0 ? [] : [{ code: 'failed_writes' } as const];
       const times = { began_ms: i * ROW_MS, ended_ms: i * ROW_MS + own.at(-1)!.endMs, avg_latency_ms: 10 };
-      return { ...row, ...counts, ...times, caveats, reasons: caveats.map(String), verdict: 'ok', leaders, lost: lost[i] ?? 0 };
+      return {
+        ...row,
+        ...counts,
+        ...times,
+        caveats,
+        reasons: caveats.map(String),
+        verdict: 'ok',
+        leaders,
+        lost: lost[i] ?? 0,
+        lost_unprotected: marks.some((mark) => mark.is_forced) ? (lost[i] ?? 0) : 0,
+      };
     });
     const expectations = expect === undefined ? [] : results.map(({ row }) => ({ step: row, threshold: expect, got: 1, is_met: true }));
     const { timelines: _, ...recorded } = { ...made.result, sweeps: [{ ...sweep, results }], marks, expectations, parity: [], steps: [] };

@@ -11,8 +11,9 @@ import { clusterMethod } from '../method.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
 import { workloadParts } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
+import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, clusterText, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { loadVerdict, mainChart, measuredSweeps, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { mainChart, measuredSweeps, raceSection, readsBlocks, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
 import { settingBlocks } from './settings.ts';
 

@@ -8,7 +8,8 @@ import type { ReportInput } from '../input.ts';
 import { TIME_TERMS } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
 import { everyFaultTable, faultsTable, localReadsText, marksTable, operationsTable } from '../run-tables.ts';
-import { clusterCircumstances, clusterText, type ReportBody, type ReportKind, verdictLine } from './kind.ts';
+import { verdictLine } from '../verdict.ts';
+import { clusterCircumstances, clusterText, type ReportBody, type ReportKind } from './kind.ts';
 
 export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
   return { headline: { text: `${capitalised(result.verdict)}: ${result.reason}.`, reason: '' }, body: (input) => bodyOf(input, chaos) };

@@ -20,8 +20,9 @@ import { latencyTable } from '../latency-tables.ts';
 import { warmUpTerms } from '../method.ts';
 import { workloadParts } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
+import { loadVerdict } from '../verdict.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { loadVerdict, mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
+import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
 import { candidateBlocks, changeSection } from './settings.ts';
 
 const LEGEND = 'Here quorum k waits for the k fastest of all connected replicas, not counting the primary.';

@@ -3,7 +3,8 @@ import type { DurabilityResult, RunResult } from '../../analysis/result-schema.t
 import { chartBlocks, tableBlock, textBlocks } from '../document.ts';
 import { durabilityChart, durabilitySentence, durabilityTable, durabilityTerminalChart } from '../durability.ts';
 import { DURABILITY_TERMS, TIME_TERMS } from '../method.ts';
-import { clusterCircumstances, clusterText, type ReportBody, type ReportKind, verdictLine } from './kind.ts';
+import { verdictLine } from '../verdict.ts';
+import { clusterCircumstances, clusterText, type ReportBody, type ReportKind } from './kind.ts';
 
 export function durabilityReport(result: RunResult, durability: DurabilityResult): ReportKind {
   return { headline: { text: durabilitySentence(durability), reason: '' }, body: () => bodyOf(result, durability) };

@@ -10,8 +10,9 @@ import type { ReportInput } from '../input.ts';
 import { latencyTable, loadsTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
+import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { loadVerdict, measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
 
 export function enginesReport(result: RunResult, names: readonly string[]): ReportKind {
   const headline = headlineFrom([`${engineFinding(comparedEngines(result))}.`, ...explainSteps(result)]);

@@ -2,6 +2,7 @@
 import { count } from '../../../lib/text.ts';
 import type { ExpectationResult, RunResult } from '../../analysis/result-schema.ts';
 import { describeGot } from '../../analysis/run-verdict.ts';
+import { metricsIn } from '../../analysis/threshold-metrics.ts';
 import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
 import type { ReportInput } from '../input.ts';
 import { expectationsTable } from '../run-tables.ts';
@@ -17,12 +18,6 @@ export interface ReportBody
     Partial<Pick<ReportDocument, 'parts' | 'headlineAt' | 'advice' | 'isAdviceAsked' | 'verdict' | 'fileCharts'>> {
   /** How the figures were measured. */
   readonly method: Terms;
-}
-
-const TONES = { ok: 'good', violation: 'bad', failed: 'bad', threshold: 'bad', inconclusive: 'doubtful', interrupted: 'doubtful' } as const;
-
-export function verdictLine({ verdict, reason: stored }: RunResult, reason: string = stored): Line {
-  return { text: `${verdict}: ${reason}`, tone: TONES[verdict] };
 }
 
 const TARGETS: Readonly<Record<string, string>> = {
@@ -46,7 +41,7 @@ export function missedExpectations({ expectations, verdict }: RunResult): Expect
 }
 
 const UNCOUNTED_LOSS: Line = {
-  text: "`lost` needs kvctl's own store, a fault during the load, and a leader after it: move the fault into `during`, or check a key with a `get` step",
+  text: "`lost` is counted at the leader when the load ends, and after a fault only in kvctl's own store: move the fault and its repair into `during`, or check a key with a `get` step",
   tone: 'doubtful',
 };
 
@@ -70,7 +65,7 @@ export function expectationBlocks(result: RunResult): Block[] {
         }),
     ];
   });
-  if (result.kind === 'run' && [...missed].some(({ threshold, got }) => got === null && /\blost\b/.test(threshold)))
+  if (result.kind === 'run' && [...missed].some(({ threshold, got }) => got === null && metricsIn(threshold).includes('lost')))
     lines.push(UNCOUNTED_LOSS);
   return lines.length === 0 ? [] : [{ kind: 'list', title: 'Expectations', lines }];
 }

@@ -1,18 +1,14 @@
-/** The parts of a report that every run with loads has: its charts, the parity table, the details of each sweep, and its verdict. */
-import { count } from '../../../lib/text.ts';
-import { unexpectedFailures } from '../../analysis/failed-writes.ts';
+/** The parts of a report that every run with loads has: its charts, the parity table, and the details of each sweep. */
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
-import { unmetOf } from '../../analysis/run-verdict.ts';
 import type { Chart } from '../charts/chart.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
-import { type Block, chartBlocks, type Line, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
+import { type Block, chartBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { ReportInput } from '../input.ts';
 import { detailsTable, readsTable } from '../latency-tables.ts';
 import { parityStepsTable, parityTable } from '../parity-table.ts';
 import { explainRace, explainWrongValues, raceChart, raceOf, raceTable } from '../race.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { terminalChart } from '../terminal-chart.ts';
-import { verdictLine } from './kind.ts';
 
 export function measuredSweeps({ sweeps }: RunResult): readonly BenchResult[] {
   return sweeps.filter(({ results }) => results.length > 0);
@@ -74,22 +70,4 @@ export function sweepSection(input: ReportInput, sweep: BenchResult, { title, se
     ...chartBlocks(charts, (width) => terminalChart(factsOf(sweep), width)),
   ];
   return { title, level: 'detail', blocks };
-}
-
-/** Returns null for a success. */
-export function loadVerdict(result: RunResult): Line | null {
-  const { verdict, expectations } = result;
-  if (verdict === 'ok') return null;
-  if (verdict !== 'threshold' && expectations.some((each) => each.is_inconclusive)) return verdictLine(result);
-  if (verdict === 'threshold') {
-    const { length } = unmetOf(result);
-    return verdictLine(result, `${length} of ${count(expectations.length, 'expectation')} ${length === 1 ? 'is' : 'are'} not met`);
-  }
-  const rows = result.sweeps.flatMap(({ results }) => results);
-  const doubted = rows.filter(({ caveats }) => caveats.length > 0);
-  const { length } = doubted;
-  if (verdict !== 'inconclusive' || length === 0 || unexpectedFailures(result).length > 0) return verdictLine(result);
-  const subject = count(length, doubted.every((row) => row.avg_latency_ms !== null) ? 'mean' : 'row');
-  const next = result.kind === 'run' ? 'to accept that, add `accept_inconclusive: true`' : 'the reason is below the latency table';
-  return verdictLine(result, `${subject} ${length === 1 ? 'is' : 'are'} not reliable; ${next}`);
 }

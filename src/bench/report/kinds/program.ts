@@ -6,8 +6,9 @@ import { latencyTable } from '../latency-tables.ts';
 import { checkCommand, explainLab, failedWriteLines, labHeadline, labMethod, labTitle } from '../program.ts';
 import { exampleOfDifference } from '../program-differences.ts';
 import { workloadParts } from '../sweep.ts';
+import { loadVerdict } from '../verdict.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { loadVerdict, mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
+import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
 
 export function programReport(result: RunResult, lab: LabResult): ReportKind {
   const [sweep] = measuredSweeps(result);

@@ -22,7 +22,7 @@ import { rowsTopic } from '../scenario/rows.ts';
 import { isSwept } from '../scenario/settings.ts';
 import { staleChart, staleTopic } from '../scenario/stale-reads.ts';
 import { byImportance, type Topic } from '../scenario/topic.ts';
-import { failureSentences, lossAdvice, scenarioVerdict, withoutFailureCaveats } from '../scenario/verdict.ts';
+import { failureSentences, hasShownClaim, lossAdvice, scenarioVerdict, withoutFailureCaveats } from '../scenario/verdict.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
@@ -69,7 +69,7 @@ function headlineOf(result: RunResult, [first, ...others]: readonly Topic[]): He
   const failures = failureSentences(result);
   if (failures.length > 0) return { ...headlineFrom([...failures, ...found]), isBad: verdict !== 'interrupted' };
   const areAllMet = expectations.every((each) => !each.is_inconclusive);
-  if (shows !== undefined && areAllMet) return headlineFrom([shows, ...found.slice(0, 1)]);
+  if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows, ...found.slice(0, 1)]);
   if (found.length > 0 || steps.length === 0) return headlineFrom(found);
   const met = expectations.length === 0 || !areAllMet ? '' : `, and met ${count(expectations.length, 'expectation')}`;
   return headlineFrom([...readSentences(result), `The scenario ran to its end${met}.`]);

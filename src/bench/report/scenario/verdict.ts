@@ -1,14 +1,12 @@
 /** What a scenario's report says about its own success: failed steps, missed expectations, and failures that it does not expect. */
-import { count } from '../../../lib/text.ts';
 import { reliabilityOf } from '../../analysis/caveats.ts';
-import { unexpectedFailures } from '../../analysis/failed-writes.ts';
-import { type MeasuredLoad, totalOf } from '../../analysis/loads.ts';
 import type { QuorumResult, RunResult } from '../../analysis/result-schema.ts';
-import { describeGot, unexpectedLosses } from '../../analysis/run-verdict.ts';
+import { describeGot } from '../../analysis/run-verdict.ts';
+import { openFindings } from '../../analysis/verdict/decide.ts';
 import type { Line } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
-import { missedExpectations, verdictLine } from '../kinds/kind.ts';
-import { loadVerdict } from '../kinds/loads.ts';
+import { missedExpectations } from '../kinds/kind.ts';
+import { expectLine, verdictLine } from '../verdict.ts';
 
 /** Returns the sentences about the first missed expectation, or else about failed steps; none if there is neither. */
 export function failureSentences(result: RunResult): readonly string[] {
@@ -18,34 +16,25 @@ export function failureSentences(result: RunResult): readonly string[] {
   return [`Expectation not met: ${missed.threshold} at ${missed.step}, which got ${describeGot(missed.got)}.`];
 }
 
-/** Returns null for a success, and if the headline has the error that ended a step. */
+/** Returns null if the headline has the error that ended a step. */
 export function scenarioVerdict(result: RunResult): Line | null {
-  const { verdict, steps } = result;
-  if (verdict === 'failed' && steps.some(({ status }) => status === 'failed')) return null;
-  const failing = verdict === 'inconclusive' ? unexpectedFailures(result) : [];
-  if (failing.length === 0) return loadVerdict(withoutFailureCaveats(result));
-  const failed = count(
-    totalOf(
-      failing.flatMap(({ rows }) => rows),
-      'fails',
-    ),
-    'failed write',
-  );
-  return verdictLine(result, `the scenario does not expect ${failed}; to expect them, add\n  ${expectLine(failing, 'failed>0')}`);
+  const { verdict, steps, findings } = result;
+  // An older version checked less, so its success is not repeated.
+  if (verdict === 'ok' && findings === undefined) return null;
+  return verdict === 'failed' && steps.some(({ status }) => status === 'failed') ? null : verdictLine(result);
+}
+
+/** Returns true if the run has shown what its `shows` says: at most a mean is in doubt, whatever `accept_inconclusive` lets pass. */
+export function hasShownClaim({ verdict, findings }: RunResult): boolean {
+  if (findings === undefined) return verdict === 'ok';
+  const tolerated = findings.filter(({ accepted_by: rule }) => rule === 'accept_inconclusive');
+  return [...openFindings(findings), ...tolerated].every(({ kind }) => kind === 'unreliable_mean');
 }
 
 /** Returns the line that makes lost writes a result; nothing unless they are a violation. */
 export function lossAdvice(result: RunResult): string[] {
-  const losing = result.verdict === 'violation' ? unexpectedLosses(result) : [];
-  return losing.length === 0 ? [] : [`To expect lost writes, add \`${expectLine(losing, 'lost>0')}\`.`];
-}
-
-function expectLine(loads: readonly MeasuredLoad[], threshold: string): string {
-  const selectors = [...Map.groupBy(loads, ({ sweep }) => sweep)].flatMap(([sweep, own]) =>
-    own.length === sweep.sweep.values.length ? [sweep.name] : own.map(({ name }) => name),
-  );
-  const quoted = (selector: string): string => (/^[\w .=-]+$/.test(selector) ? selector : JSON.stringify(selector));
-  return `expect: { ${selectors.map((selector) => `${quoted(selector)}: [${threshold}]`).join(', ')} }`;
+  const losses = openFindings(result.findings ?? []).filter(({ kind }) => kind === 'lost_writes');
+  return losses.length === 0 ? [] : [`To expect lost writes, add \`${expectLine(result, losses)}\`.`];
 }
 
 /** A scenario's tables count failed writes beside the mean of the others, so they do not also call that mean unreliable. */

@@ -75,6 +75,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
     began_ms: beganMs,
     operations: OPERATIONS.map((name) => operationOf(name, clients.outcomes)),
     faults,
+    ...(step.namedKinds !== null && { named_kinds: step.namedKinds }),
     promotes_alone: step.promotesAlone,
     settle_ms: settling?.settleMs ?? null,
     local_reads: judged?.local ?? null,

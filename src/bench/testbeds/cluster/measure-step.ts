@@ -11,7 +11,6 @@
 
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
-import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { traitsOf } from '../../../databases/traits.ts';
@@ -21,7 +20,6 @@ import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import type { Caveat } from '../../analysis/caveats.ts';
-import { LostWrites } from '../../analysis/lost-writes.ts';
 import { withQuorumsInForce } from '../../analysis/quorum-in-force.ts';
 import type { QuorumResult } from '../../analysis/result-schema.ts';
 import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
@@ -29,8 +27,10 @@ import type { RowEvidence } from '../../analysis/threshold-metrics.ts';
 import { cutLoad, shifted } from '../../analysis/timeline.ts';
 import { parityFromTrace } from '../../analysis/trace-parity.ts';
 import { isOpenLoop } from '../../plan/load.ts';
-import { changesSettings, type MeasureStep, partName, type TimedAction } from '../../plan/plan.ts';
+import { changesSettings, type MeasureStep, partName } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
+import { countLost, type Losses } from './count-lost.ts';
+import { lateActions, lateFaults } from './late-actions.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { ownTrace } from './other-clients.ts';
@@ -94,8 +94,7 @@ interface Observations {
   readonly load: TimedLoad;
   readonly after: StateAfter;
   readonly parity: RowParity;
-  /** The number of acknowledged writes that are gone; undefined if none could be lost, or if it is unknown. */
-  readonly lost: number | undefined;
+  readonly lost: Losses;
 }
 
 /**
@@ -162,9 +161,8 @@ class RowMeasurement {
     if (!hasNewLeader) warnOfShortTrace(context, step, this.#trace, load);
     this.#samples = withFloors(this.#samples, this.#traceFacts(settings, after));
     this.#samples = withQuorumsInForce(this.#samples, load.beganMs, context.recorder.marks.list(context.nowMs()));
-    // Lost writes are counted by the epochs and versions of kvctl's own nodes, so not for a database.
-    const mayHaveLost = (step.during.length > 0 || hasNewLeader) && !traitsOf(cluster.store).hasGateway;
-    const lost = mayHaveLost ? await countLost(cluster, this.#samples) : undefined;
+    const lost = await countLost(context, step, { samples: this.#samples, beganMs: load.beganMs, quorum: settings.quorum, hasNewLeader });
+    if (!load.isInterrupted) context.recorder.recordFindings(lateActions(step, load.elapsedMs));
     // The trace does not show the parity after a restart, because the node may have lost writes that it had acknowledged.
     const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
     const traced = hasRestart ? null : parityFromTrace(this.#samples, this.#trace);
@@ -203,7 +201,7 @@ class RowMeasurement {
       offeredMs: load.offeredMs,
       dropped: load.dropped,
       changes: [...after.changes, ...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
-      lost,
+      losses: lost,
     });
     const segments = this.#cutAtChanges(observed);
     const results = segments.map((segment) => ({
@@ -260,7 +258,7 @@ class RowMeasurement {
       elapsedMs: toMs - fromMs,
       offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, toMs) - fromMs,
       dropped: isLast ? load.dropped : 0,
-      lost: isLast ? lost : undefined,
+      losses: isLast ? lost : {},
     });
   }
 
@@ -439,28 +437,10 @@ function writeLatencies(samples: readonly Sample[]): Pick<RowEvidence, 'latencie
   return { latencies: writes.filter(({ ok }) => ok).map(latencyOf), failures: writes.filter(({ ok }) => !ok).map(latencyOf) };
 }
 
-/** Returns a caveat for each fault that began after the last response: its row shows nothing of it. What ends a fault may come later. */
-export function lateFaults(during: readonly TimedAction[], elapsedMs: Ms): Caveat[] {
-  const late = during.filter(({ atMs, action }) => atMs > elapsedMs && TRAITS[action.kind].endedBy.length > 0);
-  return late.map(({ atMs, action }) => ({ code: 'late_fault', action: describeAction(action), late_ms: atMs - elapsedMs }));
-}
-
 /**
  * Returns the traces of all writes after version `since`, or none if the leader no longer has them. Call it when the followers have
  * caught up, so that the traces include late acks.
  */
 export async function traceSince({ client, leader }: ExperimentCluster, since: string): Promise<WriteTrace[]> {
   return (await client.trace(leader.url, since).catch(() => [])).map(toWriteTrace);
-}
-
-/** Returns how many acknowledged writes the cluster lacks; undefined if its leader could not be read. */
-async function countLost({ client, leader }: ExperimentCluster, samples: readonly Sample[]): Promise<number | undefined> {
-  const lost = new LostWrites(samples);
-  try {
-    const { batches } = await client.openDump(leader.url);
-    for await (const batch of batches) for (const row of batch) lost.add(row);
-    return lost.count();
-  } catch {
-    return undefined;
-  }
 }

@@ -13,6 +13,7 @@ import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import { LoadConnection } from '../../../store/client/load-client.ts';
 import { isNewer, parseVersion, ZERO } from '../../../store/core/version.ts';
 import { type StaleRead, stalePoints } from '../../analysis/stale-reads.ts';
+import { staleFindings } from '../../analysis/verdict/stale-findings.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { traceSince } from './measure-step.ts';
 import { settleTimeoutMs } from './row-parity.ts';
@@ -35,13 +36,16 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   const before = await cluster.client.status(cluster.leader.url);
   const reads: StaleRead[] = [];
   let next = 0;
+  let failed = 0;
   const writer = async (place: number) => {
     const client = staleClient(context, step, place, quorum);
     const cutOff = () => void client.close();
     signal.addEventListener('abort', cutOff);
     try {
       while (next < step.writes && !signal.aborted) {
-        reads.push(...(await client.writeAndRead(next++)));
+        const made = await client.writeAndRead(next++);
+        if (made === null) failed++;
+        else reads.push(...made);
         context.progress({ phase: 'load', done: reads.length });
       }
     } finally {
@@ -57,17 +61,21 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     : await traceSince(cluster, before.head);
   await context.keep({ row: step.step, trace, staleReads: reads });
   if (signal.aborted) return null;
-  const points = stalePoints(step.step, reads, trace, found.facts.loss > 0);
+  const points = stalePoints(step, reads, trace, found.facts.loss > 0);
   const { facts } = found;
   const nodes = readNodes(cluster, step).map(({ id }) => id);
-  context.recorder.recordStaleReads({
+  const measured = {
     name: step.step,
     quorum,
     followers: facts.followers,
     delay: formatDelayMap(found.delays),
     ...(nodes.length < cluster.followers.length && { nodes }),
+    writes: step.writes,
+    failed,
     points,
-  });
+  };
+  context.recorder.recordStaleReads(measured);
+  context.recorder.recordFindings(staleFindings(measured, reads));
   const [first] = points;
   const made = reads.filter((read) => read.isStale !== null).length;
   return first?.share == null ? `${made} reads` : `${first.stale} of ${first.reads} reads after ${first.after_ms} ms were stale`;
@@ -91,14 +99,15 @@ function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: n
   let made = 0;
   return {
     /**
-     * Makes write number `index` of the step and returns its reads, all at one follower, which `index` determines. Returns none if the
+     * Makes write number `index` of the step and returns its reads, all at one follower, which `index` determines. Returns null if the
      * write failed.
      */
-    writeAndRead: async (index: number): Promise<StaleRead[]> => {
+    writeAndRead: async (index: number): Promise<StaleRead[] | null> => {
       const key = `stale${own[made++ % own.length]}`;
       const written = await leader.put(key, `${index}`, quorum);
       const follower = followers[index % followers.length];
-      if (!written.ok || written.version === null || follower === undefined) return [];
+      if (!written.ok) return null;
+      if (written.version === null || follower === undefined) return [];
       const { version, endMs } = written;
       const reads = step.afterMs.map(async (afterMs, at): Promise<StaleRead> => {
         await sleepUntil(endMs + afterMs, signal);

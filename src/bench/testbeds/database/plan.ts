@@ -4,7 +4,8 @@ import type { FoundDatabase } from '../../../databases/existing.ts';
 import { levelNameOf } from '../../../databases/traits.ts';
 import { count, visible } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { judge, type Threshold } from '../../analysis/threshold.ts';
+import type { Threshold } from '../../analysis/threshold.ts';
+import { metricsIn } from '../../analysis/threshold-metrics.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../../plan/load.ts';
 import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../../plan/plan.ts';
 import { DEFAULT_WARM_UP_WRITES } from '../../plan/warm-up.ts';
@@ -126,11 +127,7 @@ export function subjectsOf(
   threshold: Threshold,
   named: readonly number[],
 ): readonly string[] {
-  const usesOnly = (names: readonly string[]): boolean => {
-    const used: string[] = [];
-    judge(threshold, (name) => used.push(name));
-    return used.every((name) => names.includes(name));
-  };
+  const usesOnly = (names: readonly string[]): boolean => metricsIn(threshold.text).every((name) => names.includes(name));
   const present = found.topology?.present;
   const isSubject = ({ method, value, quorum }: DatabaseStep): boolean => {
     if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && usesOnly(COMMIT_METRICS);

@@ -3,10 +3,9 @@
 import { settingsOf } from '../../../databases/advice/advise.ts';
 import type { Setting, SettingLatency, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
 import type { ExternalDatabase, Review } from '../../../databases/existing.ts';
-import { levelNameOf, traitsOf } from '../../../databases/traits.ts';
+import { traitsOf } from '../../../databases/traits.ts';
 import { Prng } from '../../../lib/prng.ts';
 import { percentile } from '../../../lib/quantile.ts';
-import { count, list } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, type Sample } from '../../../store/client/sample.ts';
 import { heldAt } from '../../analysis/forecast-from-lag.ts';
@@ -39,7 +38,7 @@ export function levelOf(level: string, samples: readonly Sample[], untimed?: str
   };
 }
 
-interface Findings extends Observation {
+interface Observed extends Observation {
   readonly database: ExternalDatabase;
   readonly levels: readonly Level[];
   /** By quorum, for the fastest of all replicas. */
@@ -49,10 +48,10 @@ interface Findings extends Observation {
   readonly review: Review;
 }
 
-/** Adds the database to the result, removes the estimates that do not hold, and fails a run whose commits or replicas did. */
-export function withDatabase(result: RunResult, plan: DatabasePlan, findings: Findings): RunResult {
-  const { rows, levels, review, storing } = findings;
-  const database = databaseResult(plan, findings);
+/** Adds the database to the result, and removes the estimates that do not hold. */
+export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Observed): RunResult {
+  const { rows, review, storing } = observed;
+  const database = databaseResult(plan, observed);
   const candidates = storing ?? database.replicas.map(({ id }) => id);
   const spares = candidates.filter((id) => !review.stopped.some((each) => each.id === id) && !review.notStoring?.includes(id)).length;
   const revised = (row: QuorumResult): QuorumResult => ({
@@ -60,25 +59,17 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, findings: Fi
     may_be_away: Math.max(0, spares - row.quorum),
   });
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) }));
-  const failing = levels.filter(({ requests, successes }) => successes < requests);
-  const failed = failing.reduce((sum, { requests, successes }) => sum + requests - successes, 0);
-  const setting = `${levelNameOf(findings.database.found.engine)} = ${list(failing.map(({ level }) => level))}`;
-  const reasons = [
-    ...review.stopped.map(({ text }) => text),
-    ...(failed === 0 ? [] : [`${count(failed, 'commit')} failed with ${setting}`]),
-  ];
-  const fails = reasons.length > 0 && (result.verdict === 'ok' || result.verdict === 'inconclusive');
-  return { ...result, sweeps, database, ...(fails ? { verdict: 'failed', reason: reasons.join('; ') } : {}) };
+  return { ...result, sweeps, database };
 }
 
-function databaseResult(plan: DatabasePlan, findings: Findings): DatabaseResult {
-  const { database, writes, levels, rows } = findings;
+function databaseResult(plan: DatabasePlan, observed: Observed): DatabaseResult {
+  const { database, writes, levels, rows } = observed;
   const { address, version, replicas, outage, risk, waitsFor, untimed, engine } = database.found;
   const [timed, stages] = untimed === undefined ? [writes, database.stages] : [[], undefined];
   const quorums = plan.steps.filter(({ method }) => method !== 'level').map(({ quorum }) => quorum);
   const held = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, shares: heldAt(timed, quorum) }));
-  const topology = database.found.topology && completed(database.found.topology, plan, findings);
-  const notApplying = (findings.review.notApplying ?? []).filter((id) => findings.storing?.includes(id));
+  const topology = database.found.topology && completed(database.found.topology, plan, observed);
+  const notApplying = (observed.review.notApplying ?? []).filter((id) => observed.storing?.includes(id));
   return {
     address,
     version,
@@ -97,7 +88,7 @@ function databaseResult(plan: DatabasePlan, findings: Findings): DatabaseResult 
       };
     }),
     ...(topology === undefined ? {} : { topology }),
-    ...(topology?.present === undefined ? {} : { estimates: estimatesOf(settingsOf(traitsOf(engine), topology, quorums), findings) }),
+    ...(topology?.present === undefined ? {} : { estimates: estimatesOf(settingsOf(traitsOf(engine), topology, quorums), observed) }),
     forecast: plan.steps.filter(({ method }) => method === 'forecast').map(({ quorum }) => quorum),
     // Runs of an older kvctl have it, which changed the setting of the server to compare.
     compared: [],
@@ -110,15 +101,15 @@ function databaseResult(plan: DatabasePlan, findings: Findings): DatabaseResult 
   };
 }
 
-function estimatesOf(settings: readonly Setting[], findings: Findings): NonNullable<DatabaseResult['estimates']> {
-  const { database, writes, rows, isConcurrent } = findings;
+function estimatesOf(settings: readonly Setting[], observed: Observed): NonNullable<DatabaseResult['estimates']> {
+  const { database, writes, rows, isConcurrent } = observed;
   const atLevel = writes.map(({ sample, lags, levelLags }) => ({ sample, lags: levelLags ?? lags }));
   const latencyOfSetting = (setting: Setting): SettingLatency => {
     const isOfAll =
       writes.every(({ levelLags }) => levelLags === undefined) && database.found.replicas.every(({ id }) => setting.replicas.includes(id));
     const row = setting.quorum === 0 || isOfAll ? rows.get(setting.quorum) : undefined;
     if (row !== undefined) return row;
-    const single = estimate({ ...findings, writes: atLevel }, setting);
+    const single = estimate({ ...observed, writes: atLevel }, setting);
     return isConcurrent && single.ms !== null
       ? { ms: null, unknown_because: 'this setting is estimated only for one write at a time' }
       : single;
@@ -130,7 +121,7 @@ function estimatesOf(settings: readonly Setting[], findings: Findings): NonNulla
 function completed(
   { primary, replicas, ...others }: Topology,
   { zones = {} }: DatabasePlan,
-  { database, storing, review }: Findings,
+  { database, storing, review }: Observed,
 ): Topology {
   const placed = (id: string): { readonly zone?: string } => (zones[id] === undefined ? {} : { zone: zones[id] });
   const stateOf = (id: string): Partial<TopologyReplica> => {
@@ -148,7 +139,7 @@ function completed(
 }
 
 /** A benchmark with one write at a time meets no row lock, and the load of an application does. */
-function rowLocks(plan: DatabasePlan, rows: Findings['rows']): Pick<DatabaseResult, 'row_locks'> {
+function rowLocks(plan: DatabasePlan, rows: Observed['rows']): Pick<DatabaseResult, 'row_locks'> {
   const load = plan.steps[0]?.load ?? LAB_LOAD;
   const writers = Math.max(plan.writers, LAB_LOAD.concurrency);
   const prng = new Prng(plan.seed).fork('load').fork('keys');

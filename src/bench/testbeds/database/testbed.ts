@@ -2,6 +2,7 @@
  * Carries out the steps of a plan on an existing database. Each step sends its writes (writes.ts) by its `MeasuringMethod` (plan.ts), and
  * records a row (rows.ts). Closing the database removes what the run wrote.
  */
+
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import type { SettingLatency } from '../../../databases/advice/topology.ts';
 import { type ExternalDatabase, type Lags, type Review, requireWritable } from '../../../databases/existing.ts';
@@ -11,6 +12,7 @@ import type { LoadClient } from '../../../store/client/load-client.ts';
 import { measured, type Sample } from '../../../store/client/sample.ts';
 import { atQuorum, type ObservedWrite } from '../../analysis/forecast-from-lag.ts';
 import type { RunResult } from '../../analysis/result-schema.ts';
+import { type Finding, runFinding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import type { Step } from '../../plan/plan.ts';
@@ -73,6 +75,10 @@ export class DatabaseTestbed implements Testbed {
     }
     this.#database.refusal.signal.throwIfAborted();
     return { isMet: true, detail: '' };
+  }
+
+  findings(): Finding[] {
+    return (this.#review?.stopped ?? []).map(({ text }) => runFinding('broken_cluster', text));
   }
 
   complete(result: RunResult): RunResult {

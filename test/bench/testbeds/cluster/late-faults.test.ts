@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { TimedAction } from '../../../../src/bench/plan/plan.ts';
-import { lateFaults } from '../../../../src/bench/testbeds/cluster/measure-step.ts';
+import { lateActions, lateFaults } from '../../../../src/bench/testbeds/cluster/late-actions.ts';
 import { whyRefused } from '../../../../src/bench/testbeds/cluster/step-context.ts';
 
 const at = (atMs: number, kind: 'kill' | 'restart' | 'promote', nodes = 'n4'): TimedAction => ({ atMs, action: { kind, nodes } });
@@ -10,7 +10,10 @@ test('a fault that begins after the last write makes its row inconclusive', () =
   expect(lateFaults([at(1_000, 'kill')], 1_001)).toEqual([]);
 });
 
-test('the end of a fault, and a promotion that prepares the next row, may come later', () => {
+test('the end of a fault, and a promotion that prepares the next row, may come later, and are only reported', () => {
+  expect(lateActions({ step: 'l', during: [at(100, 'promote'), at(600, 'kill'), at(900, 'restart')] }, 500)).toMatchObject([
+    { kind: 'unchecked', row: 'l', text: 'the load had ended before "restart n4" at 900 ms' },
+  ]);
   expect(lateFaults([at(100, 'kill'), at(900, 'restart'), at(950, 'promote')], 500)).toEqual([]);
 });
 

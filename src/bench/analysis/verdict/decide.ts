@@ -1,0 +1,127 @@
+/** The one rule for the verdict of `bench`, `run`, `chaos` and `--runs`: the worst finding that nothing accepts decides. */
+import { needsLatency } from '../metrics.ts';
+import type { RunResult } from '../result-schema.ts';
+import { MAX_FAILED_SHARE } from '../row-reliability.ts';
+import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, type Place } from './finding.ts';
+
+export type Verdict = RunResult['verdict'];
+
+export interface JudgedThreshold extends Place {
+  /** The names in its expression. */
+  readonly metrics: readonly string[];
+  readonly isMet: boolean;
+}
+
+/** What the user has said about the run. */
+export interface Policy {
+  /** False for `bench`, where every failed request is an error. */
+  readonly isScenario: boolean;
+  readonly acceptsInconclusive: boolean;
+  readonly thresholds: readonly JudgedThreshold[];
+  /** The steps that have actions in `during`. */
+  readonly disturbedSteps: readonly string[];
+}
+
+export interface Decision {
+  readonly verdict: Verdict;
+  /** The worst first, each with the rule that accepts it. */
+  readonly findings: readonly Finding[];
+}
+
+const TABLE: Readonly<Record<FindingKind, { readonly verdict: Verdict; readonly acceptedBy: readonly Acceptance[] }>> = {
+  wrong_data: { verdict: 'violation', acceptedBy: [] },
+  lost_writes: { verdict: 'violation', acceptedBy: ['threshold', 'unprotected'] },
+  interrupted: { verdict: 'interrupted', acceptedBy: [] },
+  error: { verdict: 'failed', acceptedBy: [] },
+  missed_threshold: { verdict: 'threshold', acceptedBy: [] },
+  broken_cluster: { verdict: 'failed', acceptedBy: [] },
+  failed_writes: { verdict: 'failed', acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive'] },
+  failed_reads: { verdict: 'failed', acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive'] },
+  slow_machine: { verdict: 'inconclusive', acceptedBy: [] },
+  dropped_requests: { verdict: 'inconclusive', acceptedBy: ['threshold', 'accept_inconclusive'] },
+  undecided: { verdict: 'inconclusive', acceptedBy: [] },
+  missed_fault: { verdict: 'inconclusive', acceptedBy: ['accept_inconclusive'] },
+  unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['limit', 'expected_failures', 'accept_inconclusive'] },
+  unchecked: { verdict: 'ok', acceptedBy: [] },
+};
+
+/** A met threshold covers a finding of its rows if it names one of these metrics. The first is the count of the finding. */
+export const COVERING_METRICS: Readonly<Partial<Record<FindingKind, readonly string[]>>> = {
+  lost_writes: ['lost'],
+  failed_writes: ['failed', 'failed_share', 'failed_max', 'ok'],
+  failed_reads: ['reads_failed'],
+  dropped_requests: ['dropped'],
+};
+
+const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all: readonly Finding[]) => boolean>> = {
+  threshold: isCovered,
+  unprotected: ({ count, unprotected }) => unprotected === count,
+  expected_failures: accompaniesExpectedFailures,
+  during: isLeftToThresholds,
+  tolerance: ({ share = 1 }, { isScenario }) => isScenario && share <= MAX_FAILED_SHARE,
+  accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
+  // A busy machine makes writes slower, so a limit that is met also holds for an unreliable mean.
+  limit: (_, { isScenario, thresholds }) => !isScenario && thresholds.length > 0,
+};
+
+export function decide(found: readonly Finding[], policy: Policy): Decision {
+  const findings = found.toSorted(worstFirst).map((finding) => {
+    const rule = TABLE[finding.kind].acceptedBy.find((name) => RULES[name](finding, policy, found));
+    return rule === undefined ? finding : { ...finding, accepted_by: rule };
+  });
+  const [worst] = decidingFindings(findings);
+  if (worst === undefined) return { verdict: 'ok', findings };
+  const isFailedRequest = worst.kind === 'failed_writes' || worst.kind === 'failed_reads';
+  // A scenario may cause failures on purpose, and only have forgotten to say so.
+  return { verdict: isFailedRequest && policy.isScenario ? 'inconclusive' : TABLE[worst.kind].verdict, findings };
+}
+
+/** Returns the findings that keep a run from passing, the worst first. */
+export function openFindings(findings: readonly Finding[]): Finding[] {
+  return findings.filter(({ kind, accepted_by: rule }) => rule === undefined && TABLE[kind].verdict !== 'ok').sort(worstFirst);
+}
+
+/** Returns the open findings of the worst kind. */
+export function decidingFindings(findings: readonly Finding[]): Finding[] {
+  const open = openFindings(findings);
+  return open.filter(({ kind }) => kind === open[0]?.kind);
+}
+
+/** Returns the runs that decide the verdict of their series; none if all passed. */
+export function worstRuns<Run extends Pick<Decision, 'findings'>>(runs: readonly Run[]): Run[] {
+  const deciding = new Set(decidingFindings(runs.flatMap(({ findings }) => findings)));
+  return runs.filter(({ findings }) => findings.some((finding) => deciding.has(finding)));
+}
+
+function worstFirst(a: Finding, b: Finding): number {
+  return FINDING_KINDS.indexOf(a.kind) - FINDING_KINDS.indexOf(b.kind);
+}
+
+/** Returns true for the same row, and for a whole step and one of its rows. */
+function overlaps(a: Place, b: Place): boolean {
+  return a.step === b.step && (a.row === b.row || a.row === a.step || b.row === b.step);
+}
+
+function isCovered(finding: Finding, { thresholds }: Policy): boolean {
+  const covering = COVERING_METRICS[finding.kind] ?? [];
+  const met = thresholds.filter((threshold) => threshold.isMet && overlaps(threshold, finding));
+  return met.some(({ metrics }) => metrics.some((name) => covering.includes(name)));
+}
+
+/** A fault that makes writes fail or loses them, as the user expects, also makes other requests fail and disturbs the mean. */
+function accompaniesExpectedFailures(finding: Finding, policy: Policy, all: readonly Finding[]): boolean {
+  const ofWrites = all.filter(({ kind, step }) => step === finding.step && (kind === 'failed_writes' || kind === 'lost_writes'));
+  const expected = ofWrites.filter((each) => isCovered(each, policy));
+  if (finding.kind === 'unreliable_mean') return expected.length > 0 && !limitsLatency(finding.step, policy);
+  return expected.some((each) => overlaps(each, finding));
+}
+
+/** Under planned actions, a row's thresholds say what matters. Latencies leave out the failed requests, and so would look too good. */
+function isLeftToThresholds(finding: Finding, policy: Policy): boolean {
+  if (!policy.isScenario || !policy.disturbedSteps.includes(finding.step)) return false;
+  return policy.thresholds.some((threshold) => overlaps(threshold, finding)) && !limitsLatency(finding.step, policy);
+}
+
+function limitsLatency(step: string, { thresholds }: Policy): boolean {
+  return thresholds.some((threshold) => threshold.step === step && needsLatency(threshold.metrics));
+}

@@ -1,0 +1,73 @@
+/** A finding is something in the data of a run that speaks against its success. decide.ts says what follows from it. */
+import { z } from 'zod';
+import type { Document } from '../../../lib/document.ts';
+import { count } from '../../../lib/text.ts';
+
+/** The worst comes first. */
+export const FINDING_KINDS = [
+  /** A replica or a history is wrong. */
+  'wrong_data',
+  'lost_writes',
+  'interrupted',
+  /** An error ended the run. */
+  'error',
+  'missed_threshold',
+  /** The replicas did not converge, one stopped replicating, or a program started with none of the quorums. */
+  'broken_cluster',
+  'failed_writes',
+  'failed_reads',
+  /** A missed threshold that a faster machine might meet, under `accept_slow_machine`. */
+  'slow_machine',
+  'dropped_requests',
+  /** The check of a history or of promotions came to no result. */
+  'undecided',
+  /** A planned fault did not happen, or only after its load. */
+  'missed_fault',
+  'unreliable_mean',
+  /** The run shows less than its plan suggests. This is reported, and changes no verdict. */
+  'unchecked',
+] as const;
+
+export const findingSchema = z.object({
+  kind: z.enum(FINDING_KINDS),
+  /** The step, and the row within it. They are equal for a finding about the whole step, and empty for one about the whole run. */
+  step: z.string(),
+  row: z.string(),
+  /** The number of requests; 1 for a finding that is not about requests. */
+  count: z.int().min(0),
+  /** For failed requests, their fraction of all writes or of all reads of the row. */
+  share: z.number().optional(),
+  /** For lost writes, how many of them had quorum 0 or came before a forced promotion. */
+  unprotected: z.int().min(0).optional(),
+  text: z.string(),
+  /** The rule by which it does not fail the run; absent if there is none. */
+  accepted_by: z.enum(['threshold', 'unprotected', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive', 'limit']).optional(),
+});
+
+export type Finding = Document<z.infer<typeof findingSchema>>;
+export type FindingKind = Finding['kind'];
+export type Acceptance = NonNullable<Finding['accepted_by']>;
+export type Place = Pick<Finding, 'step' | 'row'>;
+
+export function wholeStep(step: string): Place {
+  return { step, row: step };
+}
+
+export function findingAt(place: Place, kind: FindingKind, text: string): Finding {
+  return { kind, ...place, count: 1, text };
+}
+
+export function runFinding(kind: FindingKind, text: string): Finding {
+  return findingAt(wholeStep(''), kind, text);
+}
+
+/** Returns a finding if any of the requests failed. */
+export function failedRequests(place: Place, operation: 'write' | 'read', failed: number, requests: number): Finding[] {
+  if (failed === 0) return [];
+  const text = `${failed} of ${count(requests, operation)} failed`;
+  return [{ kind: `failed_${operation}s`, ...place, count: failed, share: failed / requests, text }];
+}
+
+export function describeFinding({ row, text }: Finding): string {
+  return row === '' ? text : `${row}: ${text}`;
+}

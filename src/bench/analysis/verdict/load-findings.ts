@@ -1,0 +1,43 @@
+/** The findings in the rows of a load. */
+import { count } from '../../../lib/text.ts';
+import { type Caveat, reasonsWhere } from '../caveats.ts';
+import type { MeasuredLoad } from '../loads.ts';
+import type { QuorumResult } from '../result-schema.ts';
+import { type Finding, failedRequests, findingAt, wholeStep } from './finding.ts';
+
+/** These caveats are findings of their own kind. */
+const COUNTED_CAVEATS: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
+
+export function loadFindings(load: MeasuredLoad): Finding[] {
+  const ofRows = load.rows.flatMap((row) => rowFindings(load.name, row));
+  return [...lostWrites(load), ...droppedRequests(load), ...missedFaults(load), ...ofRows];
+}
+
+function rowFindings(step: string, row: QuorumResult): Finding[] {
+  const place = { step, row: row.row };
+  const [doubt] = reasonsWhere(row, ({ code }) => !COUNTED_CAVEATS.includes(code));
+  return [
+    ...failedRequests(place, 'write', row.fails, row.requests),
+    ...failedRequests(place, 'read', row.reads?.fails ?? 0, row.reads?.requests ?? 0),
+    ...(doubt === undefined ? [] : [findingAt(place, 'unreliable_mean', doubt)]),
+  ];
+}
+
+function lostWrites({ name, rows }: MeasuredLoad): Finding[] {
+  const { lost = 0, lost_unprotected: unprotected = 0 } = rows.at(-1) ?? {};
+  if (lost === 0) return [];
+  const text = `${count(lost, 'acknowledged write')} ${lost === 1 ? 'is' : 'are'} lost`;
+  return [{ kind: 'lost_writes', ...wholeStep(name), count: lost, unprotected, text }];
+}
+
+function droppedRequests({ name, rows }: MeasuredLoad): Finding[] {
+  const dropped = rows.reduce((sum, row) => sum + row.dropped, 0);
+  if (dropped === 0) return [];
+  const text = `kvctl dropped ${count(dropped, 'request')}, because the cluster did not keep up with the rate`;
+  return [{ kind: 'dropped_requests', ...wholeStep(name), count: dropped, text }];
+}
+
+function missedFaults({ name, rows }: MeasuredLoad): Finding[] {
+  const reasons = new Set(rows.flatMap((row) => reasonsWhere(row, ({ code }) => code === 'late_fault')));
+  return [...reasons].map((reason) => findingAt(wholeStep(name), 'missed_fault', reason));
+}

@@ -1,0 +1,38 @@
+/** The verdict of `--runs`, which is that of the worst run. */
+import { EXIT, type KvctlError } from '../../../lib/errors.ts';
+import type { RunResult } from '../result-schema.ts';
+import { type Decision, worstRuns } from './decide.ts';
+import { runFinding } from './finding.ts';
+
+interface SeriesRun {
+  readonly result: Pick<RunResult, 'verdict' | 'reason' | 'findings'>;
+  readonly exitCode: number;
+}
+
+interface SeriesEnding {
+  readonly isInterrupted: boolean;
+  /** The error that kept the next run from starting. */
+  readonly error: Pick<KvctlError, 'message' | 'exitCode'> | null;
+}
+
+interface Outcome extends Decision {
+  readonly reason: string;
+  readonly exitCode: number;
+}
+
+export function concludeSeries(runs: readonly SeriesRun[], { isInterrupted, error }: SeriesEnding): Outcome {
+  const outcomes = runs.map(({ result: { verdict, reason, findings = [] }, exitCode }, index): Outcome => {
+    return { verdict, reason: `run ${index + 1}: ${reason}`, findings, exitCode };
+  });
+  if (isInterrupted) {
+    const reason = 'the series is incomplete';
+    outcomes.push({ verdict: 'interrupted', reason, findings: [runFinding('interrupted', reason)], exitCode: EXIT.interrupted });
+  }
+  if (error !== null) {
+    const reason = `run ${runs.length + 1}: ${error.message}`;
+    outcomes.push({ verdict: 'failed', reason, findings: [runFinding('error', reason)], exitCode: error.exitCode });
+  }
+  // Errors have their own exit codes. Taking the highest makes the result independent of the order of the runs.
+  const [worst] = worstRuns(outcomes).sort((a, b) => b.exitCode - a.exitCode);
+  return worst ?? { verdict: 'ok', reason: 'every run passed', findings: [], exitCode: EXIT.ok };
+}

@@ -1,0 +1,72 @@
+/** Words the stored verdict and findings of a run. Nothing is decided here. */
+import { count } from '../../lib/text.ts';
+import type { RunResult } from '../analysis/result-schema.ts';
+import { COVERING_METRICS, decidingFindings } from '../analysis/verdict/decide.ts';
+import { describeFinding, type Finding } from '../analysis/verdict/finding.ts';
+import type { Block, Line } from './document.ts';
+
+const TONES = { ok: 'good', violation: 'bad', failed: 'bad', threshold: 'bad', inconclusive: 'doubtful', interrupted: 'doubtful' } as const;
+
+export function verdictLine(result: RunResult): Line {
+  return { text: `${result.verdict}: ${shownReason(result)}`, tone: TONES[result.verdict] };
+}
+
+/** Returns null for a run without any finding. */
+export function loadVerdict(result: RunResult): Line | null {
+  const { verdict, findings = [] } = result;
+  return verdict === 'ok' && findings.length === 0 ? null : verdictLine(result);
+}
+
+/** Missed thresholds and unreliable means are only counted, because the report lists them above. */
+function shownReason(result: RunResult): string {
+  const deciding = decidingFindings(result.findings ?? []);
+  const verb = deciding.length === 1 ? 'is' : 'are';
+  const isScenario = result.kind === 'run' && !result.compares_engines;
+  switch (deciding[0]?.kind) {
+    case 'missed_threshold':
+      return `${deciding.length} of ${count(result.expectations.length, 'expectation')} ${verb} not met`;
+    case 'unreliable_mean': {
+      const next = isScenario ? 'to accept that, add `accept_inconclusive: true`' : 'the reason is below the latency table';
+      return `${count(deciding.length, 'row')} ${verb} not reliable; ${next}`;
+    }
+    case 'failed_writes':
+    case 'failed_reads':
+      return isScenario ? `${result.reason}; to expect that, add\n  ${expectLine(result, deciding)}` : result.reason;
+    default:
+      return result.reason;
+  }
+}
+
+/** Returns the line of a scenario file that covers these findings, which are of one kind. */
+export function expectLine({ sweeps }: RunResult, findings: readonly Finding[]): string {
+  const steps = new Set(findings.map(({ step }) => step));
+  const wholeSweeps = sweeps.filter(({ results }) => results.every(({ row }) => steps.has(row)));
+  const entries = findings.map(({ kind, step }) => {
+    const selector = wholeSweeps.find(({ results }) => results.some(({ row }) => row === step))?.name ?? step;
+    const key = /^[\w .=-]+$/.test(selector) ? selector : JSON.stringify(selector);
+    return `${key}: [${COVERING_METRICS[kind]?.[0]}>0]`;
+  });
+  return `expect: { ${[...new Set(entries)].join(', ')} }`;
+}
+
+/** Returns what the exit code does not cover. Equal lines of several rows are merged. */
+export function uncheckedLines({ findings = [] }: RunResult): string[] {
+  return [...Map.groupBy(findings, whatIsUnchecked)].flatMap(([text, [first, ...others]]) => {
+    if (text === null || first === undefined) return [];
+    const row = others.length === 0 ? first.row : `${first.row} and ${others.length} more`;
+    return [describeFinding({ ...first, row, text })];
+  });
+}
+
+function whatIsUnchecked({ kind, text, accepted_by: rule }: Finding): string | null {
+  if (kind === 'unchecked') return text;
+  if (kind === 'slow_machine') return 'whether a faster machine would meet the threshold, as `accept_slow_machine` assumes';
+  // An unreliable mean has its mark in the table.
+  if (rule === 'accept_inconclusive' && kind !== 'unreliable_mean') return `${text} (accepted by \`accept_inconclusive\`)`;
+  return null;
+}
+
+export function uncheckedBlocks(result: RunResult): Block[] {
+  const lines = uncheckedLines(result).map((text): Line => ({ text, tone: 'doubtful' }));
+  return lines.length === 0 ? [] : [{ kind: 'list', title: 'Not checked', lines }];
+}

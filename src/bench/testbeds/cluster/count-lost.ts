@@ -1,0 +1,58 @@
+/** Counts the lost writes of a load, after its last action. */
+import { traitsOf } from '../../../databases/traits.ts';
+import { LostWrites } from '../../analysis/lost-writes.ts';
+import type { QuorumResult } from '../../analysis/result-schema.ts';
+import { metricsIn } from '../../analysis/threshold-metrics.ts';
+import { countUnprotected, type LoadHistory } from '../../analysis/unprotected-writes.ts';
+import { findingAt, wholeStep } from '../../analysis/verdict/finding.ts';
+import type { ExperimentPlan, MeasureStep } from '../../plan/plan.ts';
+import type { StepContext } from './step-context.ts';
+
+/** Empty if the losses were not counted. */
+export type Losses = Pick<QuorumResult, 'lost' | 'lost_unprotected'>;
+
+interface EndedLoad extends Omit<LoadHistory, 'marks'> {
+  readonly hasNewLeader: boolean;
+}
+
+/** The actions by which a cluster can lose writes. */
+const LOSING_ACTIONS: readonly string[] = ['kill', 'restart', 'promote'];
+
+export async function countLost(context: StepContext, step: MeasureStep, load: EndedLoad): Promise<Losses> {
+  const { cluster, plan, recorder } = context;
+  const isDatabase = traitsOf(cluster.store).hasGateway;
+  const isDisturbed = step.during.length > 0 || load.hasNewLeader;
+  // A fault can lose a write whose key is written again later. Only the versions of kvctl's own nodes show that.
+  if (isDisturbed && isDatabase) return {};
+  if (!isDisturbed && !isCountWanted(plan, step)) return {};
+
+  const writes = new LostWrites(isDatabase ? load.samples.map((sample) => ({ ...sample, version: null })) : load.samples);
+  const isRead = await readLeader(context, writes);
+  const lost = isRead ? writes.all() : writes.provenByVersions();
+  if (!isRead) {
+    recorder.recordFindings([
+      findingAt(wholeStep(step.step), 'unchecked', 'whether the leader has all acknowledged writes: it did not respond'),
+    ]);
+    if (lost.length === 0) return {};
+  }
+  const unprotected = countUnprotected(lost, { ...load, marks: recorder.marks.list(context.nowMs()) });
+  return unprotected === 0 ? { lost: lost.length } : { lost: lost.length, lost_unprotected: unprotected };
+}
+
+/** A load without faults is checked only for a threshold. If a fault follows as a step, `lost==0` would seem to be about that fault. */
+function isCountWanted({ expectations, steps }: ExperimentPlan, { step: name }: MeasureStep): boolean {
+  const later = steps.slice(steps.findIndex(({ step }) => step === name));
+  if (later.some((step) => LOSING_ACTIONS.includes(step.kind))) return false;
+  return expectations.some(({ subject, threshold }) => subject === name && metricsIn(threshold.text).includes('lost'));
+}
+
+/** Returns false if the leader did not send all its rows. */
+async function readLeader({ cluster: { client, leader } }: StepContext, writes: LostWrites): Promise<boolean> {
+  try {
+    const { batches } = await client.openDump(leader.url);
+    for await (const batch of batches) for (const row of batch) writes.add(row);
+    return true;
+  } catch {
+    return false;
+  }
+}

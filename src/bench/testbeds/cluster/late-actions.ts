@@ -1,0 +1,24 @@
+/** The actions of `during` that were due after the last response of their load, which therefore shows nothing of them. */
+import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
+import { formatMs, type Ms } from '../../../lib/units.ts';
+import type { Caveat } from '../../analysis/caveats.ts';
+import { type Finding, findingAt, wholeStep } from '../../analysis/verdict/finding.ts';
+import type { MeasureStep, TimedAction } from '../../plan/plan.ts';
+
+/** A fault lasts until another action ends it. */
+function isFault({ action }: TimedAction): boolean {
+  return TRAITS[action.kind].endedBy.length > 0;
+}
+
+export function lateFaults(during: readonly TimedAction[], elapsedMs: Ms): Caveat[] {
+  const late = during.filter((each) => each.atMs > elapsedMs && isFault(each));
+  return late.map(({ atMs, action }) => ({ code: 'late_fault', action: describeAction(action), late_ms: atMs - elapsedMs }));
+}
+
+/** Other actions may come late on purpose, to repair the cluster, so they are only reported. */
+export function lateActions({ step, during }: Pick<MeasureStep, 'step' | 'during'>, elapsedMs: Ms): Finding[] {
+  const late = during.filter((each) => each.atMs > elapsedMs && !isFault(each));
+  return late.map(({ atMs, action }) =>
+    findingAt(wholeStep(step), 'unchecked', `the load had ended before "${describeAction(action)}" at ${formatMs(atMs)}`),
+  );
+}
