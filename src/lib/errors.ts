@@ -30,7 +30,11 @@ export const API_ERRORS = {
   request_timeout: { status: 408, definite: true, when: 'the request did not arrive whole in time' },
   not_lossless: { status: 409, definite: true, when: 'the promotion could lose acknowledged writes' },
   rolled_back: { status: 409, definite: true, when: 'the version in `min_version` belongs to a write that was rolled back' },
-  version_differs: { status: 412, definite: true, when: 'the newest version of the key is not that of `if_version`; nothing was written' },
+  version_differs: {
+    status: 412,
+    definite: true,
+    when: 'the newest version of the key does not meet `if_version`, `If-Match` or `If-None-Match`; nothing was written',
+  },
   too_large: { status: 413, definite: true, when: 'the body or the value is over its limit' },
   unsupported_media_type: { status: 415, definite: true, when: 'the body is not application/json' },
   wrong_host: {

@@ -54,7 +54,7 @@ export interface EncodedStep {
   readonly force?: boolean | undefined;
   readonly gather?: 'none' | undefined;
   /** Absent if the step needs access to processes or files. */
-  readonly request?: { readonly method: string; readonly path: string; readonly body?: object };
+  readonly request?: { readonly method: string; readonly path: string; readonly body?: Readonly<Record<string, unknown>> };
 }
 
 export function idsOfStep(step: NextStep): Ids {

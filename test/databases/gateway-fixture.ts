@@ -16,6 +16,7 @@ import { SERVER_LOCALE } from '../../src/databases/exec.ts';
 import { Gateway } from '../../src/databases/gateway/gateway.ts';
 import { processesIn } from '../../src/databases/gateway/owners.ts';
 import { openRecords } from '../../src/databases/gateway/records.ts';
+import { RolePort } from '../../src/databases/gateway/role-port.ts';
 import { createServers } from '../../src/databases/gateway/routes.ts';
 import { createLinks } from '../../src/databases/gateway/wiring.ts';
 import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
@@ -35,14 +36,14 @@ import { requireEngine } from '../support/require.ts';
 import { sendPast } from './other-client.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
-const TOKEN = 'secret';
-const ADMIN = { authorization: `Bearer ${TOKEN}` };
+export const GATEWAY_TOKEN = 'secret';
+const ADMIN = { authorization: `Bearer ${GATEWAY_TOKEN}` };
 
 /** Starts three servers as `kvctl up` configures them, and the gateway in front of them. Returns the nodes, and what a test can do to them. */
 export async function startBehindGateway(name: EngineName) {
   const [home, spec, { server }] = [makeHome(), parseSpec({ name: 'lab', followers: 2, store: name }), DATABASES[name]];
   const paths = clusterPaths('lab', home);
-  const { nodes } = planCluster(spec, await freePorts(4 * IDS.length), paths, TOKEN);
+  const { nodes } = planCluster(spec, await freePorts(4 * IDS.length), paths, GATEWAY_TOKEN);
   const state = { ...stateOf('lab', home), spec, nodes: nodes.map((node) => ({ ...node, pid: null, start_time: null })) };
   const portsOf = (variable: string) => nodes.map(({ environment }) => Number(environment[variable]));
   const [ports, linkPorts] = [portsOf('PORT'), portsOf('LINK_PORT')];
@@ -90,7 +91,7 @@ export async function startBehindGateway(name: EngineName) {
     expect(isKept()).toBe(false);
     rmSync(dataOf(id), { recursive: true, force: true });
   };
-  const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: TOKEN, dataRoot: paths.dataRoot });
+  const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: GATEWAY_TOKEN, dataRoot: paths.dataRoot });
   const links = createLinks(
     engine,
     { ports, linkPorts, peerPorts: portsOf('PEER_PORT') },
@@ -110,7 +111,14 @@ export async function startBehindGateway(name: EngineName) {
     log,
     halt: ({ message }) => expect.fail(message),
   });
-  const servers = createServers(gateway, { token: TOKEN, log });
+  // The routes for applications exist only with these ports. No test here connects to them, so they stay closed.
+  const rolePort = new RolePort(
+    0,
+    () => [],
+    () => true,
+  );
+  const rolePorts = DATABASES[name].application === undefined ? null : { leader: rolePort, replica: rolePort };
+  const servers = createServers(gateway, { token: GATEWAY_TOKEN, log, rolePorts });
   onTestFinished(async () => {
     gateway.stop();
     for (const each of servers) each.close().closeAllConnections();
@@ -135,7 +143,7 @@ export async function startBehindGateway(name: EngineName) {
     signal,
     wipe,
     purge: (ids: string) => requireRefill(state, paths, ids.split(',')).then(() => wipe(ids).then(() => run(ids))),
-    send: (id: string, statement: string) => sendPast(name, ports[IDS.indexOf(id)] as number, TOKEN, statement),
+    send: (id: string, statement: string) => sendPast(name, ports[IDS.indexOf(id)] as number, GATEWAY_TOKEN, statement),
     follows: async (leader: string, id: string) => {
       const replicas = await gateway.replicas(await gateway.servers.observe(IDS.indexOf(leader)));
       return replicas.some(({ node, is_up, link }) => node === id && is_up && link === 'stream');
@@ -181,7 +189,7 @@ export function gatewayFixture(context: TestContext): Fixture & { readonly start
       args: { leader: node, id: node },
       run: ({ leader, id }) => until(`${id} follows`, () => cluster.follows(leader, id)),
     }),
-    ...httpCommands({ token: TOKEN, portOf, isNative: () => true }),
+    ...httpCommands({ token: GATEWAY_TOKEN, portOf, isNative: () => true }),
   };
   return {
     commands,

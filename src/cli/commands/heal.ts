@@ -1,24 +1,36 @@
 /**
  * `kvctl heal [A B …]`: undoes all partitions, or those between the given groups, also those of `--disconnect`. Delays and loss do not
- * change.
+ * change. With `--hold`, it ends a hold instead. A plain `heal` keeps the hold, because tests under `exec --hold` may call it.
  */
 import type { Command } from 'commander';
+import { endHold } from '../../cluster/admin/end-hold.ts';
 import { heal } from '../../cluster/faults/partitions.ts';
 import { adviceFor, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
-import { examples } from '../options/parsers.ts';
+import { examples, usage } from '../options/parsers.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
 import { healResult } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command
     .argument('[nodes...]', 'groups as for partition (default: every pair)')
+    .option('--hold', "end the hold of a database's followers instead")
     .addHelpText('after', examples('kvctl heal', 'kvctl heal leader n3'));
 }
 
-export async function run(context: Context, _options: object, selectors: readonly string[]): Promise<void> {
+export async function run(context: Context, options: { readonly hold?: boolean }, selectors: readonly string[]): Promise<void> {
+  if (!options.hold) return healPartitions(context, selectors);
+  if (selectors.length > 0) throw usage('--hold cannot be used with nodes, because a hold applies to all followers');
+  const cluster = await clusterOf(context, undefined, 'all');
+  const wasHeld = await context.out.step('ending the hold', () => endHold(cluster));
+  const result = { name: cluster.name, was_held: wasHeld };
+  const text = wasHeld ? 'ended the hold: the followers apply writes again' : 'there was no hold';
+  context.out.result({ table: () => text, json: result, rows: [result] });
+}
+
+async function healPartitions(context: Context, selectors: readonly string[]): Promise<void> {
   const cluster = await clusterOf(context, undefined, 'all');
   const groups = await resolveGroups(cluster, selectors);
   const outcome = await context.out.step('healing partitions', () => heal(cluster, groups));

@@ -235,6 +235,7 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
   const waiting = waitingReasons(status, diagnosis !== null, commands);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
   if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} restores these links`);
+  if (status.is_held) waiting.push(`held: the followers apply writes only during POST /catch-up; ${suggest('heal --hold')} ends the hold`);
   const connecting = view.isStarting ? '' : nodesInState('connecting').join(',');
   const logs = target === 'remote' ? `the log of ${connecting}` : suggest(`logs ${connecting}`);
   if (connecting !== '') waiting.push(`connecting: if that lasts, see ${suggest('network')} and ${logs}`);

@@ -7,7 +7,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import { MAX_LOG_WAIT_MS } from '../../store/api/api.ts';
+import { MAX_LOG_WAIT_MS } from '../../store/api/query.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';

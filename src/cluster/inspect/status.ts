@@ -45,6 +45,8 @@ export interface ClusterStatus {
   readonly k_min: number | null;
   /** Present if a database has used up its space quota, and takes only deletes. */
   readonly is_full?: true;
+  /** Present if the followers of a database apply writes only during `POST /catch-up`. */
+  readonly is_held?: true;
   /**
    * How long a leader may be silent before another node takes over by itself, and for how long its followers have missed it, with the
    * reason why none of them took over. Null if only an operator changes the leader.
@@ -138,6 +140,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     write_quorum: (leader ?? reported?.follower)?.write_quorum ?? null,
     k_min: kMins.length === 0 ? null : Math.min(...kMins),
     ...(leader?.is_full && { is_full: true }),
+    ...(statuses.some(({ is_held }) => is_held) && { is_held: true }),
     failover: failoverOf(cluster, leader?.phase === 'open' || reported !== null, statuses, running),
     nodes: reports.map(({ item, status, failure, cutFrom }) => {
       const isOld = status !== null && isReplaced(status, statuses);

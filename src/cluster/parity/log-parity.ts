@@ -4,7 +4,8 @@
  */
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type FollowerLog, MAX_LOG_WAIT_MS } from '../../store/api/api.ts';
+import type { FollowerLog } from '../../store/api/api.ts';
+import { MAX_LOG_WAIT_MS } from '../../store/api/query.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';

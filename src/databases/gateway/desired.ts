@@ -7,7 +7,7 @@ export type ServerRole =
   /** Only this incarnation may take writes, because another one may have older data. */
   | { readonly name: 'primary'; readonly incarnation: string | null; readonly epoch: number; readonly quorum: number }
   | { readonly name: 'fenced' | 'retired' }
-  /** `isHeld` is null in a cluster without a hold. */
+  /** `isHeld` is null in a cluster that never had a hold. */
   | { readonly name: 'replica'; readonly roles: Roles; readonly isHeld: boolean | null };
 
 export interface LinkState {
@@ -24,7 +24,7 @@ export function desiredRole(state: GatewayState, node: number): ServerRole | nul
   const primary = { name: 'primary', incarnation: phase.incarnation, epoch: roles.epoch, quorum } as const;
   const step = phase.name === 'promoting' ? phase.step : null;
   if (step?.name === 'handing over' && node === step.candidate) return { ...primary, incarnation: null, epoch: roles.epoch + 1 };
-  if (node !== roles.primary) return { name: 'replica', roles, isHeld: state.hold.isOn ? shouldBeHeld(state, node) : null };
+  if (node !== roles.primary) return { name: 'replica', roles, isHeld: state.hold.wasEverOn ? shouldBeHeld(state, node) : null };
   switch (step?.name ?? phase.name) {
     // A server starts without taking writes. One that has outlived a gateway keeps its clients.
     case 'opening':

@@ -10,7 +10,7 @@ import type {
   PromoteResponse,
   ReplicaStatus,
 } from '../../store/api/api.ts';
-import { linkChangeOf } from '../../store/node/routes/body.ts';
+import { linkChangeOf } from '../../store/node/routes/link-change.ts';
 import type { Engine, EngineStatus, Roles } from '../engine.ts';
 import { traitsOf } from '../traits.ts';
 import { admitsClient, admitsReplica } from './admission.ts';
@@ -28,6 +28,7 @@ import { changeQuorum } from './quorum-change.ts';
 import { Reconciler } from './reconciler.ts';
 import { RefillWatch } from './refill-watch.ts';
 import { requireLeader } from './refusals.ts';
+import { endHold } from './release.ts';
 import { Replicas } from './replicas.ts';
 import { Reporter } from './reporter.ts';
 import { RewindWatch } from './rewind-watch.ts';
@@ -39,7 +40,7 @@ import { type GatewayAcceptedWrite, type GatewayWrite, Writer } from './write.ts
 
 export class Gateway {
   readonly config: GatewayConfig;
-  readonly engine: Pick<Engine, 'read' | 'list' | 'scan' | 'stamps' | 'hidesPending'>;
+  readonly engine: Pick<Engine, 'read' | 'list' | 'scan' | 'stamps' | 'hidesPending' | 'comparesVersions'>;
   readonly servers: Servers;
   readonly trace: GatewayTrace;
   /** Called when a replica has started and accepts connections. */
@@ -145,9 +146,20 @@ export class Gateway {
     return promote(this.#context, this.#opening, node, request);
   }
 
-  /** The replicas are held at the latest when the next `catchUp` returns. */
-  turnHoldOn(): void {
-    this.#context.hold.turnOn();
+  /** The replicas are held at the latest when the next `catchUp` returns. Returns a function that restores the earlier state. */
+  turnHoldOn(): () => void {
+    const { hold } = this.#context;
+    if (hold.isOn) return () => undefined;
+    hold.turnOn();
+    return () => {
+      hold.turnOff();
+      this.#onChange();
+    };
+  }
+
+  /** Returns false if there was no hold. */
+  endHold(): Promise<boolean> {
+    return endHold(this.#context);
   }
 
   catchUp(waitMs: Ms, signal: AbortSignal, { skipsDelays = true } = {}): Promise<FollowerLog[]> {

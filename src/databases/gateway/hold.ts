@@ -2,7 +2,7 @@
 import type { Stored } from '../record-file.ts';
 
 export interface Release {
-  readonly reason: 'catch-up' | 'promotion';
+  readonly reason: 'catch-up' | 'promotion' | 'end';
   /** This also applies to a cluster without a hold. */
   readonly skipsDelays: boolean;
 }
@@ -11,6 +11,7 @@ export class Hold {
   readonly #file: Stored<boolean>;
   readonly #releases: Release[] = [];
   #overlaps = 0;
+  #hasEnded = false;
 
   constructor(file: Stored<boolean>) {
     this.#file = file;
@@ -18,6 +19,11 @@ export class Hold {
 
   get isOn(): boolean {
     return this.#file.value;
+  }
+
+  /** True if a server may be held, so that it must be told whether to apply its log. */
+  get wasEverOn(): boolean {
+    return this.isOn || this.#hasEnded;
   }
 
   get isReleased(): boolean {
@@ -35,6 +41,11 @@ export class Hold {
 
   turnOn(): void {
     if (!this.isOn) this.#file.save(true);
+  }
+
+  turnOff(): void {
+    this.#hasEnded = true;
+    this.#file.save(false);
   }
 
   /** Returns the function that ends this release. */

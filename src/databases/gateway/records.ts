@@ -1,5 +1,5 @@
 /** The files in which the gateway keeps what must outlive it. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
 import { RecordFile, type Stored } from '../record-file.ts';
@@ -36,7 +36,7 @@ export function openRecords(termFile: string, nodes: number, quorum: number): Re
     diverged: openDiverged(directory),
     hold: storedBy(
       () => existsSync(holdFile),
-      () => writeFileSync(holdFile, ''),
+      (isOn) => (isOn ? writeFileSync(holdFile, '') : rmSync(holdFile, { force: true })),
     ),
   };
 }

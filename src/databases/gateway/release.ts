@@ -1,4 +1,4 @@
-/** Releases the hold (hold.ts) for the time of a request. */
+/** Releases the hold (hold.ts) for the time of a request, or for good. */
 import type { Ms } from '../../lib/units.ts';
 import { isRefused } from '../engine.ts';
 import type { Context } from './context.ts';
@@ -19,6 +19,20 @@ export async function whileReleased<T>(context: Context, release: Release, work:
   if (result.status === 'rejected') throw result.reason;
   if (mustHold && failure !== undefined) throw failure;
   return result.value;
+}
+
+/**
+ * Returns false if there was no hold. Throws `storage_failed`, and keeps the hold, if a replica that runs could not be released: after a
+ * restart, a gateway without a hold would never release it.
+ */
+export async function endHold(context: Context): Promise<boolean> {
+  if (!context.hold.isOn) return false;
+  await whileReleased(context, { reason: 'end', skipsDelays: false }, async () => {
+    const [failure] = await reconcileReplicas(context, PAUSE_MS);
+    if (failure !== undefined) throw failure;
+    context.hold.turnOff();
+  });
+  return true;
 }
 
 /** Returns the errors of the replicas that run. */

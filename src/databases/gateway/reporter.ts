@@ -54,6 +54,7 @@ export class Reporter {
       incarnation: servers.idOf(node),
       is_blank: false,
       ...(seen?.isEmpty && { is_empty: true }),
+      ...(this.#context.hold.isOn && { is_held: true }),
       ...(seen?.isFull && { is_full: true }),
       ...(this.#context.replicas.mayHaveDiverged(node) && !seen?.isEmpty && { has_diverged: true, log_position: seen?.received }),
       is_draining: false,

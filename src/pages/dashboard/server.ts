@@ -23,6 +23,8 @@ import bodyParser from 'koa-bodyparser';
 import type { ActionResponse, DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
+import { refuseConditions } from '../../store/api/conditions.ts';
+import { normalizeBearer } from '../../store/node/auth.ts';
 import { nowMs } from './observer.ts';
 import { readPage } from './page.ts';
 
@@ -132,7 +134,7 @@ export class DashboardServer {
   }
 
   #mustHaveToken({ headers }: Context): void {
-    if (isSame(headers.authorization ?? '', `Bearer ${this.#options.token}`)) return;
+    if (isSame(normalizeBearer(headers.authorization ?? ''), `Bearer ${this.#options.token}`)) return;
     const message =
       'expected the token of this dashboard: open the whole address that `kvctl dashboard` printed, with what stands behind the #';
     throw new KvctlError('unauthorized', message);
@@ -157,7 +159,11 @@ export class DashboardServer {
     });
     router.post('/actions', needsToken, bodyParser({ enableTypes: ['json'], jsonLimit: '10kb' }), async (context) => {
       if (!context.is('application/json')) throw new KvctlError('unsupported_media_type', 'expected application/json');
-      context.body = await this.#options.act(context.request.body);
+      const ignored = Object.keys(context.query);
+      refuseConditions(ignored, 'query');
+      refuseConditions(Object.keys(context.headers), 'headers');
+      const response = await this.#options.act(context.request.body);
+      context.body = ignored.length === 0 ? response : { ...response, ignored };
     });
     router.get('/open/:code', (context) => {
       const opening = this.#opening;

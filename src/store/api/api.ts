@@ -67,6 +67,13 @@ export const healthResponse = z.object({
   epoch: z.int(),
 });
 
+export const readyResponse = z.object({ ...healthResponse.shape, status: z.literal('ready') });
+
+export const indexResponse = z.object({ service: z.string(), routes: z.record(z.string(), z.string()), more: z.string() });
+
+/** `proof` is null, and the only member, if the node has no token. */
+export const proofResponse = z.object({ node: z.optional(z.string()), start: z.optional(z.string()), proof: z.nullable(z.string()) });
+
 /** The ids become part of commands that users paste into a shell. */
 const encodedStep = z.object({
   action: z.string(),
@@ -74,6 +81,8 @@ const encodedStep = z.object({
   quorum: z.optional(z.int().check(z.minimum(0))),
   force: z.optional(z.boolean()),
   gather: z.optional(z.literal('none')),
+  /** The step as a request to its node; absent if it needs access to processes or files. */
+  request: z.exactOptional(z.object({ method: z.string(), path: z.string(), body: z.exactOptional(z.record(z.string(), z.unknown())) })),
 });
 
 /** Why a database's replica will never catch up by itself, and what repairs it. */
@@ -128,10 +137,13 @@ export const catchUpsResponse = z.object({ overlapping: z.int() });
 
 /** `GET /admin/log-status` and `POST /catch-up`, which only the gateway of a database has. */
 export const logStatusResponse = z.object({ followers: z.array(followerLog) });
-export const MAX_LOG_WAIT_MS = 86_400_000;
+
+/** `DELETE /admin/hold` of a gateway. */
+export const endHoldResponse = z.object({ was_held: z.boolean() });
 
 /** `POST /admin/stamps` of a gateway: a text for each key, which differs between two calls if the key was written between them. */
 export const stampsResponse = z.object({ stamps: z.array(z.string()) });
+export const stampsRequest = z.strictObject({ keys: z.array(z.string()).check(z.minLength(1)) });
 
 const engineFacts = z.object({
   /** The name of the database with its version, for example `PostgreSQL 15.18`. */
@@ -155,6 +167,8 @@ export const nodeStatus = z.object({
   stuck: z.optional(stuckReport),
   /** Present if a database has used up its space quota, and takes only deletes. */
   is_full: z.optional(z.literal(true)),
+  /** Present if the followers of a database apply writes only during `POST /catch-up`. */
+  is_held: z.optional(z.literal(true)),
   /** Present if the server of a database has no data, and if its log and that of the primary have diverged. */
   is_empty: z.optional(z.literal(true)),
   has_diverged: z.optional(z.literal(true)),
@@ -437,5 +451,5 @@ export const errorBody = z.object({
   definite: z.boolean(),
   detail: z.looseObject({ responders: z.optional(z.array(z.string())), pending_version: z.nullish(versionText) }),
   finding: z.optional(z.string()),
-  next: z.catch(z.array(z.array(encodedStep)), []),
+  next: z._default(z.catch(z.array(z.array(encodedStep)), []), []),
 });

@@ -3,8 +3,8 @@ import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import { decodePercent } from './key.ts';
 
-/** These are the guarantees that a read may ask for; see docs/protocol.md, "Reading". */
-export const READ_MODES = ['committed', 'local', 'linearizable'] as const;
+/** The longest wait for the followers of a database that a query may ask for. */
+export const MAX_LOG_WAIT_MS = 86_400_000;
 
 /** Returns the parameters by name, percent-decoded; those that are absent are undefined. */
 export function parseQuery<Name extends string>(query: string, known: readonly Name[]): { readonly [name in Name]?: string } {

@@ -4,23 +4,8 @@
  */
 
 import { KvctlError } from '../../lib/errors.ts';
-import { Inexact, parseExactly } from '../../lib/exact.ts';
+import { Inexact } from '../../lib/exact.ts';
 import { jsonStart } from '../../lib/text.ts';
-
-export interface WriteBody {
-  /** The member `value`, as the text to store. */
-  readonly value: string;
-  /** The other members; null if there are none. */
-  readonly others: Readonly<Record<string, unknown>> | null;
-}
-
-export function parseWriteBody(body: string, maxBytes: number): WriteBody {
-  const members = parseBody(body, ['value'], '{"value": 1}', parseExactly);
-  const value = storedText(members['value'], maxBytes);
-  if (Object.keys(members).length === 1) return { value, others: null };
-  const { value: _, ...others } = members;
-  return { value, others };
-}
 
 /** Parses a body that must be a JSON object with these members. `like` is an example for the error message. */
 export function parseBody(

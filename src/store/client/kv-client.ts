@@ -14,6 +14,7 @@ import {
   type Dump,
   type DumpHeader,
   dumpHeader,
+  endHoldResponse,
   type FaultsRequest,
   type FaultsResponse,
   type FollowerLog,
@@ -258,6 +259,10 @@ export class KvClient {
   async hold(url: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const path = `/admin/hold${queryText({ timeout_ms: timeoutMs })}`;
     await this.#call({ method: 'POST', url, path, signal }, logStatusResponse, '{}', timeoutMs + this.#timeoutMs);
+  }
+
+  endHold(url: string): Promise<z.infer<typeof endHoldResponse>> {
+    return this.#call({ method: 'DELETE', url, path: '/admin/hold' }, endHoldResponse);
   }
 
   catchUps(url: string): Promise<z.infer<typeof catchUpsResponse>> {

@@ -5,11 +5,10 @@
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import Router from '@koa/router';
 import type Koa from 'koa';
 import { suggest } from '../../lib/suggested-command.ts';
 import { DIALECTS } from '../api/labs/all.ts';
-import { PROOF_PATH, Prover } from '../handshake/proof.ts';
+import { Prover } from '../handshake/proof.ts';
 import { receiverCheck } from './addressed.ts';
 import { createApiApp, ROUTE_HINT } from './api-app.ts';
 import { createApiServer } from './api-server.ts';
@@ -18,13 +17,14 @@ import { Bodies } from './body.ts';
 import { BrokenRequests } from './broken-requests.ts';
 import { errorFor, type NodeContext, type NodeParts } from './context.ts';
 import { DialectRoutes, isNative } from './dialect.ts';
-import { fastPathRoutes, isForStream, maxBodyBytes, streamReceiver } from './fast-path.ts';
+import { fastPathRoutes, isForStream, isPlainPut, maxBodyBytes, streamReceiver } from './fast-path.ts';
+import type { Handlers } from './operation-routes.ts';
 import { asKvctlError, nativeErrorFormat } from './response.ts';
-import { adminRoutes, faultRoutes } from './routes/admin.ts';
+import { adminHandlers, faultHandlers } from './routes/admin.ts';
 import { internalRoutes } from './routes/internal.ts';
-import { kvRoutes } from './routes/kv.ts';
-import { promoteRoutes } from './routes/promote.ts';
-import { statusRoutes } from './routes/status.ts';
+import { kvHandlers } from './routes/kv.ts';
+import { promoteHandlers } from './routes/promote.ts';
+import { statusHandlers } from './routes/status.ts';
 import { Streams } from './streams.ts';
 
 /**
@@ -71,15 +71,19 @@ export function createApp(parts: NodeParts): Server {
 
 /** Returns the Koa application, which serves all routes except those of the fast path and of a lab's API. */
 function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes | null): Koa {
-  const router = new Router({ strict: true, sensitive: true });
-  addProofRoute(router, prover, node);
-  statusRoutes(router, node);
-  kvRoutes(router, node);
-  adminRoutes(router, node);
-  if (node.config.hasFaultInjection) faultRoutes(router, node);
-  promoteRoutes(router, node);
-  internalRoutes(router, node);
-  return createApiApp(router, {
+  const handlers = {
+    ...proofHandler(prover, node),
+    ...statusHandlers(node),
+    ...kvHandlers(node),
+    ...adminHandlers(node),
+    ...promoteHandlers(node),
+    ...(node.config.hasFaultInjection && faultHandlers(node)),
+  };
+  return createApiApp(handlers, {
+    bodies: node.bodies,
+    maxBodyBytes: maxBodyBytes(node.config),
+    maxValueBytes: node.config.maxValueBytes,
+    addInternalRoutes: (router) => internalRoutes(router, node),
     authorize: node.authorize,
     errorFor: (thrown) => errorFor(thrown, node.log),
     formatRouteError: dialect?.formatError ?? nativeErrorFormat,
@@ -91,12 +95,7 @@ function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes
 /** Returns the methods of the fast path and of a lab's API. */
 function methodsOutsideKoa(request: IncomingMessage, path: string, dialect: DialectRoutes | null): readonly string[] {
   const labMethods = dialect?.methodsAt(request, path) ?? [];
-  return [
-    ...(path.startsWith('/kv/') ? ['PUT'] : []),
-    ...(path === '/replicate' ? ['POST'] : []),
-    ...labMethods,
-    ...(labMethods.includes('GET') ? ['HEAD'] : []),
-  ];
+  return [...(path === '/replicate' ? ['POST'] : []), ...labMethods, ...(labMethods.includes('GET') ? ['HEAD'] : [])];
 }
 
 /** Returns the handler for HTTP upgrades, which turns a leader's connection into a replication stream. */
@@ -113,18 +112,17 @@ function upgradeHandler(node: NodeContext, checkHost: ReturnType<typeof hostChec
   };
 }
 
-/** Adds the route by which this node proves that it knows the token. A request that is addressed to another node is rejected. */
-function addProofRoute(router: Router, prover: Prover | null, { runtime, checkReceiver }: NodeContext): void {
-  const { replica } = runtime;
-  router.get(PROOF_PATH, (context) => {
-    context.type = 'application/json';
-    context.body = proofFor(prover, context.querystring, (addressedAs) => {
+/** A request for the proof that is addressed to another node is rejected. */
+function proofHandler(prover: Prover | null, { runtime: { replica }, checkReceiver }: NodeContext): Handlers {
+  return {
+    getProof: ({ query }, { req }) => {
+      const challenge = query.challenge ?? '';
       // Only a request with the token may give a node its name. Until then, it accepts any name.
-      if (replica.isUnnamed) return addressedAs ?? replica.nodeId;
-      checkReceiver(context.req, addressedAs);
-      return replica.nodeId;
-    });
-  });
+      if (replica.isUnnamed) return proofFor(prover, challenge, query.node ?? replica.nodeId);
+      checkReceiver(req, query.node ?? undefined);
+      return proofFor(prover, challenge, replica.nodeId);
+    },
+  };
 }
 
 /** Names the lab assignments whose API has a path that this node lacks. */
@@ -137,7 +135,7 @@ function dialectHint(path: string, servedDialect?: string): string {
   return `. This path exists with DIALECT=${names.join(' or ')}: ${suggest(`up --set DIALECT=${names[0]}`)}`;
 }
 
-/** Pipelined PUTs may overlap, because each gets its version as soon as its body has arrived, which keeps them in order. */
+/** Plain PUTs may overlap, because each gets its version as soon as its body has arrived, which keeps them in order. */
 function arePuts(earlier: IncomingMessage, request: IncomingMessage): boolean {
-  return earlier.method === 'PUT' && request.method === 'PUT';
+  return isPlainPut(earlier) && isPlainPut(request);
 }

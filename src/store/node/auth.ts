@@ -9,7 +9,6 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { KvctlError } from '../../lib/errors.ts';
 import { quorumCurl, tokenExpression } from '../api/curl.ts';
-import { parseQuery } from '../api/query.ts';
 import type { Member } from '../core/record.ts';
 import { NO_TOKEN, type Prover } from '../handshake/proof.ts';
 import type { NodeConfig } from './config.ts';
@@ -23,10 +22,9 @@ export interface Authorize {
 /** Longest part of a host name that is shown in an error message. */
 const MAX_SHOWN = 253;
 
-const NEEDS_TOKEN = /^\/(replicate|internal|admin)(\/|$)/;
-
-export function needsToken(path: string): boolean {
-  return NEEDS_TOKEN.test(path);
+/** Returns the header Authorization with the usual spelling of `Bearer`, which may have any case (RFC 9110, 11.1). */
+export function normalizeBearer(authorization: string): string {
+  return authorization.replace(/^bearer /i, 'Bearer ');
 }
 
 /**
@@ -38,7 +36,7 @@ export function authorizer(token: string | null, prover: Prover | null = null, c
   const accepted = [`Bearer ${token}`, ...(prover === null ? [] : [prover.authorization])].map(digest);
   const accepts = ({ headers: { authorization } }: IncomingMessage): boolean => {
     if (token === null || authorization === undefined) return token === null;
-    const hash = digest(authorization);
+    const hash = digest(normalizeBearer(authorization));
     return accepted.some((expected) => timingSafeEqual(hash, expected));
   };
   const authorize = (request: IncomingMessage): void => {
@@ -59,13 +57,8 @@ function adviceFor({ url = '', method, headers, socket }: IncomingMessage, clust
   return `To set quorum 2, run: ${quorumCurl(`http://${host}`, cluster, 'POST')}`;
 }
 
-/**
- * Returns the response to `GET /proof`; `prover` is null for a node without a token. `nameFor` maps the name in the call, if any,
- * to the node's own.
- */
-export function proofFor(prover: Prover | null, query: string, nameFor: (calledBy: string | undefined) => string): string {
-  const { challenge = '', node } = parseQuery(query, ['challenge', 'node']);
-  const name = nameFor(node);
+/** Returns the response to `GET /proof`; `prover` is null for a node without a token. */
+export function proofFor(prover: Prover | null, challenge: string, name: string): string {
   const answer = prover === null ? NO_TOKEN : prover.answer(challenge, name);
   if (answer !== null) return answer;
   throw new KvctlError('bad_request', `expected challenge to be 32 hexadecimal digits, got ${JSON.stringify(challenge)}`);

@@ -5,12 +5,14 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { decodeText } from '../../lib/decode.ts';
+import { decodeLeniently, decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 
 const LINE_FEED = 10;
 /** The first byte of the mark with which some programs begin UTF-8. */
 const UTF8_MARK = 0xef;
+
+type Done = (text: string, error: KvctlError | null) => void;
 
 export class Bodies {
   readonly #maxBytes: number;
@@ -28,10 +30,25 @@ export class Bodies {
     });
   }
 
+  /** Like `text`, for a body of any media type and encoding, or none. */
+  anyText(request: IncomingMessage, maxBytes: number): Promise<string> {
+    const { 'content-length': length = '0', 'transfer-encoding': coding } = request.headers;
+    if (length === '0' && coding === undefined) return Promise.resolve('');
+    return new Promise((resolve, reject) => {
+      this.#collect(request, maxBytes, decodeLeniently, (text, error) => (error === null ? resolve(text) : reject(error)));
+    });
+  }
+
   /** Calls back once, with the text or with an error, but not if the client has disconnected. */
-  read(request: IncomingMessage, maxBytes: number, done: (text: string, error: KvctlError | null) => void): void {
+  read(request: IncomingMessage, maxBytes: number, done: Done): void {
+    const refusal = mediaTypeError(request);
+    if (refusal === null) this.#collect(request, maxBytes, textOf, done);
+    else done('', refusal);
+  }
+
+  #collect(request: IncomingMessage, maxBytes: number, decode: (bytes: Buffer) => string | null, done: Done): void {
     const announced = Number(request.headers['content-length'] ?? 0);
-    const refusal = mediaTypeError(request) ?? this.#refusal(announced, maxBytes, this.#bytes + announced);
+    const refusal = this.#refusal(announced, maxBytes, this.#bytes + announced);
     if (refusal !== null) {
       done('', refusal);
       return;
@@ -61,7 +78,7 @@ export class Bodies {
     const onEnd = () => {
       const whole = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
       release();
-      const text = textOf(whole);
+      const text = decode(whole);
       if (text === null) done('', notUtf8());
       else done(text, null);
     };

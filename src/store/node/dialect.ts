@@ -10,11 +10,14 @@ import { pipeline } from 'node:stream';
 import { KvctlError } from '../../lib/errors.ts';
 import { jsonStart } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
+import { refuseConditions } from '../api/conditions.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { checkedKey } from '../api/key.ts';
 import { callText, matchPath, matchRequest, successTemplate } from '../api/labs/call.ts';
 import { type Dialect, type DialectCall, type DialectResponse, PLACEHOLDERS } from '../api/labs/dialect.ts';
 import { type Bindings, type Piece, piecesOf, renderPieces, type Texts } from '../api/labs/template.ts';
+import { quorumIn } from '../api/parameters.ts';
+import { checkUnusedBody } from '../api/request.ts';
 import { storedText } from '../api/value.ts';
 import type { WriteSuccess } from '../core/message.ts';
 import type { Version } from '../core/version.ts';
@@ -22,7 +25,6 @@ import { fail, type NodeContext } from './context.ts';
 import { dumpText, type FollowerDump, fetchFollowerDumps } from './dialect-dump.ts';
 import { maxBodyBytes, type RouteHandler } from './fast-path.ts';
 import { type ErrorFormat, send } from './response.ts';
-import { mustBeQuorum } from './routes/body.ts';
 import { healthOf } from './routes/status.ts';
 import { serverTiming, writeError } from './routes/write.ts';
 import type { Runtime } from './runtime.ts';
@@ -86,8 +88,15 @@ export class DialectRoutes {
     const { call } = route;
     const { bodies, config, log } = this.#node;
     const run = async () => {
-      const body = call.body === undefined ? '' : await bodies.text(request, maxBodyBytes(config));
-      await this.#handlers[route.kind]({ ...route, values: matchRequest(call, { path, query, body }), request, response });
+      const maxBytes = maxBodyBytes(config);
+      const body = await (call.body === undefined ? bodies.anyText(request, maxBytes) : bodies.text(request, maxBytes));
+      const values = matchRequest(call, { path, query, body });
+      if (method !== 'GET') {
+        // The labs' APIs have no conditions, and their responses have no place for other input that is ignored.
+        refuseConditions(Object.keys(request.headers), 'headers');
+        checkUnusedBody(body);
+      }
+      await this.#handlers[route.kind]({ ...route, values, request, response });
     };
     run().catch((thrown) => fail(response, thrown, log, (error) => this.#formatError(error, call)));
     return true;
@@ -124,8 +133,7 @@ export class DialectRoutes {
     },
     status: (exchange) => this.#sendDump(exchange),
     setQuorum: async (exchange) => {
-      const { quorum } = exchange.values;
-      mustBeQuorum(quorum, { write_quorum: quorum });
+      const quorum = quorumIn({ write_quorum: exchange.values.quorum });
       if (quorum < 1) throw new KvctlError('invalid_quorum', `expected a write quorum of at least 1, got ${quorum}`);
       const result = await this.#node.runtime.setQuorum(quorum, false);
       if (!result.ok) throw writeError(result);

@@ -1,21 +1,24 @@
 /**
  * The most frequent calls: `PUT /kv/:key`, and `/replicate` as a request or as a stream (replication-stream.ts). They do without Koa: even
  * as the first middleware of its application, a write would cost the leader at least a fifth more CPU time (`npm run bench write`).
+ * A write gets the same checks here as in operation-routes.ts, which serves it instead if it has a condition in a header.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
+import { hasConditionHeader } from '../api/conditions.ts';
 import { decodeReplicate, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PROTOCOL } from '../api/internal.ts';
 import { encodeStreamResponse } from '../api/internal-responses.ts';
 import { KEY_PREFIX, keyInUrl } from '../api/key.ts';
-import { parseWriteBody } from '../api/value.ts';
+import { OPERATIONS } from '../api/operations.ts';
+import { checkQuery, checkValueBody, withIgnored } from '../api/request.ts';
 import type { Direction } from '../core/network.ts';
 import { withAddress } from './addressed.ts';
 import type { NodeConfig } from './config.ts';
 import { errorFor, fail, type NodeContext } from './context.ts';
 import { send, sendError } from './response.ts';
 import { respondToPeer } from './routes/internal.ts';
-import { parseWriteOptions, serverTiming, writeError, writeResponse } from './routes/write.ts';
+import { requestedWrite, serverTiming, writeError, writeHeaders, writeResponse } from './routes/write.ts';
 
 /** A body may be several times as long as its value, because its characters may be written as escapes. */
 const BODY_PER_VALUE_BYTE = 4;
@@ -42,19 +45,22 @@ export function fastPathRoutes({
   log,
 }: NodeContext): RouteHandler {
   const maxBody = maxBodyBytes(config);
+  const optionsIn = (query: string) => requestedWrite(checkQuery(OPERATIONS.putKey, query).value);
+  const defaultOptions = optionsIn('');
 
   const put = (request: IncomingMessage, response: ServerResponse, url: string) => {
     const key = keyInUrl(url);
     const query = url.indexOf('?');
-    const options = parseWriteOptions(query === -1 ? '' : url.slice(query + 1));
+    const options = query === -1 ? defaultOptions : optionsIn(url.slice(query + 1));
     bodies.read(request, maxBody, (text, error) => {
       try {
         if (error !== null) throw error;
-        const { value, others } = parseWriteBody(text, config.maxValueBytes);
-        runtime.put({ key, value, ...options }, response, (result) => {
-          if (result.ok)
-            send(response, 200, writeResponse(nodeName(), { key, value, others }, result), { 'server-timing': serverTiming(result) });
-          else sendError(response, writeError(result));
+        const { value, ignored } = checkValueBody(text, config.maxValueBytes);
+        const write = { key, value, ...options };
+        runtime.put(write, response, (result) => {
+          if (!result.ok) return sendError(response, writeError(result));
+          const headers = writeHeaders(write, result.version, serverTiming(result));
+          send(response, 200, withIgnored(writeResponse(nodeName(), write, result), ignored), headers);
         });
       } catch (thrown) {
         fail(response, thrown, log);
@@ -88,7 +94,7 @@ export function fastPathRoutes({
   return (request, response) => {
     const url = request.url ?? '';
     try {
-      if (request.method === 'PUT' && url.startsWith(KEY_PREFIX)) put(request, response, url);
+      if (isPlainPut(request) && url.startsWith(KEY_PREFIX)) put(request, response, url);
       else if (request.method === 'POST' && (url === REPLICATE || url.startsWith(`${REPLICATE}?`))) replicate(request, response);
       else return false;
     } catch (thrown) {
@@ -96,6 +102,10 @@ export function fastPathRoutes({
     }
     return true;
   };
+}
+
+export function isPlainPut({ method, headers }: IncomingMessage): boolean {
+  return method === 'PUT' && !hasConditionHeader(headers);
 }
 
 /** Returns true if the request asks for a replication stream. */

@@ -11,7 +11,7 @@ homePerTest();
 const ROUNDS = 200;
 
 test.for(['postgres', 'mariadb', 'redis'] as const)(
-  '%s: a hold lasts through a blocked replay, an outage of the replica, and a promotion',
+  '%s: a hold lasts through a blocked replay, an outage of the replica, and a promotion, until heal --hold',
   async (engine, ctx) => {
     requireEngine(ctx, engine);
     const { variable, connect, kvctl, release, end } = await startExec(engine, '--hold');
@@ -74,6 +74,14 @@ test.for(['postgres', 'mariadb', 'redis'] as const)(
     await kvctl('restart', 'n1');
     expect(await (await connect('N2_DATABASE_URL')).has('held at the promotion')).toBe(true);
     await expectHeld('after a promotion');
+
+    await (await connect('DATABASE_URL')).add('held until the end');
+    await kvctl('heal');
+    expect(await kvctl('status')).toMatch(/^held: .*--hold/m);
+    expect(await kvctl('heal', '--hold')).toContain('ended the hold');
+    const released = await connect('REPLICA_DATABASE_URL');
+    await expect.poll(() => released.has('held until the end')).toBe(true);
+    expect(await kvctl('status')).not.toContain('held');
     expect(await end()).not.toContain('overlapped');
   },
 );

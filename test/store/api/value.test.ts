@@ -2,11 +2,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkedKey, decodeKey, keyInUrl, keyPath } from '../../../src/store/api/key.ts';
-import { parseWriteBody } from '../../../src/store/api/value.ts';
+import { checkValueBody } from '../../../src/store/api/request.ts';
 import { refusalOf } from '../../support/failure-of.ts';
 import { character } from './any-text.ts';
 
-const textOf = (body: string, limit = 2 ** 20) => parseWriteBody(body, limit).value;
+const textOf = (body: string, limit = 2 ** 20) => checkValueBody(body, limit).value;
 
 test('a key in a path is decoded once, and must be UTF-8', () => {
   expect(decodeKey('%252F+%2f%C3%A9')).toBe('%2F+/é');

@@ -5,6 +5,7 @@ import { type Commands, command, flag, type Output, text } from '../../support/d
 import { GoldenMistake } from '../../support/datadriven/file.ts';
 import { expectError } from '../../support/expect-error.ts';
 import { type Answer, call, RawConnection, requestText } from '../../support/raw-http.ts';
+import { expectDescribed } from '../api/conformance.ts';
 
 const METHODS = ['GET', 'HEAD', 'PUT', 'POST', 'DELETE', 'PATCH', 'OPTIONS'];
 const JSON_TYPE = 'application/json; charset=utf-8';
@@ -67,6 +68,7 @@ export function httpCommands({ token, portOf, isNative }: HttpNodes): Commands {
         const headers = { ...(hasToken ? authorization : {}), ...headersOf(rest) };
         const answered = send(portOf(node), method, target, body, headers).then((answer) => {
           if (method !== 'HEAD') checkAnswer(answer, isNative());
+          if (method !== 'HEAD' && isNative()) expectDescribed(method, target, answer);
           return answer;
         });
         if (background) return void pending.push(answered);

@@ -1,80 +1,64 @@
 /** The calls of administrators: write quorum, simulated network, followers and trace. They need the cluster's token. */
 import { performance } from 'node:perf_hooks';
-import type Router from '@koa/router';
-import type * as z from 'zod/mini';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { FaultsRequest, FaultsResponse, quorumResponse, replicaStatusResponse, TraceResponse } from '../../api/api.ts';
+import type { FaultsRequest, FaultsResponse } from '../../api/api.ts';
 import { replicasOf, toNetworkResponse, toTraceItem } from '../../api/from-core.ts';
 import type { Status } from '../../core/status.ts';
-import { formatVersion } from '../../core/version.ts';
+import { formatVersion, ZERO } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
+import type { Handlers } from '../operation-routes.ts';
 import type { Runtime } from '../runtime.ts';
 import { offsetWallClock, wallClockOffset } from '../wall-clock.ts';
-import { delayOf, linkChangeOf, parseBody, parseNetworkBody, parseQuorumBody, schemas } from './body.ts';
-import { parseTraceOptions } from './parameters.ts';
+import { delayOf, linkChangeOf } from './link-change.ts';
 import { writeError } from './write.ts';
 
-export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext): void {
+export function adminHandlers({ runtime, nodeName }: NodeContext): Handlers {
   const { replica } = runtime;
+  return {
+    getQuorum: () => {
+      const { quorum } = mustLead(runtime);
+      return { write_quorum: quorum, previous: quorum };
+    },
 
-  router.get('/admin/quorum', (context) => {
-    const { quorum: current } = mustLead(runtime);
-    context.body = { write_quorum: current, previous: current } satisfies z.infer<typeof quorumResponse>;
-  });
+    setQuorum: async ({ body }) => {
+      const result = await runtime.setQuorum(body.write_quorum, body.force ?? false);
+      if (!result.ok) throw writeError(result);
+      return { write_quorum: result.quorum, previous: result.previous };
+    },
 
-  router.post('/admin/quorum', async (context) => {
-    const { write_quorum, force = false } = await parseQuorumBody(context.request.body);
-    const result = await runtime.setQuorum(write_quorum, force);
-    if (!result.ok) throw writeError(result);
-    context.body = { write_quorum: result.quorum, previous: result.previous } satisfies z.infer<typeof quorumResponse>;
-  });
+    getNetwork: () => toNetworkResponse(replica.network),
 
-  router.get('/admin/network', (context) => {
-    context.body = toNetworkResponse(runtime.replica.network);
-  });
+    setNetwork: ({ body }) => {
+      runtime.drive({ t: 'setNetwork', change: linkChangeOf(body, [...replica.network.settings.keys()]) });
+      return toNetworkResponse(replica.network);
+    },
 
-  router.post('/admin/network', async (context) => {
-    const request = await parseNetworkBody(context.request.body);
-    runtime.drive({ t: 'setNetwork', change: linkChangeOf(request, [...runtime.replica.network.settings.keys()]) });
-    context.body = toNetworkResponse(runtime.replica.network);
-  });
+    getReplicaStatus: () => {
+      const status = replica.status(performance.now());
+      mustLead(runtime);
+      return { node: nodeName(), epoch: status.epoch, head: formatVersion(status.head), replicas: replicasOf(status) };
+    },
 
-  router.get('/admin/replica-status', (context) => {
-    const status = runtime.replica.status(performance.now());
-    mustLead(runtime);
-    context.body = {
-      node: nodeName(),
-      epoch: status.epoch,
-      head: formatVersion(status.head),
-      replicas: replicasOf(status),
-    } satisfies z.infer<typeof replicaStatusResponse>;
-  });
-
-  router.get('/admin/trace', (context) => {
-    const { since, limit, stride } = parseTraceOptions(context.querystring);
-    const followers = mustLead(runtime).followers.map(({ node }) => node);
-    const rows = replica.trace(since, limit, stride ?? 1);
-    const last = rows.at(-1);
-    const isMore = rows.length === limit && last !== undefined && last.version.seq < replica.head.seq;
-    const items = rows.map((row) => toTraceItem(row, followers));
-    const next = isMore ? formatVersion(last.version) : null;
-    context.body = { now_ms: performance.now(), items, next } satisfies TraceResponse;
-  });
+    getTrace: ({ query: { since, limit, stride } }) => {
+      const followers = mustLead(runtime).followers.map(({ node }) => node);
+      const rows = replica.trace(since ?? ZERO, limit, stride ?? 1);
+      const last = rows.at(-1);
+      const isMore = rows.length === limit && last !== undefined && last.version.seq < replica.head.seq;
+      const items = rows.map((row) => toTraceItem(row, followers));
+      return { now_ms: performance.now(), items, next: isMore ? formatVersion(last.version) : null };
+    },
+  };
 }
 
-/** Adds the routes that shift the wall clock, and let the disk fail or be slow. They exist only with FAULT_INJECTION=on. */
-export function faultRoutes(router: Router, { runtime, nodeName }: NodeContext): void {
+/** These operations shift the wall clock, and let the disk fail or be slow. They exist only with FAULT_INJECTION=on. */
+export function faultHandlers({ runtime, nodeName }: NodeContext): Handlers {
   const faults = (): FaultsResponse => ({
     node: nodeName(),
     clock_offset_ms: wallClockOffset(),
     wall_clock_ms: Date.now(),
     disk_delay: runtime.disk.delay === null ? null : formatDistribution(runtime.disk.delay),
     storage_failure: runtime.replica.storageFailure,
-  });
-
-  router.get('/admin/faults', (context) => {
-    context.body = faults();
   });
 
   /** Checks a member of the request, and returns what it has the node do. */
@@ -92,15 +76,16 @@ export function faultRoutes(router: Router, { runtime, nodeName }: NodeContext):
     },
   };
 
-  router.post('/admin/faults', async (context) => {
-    const { faultsRequest } = await schemas();
-    const request = parseBody(faultsRequest, context.request.body, '{"clock_offset_ms": 3600000}');
-    const members = Object.entries(request) as [keyof FaultsRequest, never][];
-    // A request with one wrong member does nothing.
-    const obeyed = members.map(([name, value]) => orders[name](value));
-    for (const obey of obeyed) obey();
-    context.body = faults();
-  });
+  return {
+    getFaults: faults,
+    setFaults: ({ body }) => {
+      const members = Object.entries(body) as [keyof FaultsRequest, never][];
+      // A request with one wrong member does nothing.
+      const obeyed = members.map(([name, value]) => orders[name](value));
+      for (const obey of obeyed) obey();
+      return faults();
+    },
+  };
 }
 
 /** Returns what only the leader of an open epoch knows, and throws if this node is not. */

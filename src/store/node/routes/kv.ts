@@ -1,21 +1,23 @@
-/** Reads, deletes and lists keys. `PUT /kv/:key` is in node/fast-path.ts. */
+/** Reads, writes, deletes and lists keys. Most writes take node/fast-path.ts instead. */
 import type { ServerResponse } from 'node:http';
-import type Router from '@koa/router';
+import type Koa from 'koa';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
-import { keyInUrl } from '../../api/key.ts';
+import { requirePreconditions } from '../../api/conditions.ts';
+import { MAX_KEY_BYTES } from '../../api/key.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
 import type { KvRecord } from '../../core/record.ts';
 import type { Replica } from '../../core/replica.ts';
 import { formatVersion, isNewer, type Version } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
+import type { Handlers, Input } from '../operation-routes.ts';
 import type { Runtime } from '../runtime.ts';
 import { compareKeys } from '../store/key-order.ts';
 import { takeRows } from '../store/page.ts';
 import type { ListRange } from '../store/store.ts';
 import type { WantedVersion } from '../waiting-reads.ts';
-import { ANY_KEY, parseListOptions, parseReadOptions } from './parameters.ts';
-import { parseWriteOptions, serverTiming, writeError, writeResponse } from './write.ts';
+import { tagRead } from './read.ts';
+import { requestedWrite, serverTiming, writeError, writeHeaders, writeResponse } from './write.ts';
 
 /**
  * Largest size of the keys and values in one page of a list, in bytes. A page has at least
@@ -23,44 +25,56 @@ import { parseWriteOptions, serverTiming, writeError, writeResponse } from './wr
  */
 const PAGE_BYTES = 1024 * 1024;
 
-export function kvRoutes(router: Router, node: NodeContext): void {
+export function kvHandlers(node: NodeContext): Handlers {
+  return {
+    getKey: (input, context) => readKey(node, input, context),
+    putKey: (input, context) => writeKey(node, input, context),
+    deleteKey: (input, context) => writeKey(node, input, context),
+    listKeys: (input) => listKeys(node, input),
+  };
+}
+
+async function readKey(node: NodeContext, input: Input<'getKey'>, context: Koa.Context): Promise<string> {
   const { runtime, nodeName } = node;
-  router.get(ANY_KEY, async (context) => {
-    const { read, minVersion, timeoutMs } = parseReadOptions(context.querystring, isLeading(runtime) ? 'committed' : 'local');
-    const key = keyInUrl(context.req.url);
-    context.type = 'application/json';
-    if (read !== 'local') runtime.assertServingLeader();
-    if (minVersion !== null) await waitForVersion(node, { key, version: minVersion, isLocal: read === 'local' }, timeoutMs, context.res);
-    if (read === 'local') {
-      context.body = readLocal(runtime, nodeName(), key);
-      return;
-    }
-    const record = await runtime.readCommitted(key, read === 'linearizable');
-    const pending = runtime.replica.leader?.pendingWrites.pendingVersion(key) ?? null;
-    const isPending = pending !== null && (record === null || isNewer(pending, record.version));
-    const freshness = { isCommitted: true, ...(isPending && { pendingVersion: formatVersion(pending) }) };
-    context.body = readResponseJson(record, key, nodeName(), freshness);
-  });
+  const { key, query } = input;
+  const isLocal = query.read === null ? !isLeading(runtime) : query.read === 'local';
+  if (!isLocal) runtime.assertServingLeader();
+  if (query.min_version !== null) await waitForVersion(node, { key, version: query.min_version, isLocal }, query.timeout_ms, context.res);
+  const record = isLocal ? runtime.store.get(key) : await runtime.readCommitted(key, query.read === 'linearizable');
+  const freshness = isLocal ? localFreshness(runtime, record) : committedFreshness(runtime, key, record);
+  if (record === null || record.value === null) throw notFoundError(key, nodeName(), freshness);
+  tagRead(context, input, formatVersion(record.version));
+  return readResponseJson(record, key, nodeName(), freshness);
+}
 
-  router.delete(ANY_KEY, async (context) => {
-    const key = keyInUrl(context.req.url);
-    const write = { key, value: null, ...parseWriteOptions(context.querystring) };
-    const result = await new Promise<WriteSuccess | WriteFailure>((resolve) => runtime.put(write, context.res, resolve));
-    if (!result.ok) throw writeError(result);
-    context.set('server-timing', serverTiming(result));
-    context.type = 'application/json';
-    context.body = writeResponse(nodeName(), { key, value: null, others: null }, result);
-  });
+async function writeKey({ runtime, nodeName }: NodeContext, input: Input<'putKey' | 'deleteKey'>, context: Koa.Context): Promise<string> {
+  const { key, body: value, query, preconditions } = input;
+  const write = { key, value, ...requestedWrite(query, preconditions) };
+  // No other write can come between this check and `put`, because nothing is awaited.
+  if (preconditions !== null) requirePreconditions(preconditions, key, newestVersion(runtime, key));
+  const result = await new Promise<WriteSuccess | WriteFailure>((resolve) => runtime.put(write, context.res, resolve));
+  if (!result.ok) throw writeError(result);
+  context.set(writeHeaders(write, result.version, serverTiming(result)));
+  return writeResponse(nodeName(), write, result);
+}
 
-  router.get('/kv', async (context) => {
-    const range = { ...parseListOptions(context.querystring), maxBytes: PAGE_BYTES };
-    const { rows, next } = isLeading(runtime) ? await listCommitted(runtime, range) : listStored(runtime, range);
-    const items = rows.map(
-      ({ key, value, version }) => `{"key":${JSON.stringify(key)},"value":${value},"version":"${formatVersion(version)}"}`,
-    );
-    context.type = 'application/json';
-    context.body = `{"items":[${items.join(',')}],"next":${JSON.stringify(next)}}`;
-  });
+/** Returns null if the key has no value. Writes that wait for their quorum count, as they do for `if_version`. */
+function newestVersion(runtime: Runtime, key: string): string | null {
+  runtime.assertServingLeader();
+  const newest = runtime.replica.leader?.pendingWrites.newest(key) ?? runtime.store.get(key);
+  return newest === null || newest.value === null ? null : formatVersion(newest.version);
+}
+
+async function listKeys({ runtime }: NodeContext, { query }: Input<'listKeys'>): Promise<string> {
+  // The table of operations lacks this limit, because an application can store longer keys in a database.
+  const tooLong = (['prefix', 'after'] as const).find((name) => Buffer.byteLength(query[name]) > MAX_KEY_BYTES);
+  if (tooLong !== undefined) throw new KvctlError('bad_request', `expected ${tooLong} of at most ${MAX_KEY_BYTES} bytes`);
+  const range = { ...query, maxBytes: PAGE_BYTES };
+  const { rows, next } = isLeading(runtime) ? await listCommitted(runtime, range) : listStored(runtime, range);
+  const items = rows.map(
+    ({ key, value, version }) => `{"key":${JSON.stringify(key)},"value":${value},"version":"${formatVersion(version)}"}`,
+  );
+  return `{"items":[${items.join(',')}],"next":${JSON.stringify(next)}}`;
 }
 
 /**
@@ -118,11 +132,14 @@ function lagInRecords({ leader: leaderPart, head, watermark }: Replica): number 
   return Math.max(head.epoch === watermark.epoch ? 0 : 1, head.seq - watermark.seq);
 }
 
-function readLocal(runtime: Runtime, node: string, key: string): string {
-  const record = runtime.store.get(key);
-  const { replica } = runtime;
-  const isCommitted = record !== null && replica.isCommitted(record.version);
-  return readResponseJson(record, key, node, { isCommitted, lagRecords: lagInRecords(replica) });
+function localFreshness({ replica }: Runtime, record: KvRecord | null): Freshness {
+  return { isCommitted: record !== null && replica.isCommitted(record.version), lagRecords: lagInRecords(replica) };
+}
+
+function committedFreshness({ replica }: Runtime, key: string, record: KvRecord | null): Freshness {
+  const pending = replica.leader?.pendingWrites.pendingVersion(key) ?? null;
+  const isPending = pending !== null && (record === null || isNewer(pending, record.version));
+  return isPending ? { isCommitted: true, pendingVersion: formatVersion(pending) } : { isCommitted: true };
 }
 
 /** How up to date a record is. */
@@ -135,18 +152,12 @@ interface Freshness {
   readonly pendingVersion?: string;
 }
 
-/** Returns the JSON body of a read. Throws `key_not_found`. The value is JSON text already, so the body is built as a string. */
-function readResponseJson(
-  record: KvRecord | null,
-  key: string,
-  node: string,
-  { isCommitted, lagRecords, pendingVersion }: Freshness,
-): string {
-  if (record === null || record.value === null)
-    throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, {
-      key,
-      ...(pendingVersion && { pending_version: pendingVersion }),
-    });
+function notFoundError(key: string, node: string, { pendingVersion }: Freshness): KvctlError {
+  return new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, { key, pending_version: pendingVersion });
+}
+
+/** Returns the JSON body of a read. The value is JSON text already, so the body is built as a string. */
+function readResponseJson(record: KvRecord, key: string, node: string, { isCommitted, lagRecords, pendingVersion }: Freshness): string {
   const version = formatVersion(record.version);
   // null means unknown: the record may be committed although this node has not learned that yet.
   const committed = isCommitted ? 'true' : 'null';

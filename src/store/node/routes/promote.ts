@@ -2,60 +2,57 @@
  * The calls that make a node the leader, and list the rows that it gave
  * up when another node became the leader. They need the cluster's token.
  */
-import type Router from '@koa/router';
 import { KvctlError } from '../../../lib/errors.ts';
 import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
+import type { Handlers } from '../operation-routes.ts';
 import type { RolledBack } from '../store/store.ts';
-import { parseBody, parsePromoteBody, schemas } from './body.ts';
 
 /** How long a promotion may take by default, in ms. It usually takes a few round trips; if it takes longer, a node is missing. */
 const PROMOTE_TIMEOUT_MS = 30_000;
 
-export function promoteRoutes(router: Router, { runtime, nodeName, streams }: NodeContext): void {
-  router.post('/admin/promote', async (context) => {
-    const body = await parsePromoteBody(context.request.body);
-    const result = await runtime.promote({
-      isDryRun: body.dry_run ?? false,
-      isForced: body.force ?? false,
-      quorum: body.quorum ?? null,
-      gathers: body.gather !== 'none',
-      timeoutMs: body.timeout_ms ?? PROMOTE_TIMEOUT_MS,
-    });
-    if (!result.ok) throw new KvctlError(result.code, result, result.detail);
-    const { isDryRun, epoch, responders, missing, losslessForQuorum, kMin, isForced, recovered, quorum } = result;
-    context.body = {
-      node: nodeName(),
-      dry_run: isDryRun,
-      epoch,
-      responders,
-      missing,
-      lossless_for_quorum: losslessForQuorum,
-      k_min: kMin,
-      forced: isForced,
-      recovered,
-      write_quorum: quorum,
-    };
-  });
+export function promoteHandlers({ runtime, nodeName, streams }: NodeContext): Handlers {
+  return {
+    promote: async ({ body }) => {
+      const result = await runtime.promote({
+        isDryRun: body.dry_run ?? false,
+        isForced: body.force ?? false,
+        quorum: body.quorum ?? null,
+        gathers: body.gather !== 'none',
+        timeoutMs: body.timeout_ms ?? PROMOTE_TIMEOUT_MS,
+      });
+      if (!result.ok) throw new KvctlError(result.code, result, result.detail);
+      const { isDryRun, epoch, responders, missing, losslessForQuorum, kMin, isForced, recovered, quorum } = result;
+      return {
+        node: nodeName(),
+        dry_run: isDryRun,
+        epoch,
+        responders: [...responders],
+        missing: [...missing],
+        lossless_for_quorum: losslessForQuorum,
+        k_min: kMin,
+        forced: isForced,
+        recovered,
+        write_quorum: quorum,
+      };
+    },
 
-  router.get('/admin/rolled-back', async (context) => {
-    const rows = runtime.store.rolledBack()[Symbol.asyncIterator]();
-    // The first row is read before the response begins, so that an error can still be reported with its status.
-    const first = await rows.next().catch((error: Error) => {
-      throw new KvctlError('storage_failed', error.message, {}, error);
-    });
-    context.type = 'application/x-ndjson';
-    context.body = streams.body(context.res, linesOf(nodeName(), first, rows), () => void rows.return?.().catch(() => undefined));
-  });
+    getRolledBack: async (_, context) => {
+      const rows = runtime.store.rolledBack()[Symbol.asyncIterator]();
+      // The first row is read before the response begins, so that an error can still be reported with its status.
+      const first = await rows.next().catch((error: Error) => {
+        throw new KvctlError('storage_failed', error.message, {}, error);
+      });
+      return streams.body(context.res, linesOf(nodeName(), first, rows), () => void rows.return?.().catch(() => undefined));
+    },
 
-  router.post('/admin/rolled-back', async (context) => {
-    const { seenRequest } = await schemas();
-    const { seen } = parseBody(seenRequest, context.request.body, '{"seen": 3}');
-    await runtime.store.markRollbacksSeen(seen).catch((error: Error) => {
-      throw new KvctlError('storage_failed', error.message, {}, error);
-    });
-    context.body = { node: nodeName(), unseen_rollbacks: runtime.store.unseenRollbacks() };
-  });
+    markRollbacksSeen: async ({ body: { seen } }) => {
+      await runtime.store.markRollbacksSeen(seen).catch((error: Error) => {
+        throw new KvctlError('storage_failed', error.message, {}, error);
+      });
+      return { node: nodeName(), unseen_rollbacks: runtime.store.unseenRollbacks() };
+    },
+  };
 }
 
 /** Yields a line with the node's name, then one line for each row. */

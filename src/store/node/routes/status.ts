@@ -1,61 +1,49 @@
 /** The calls that report on a node: health, readiness, status, metrics, and all of its data. */
 
 import { performance } from 'node:perf_hooks';
-import type Router from '@koa/router';
+import type * as z from 'zod/mini';
 import { totalSpunMs } from '../../../io/clock.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { DumpHeader, NodeStatus } from '../../api/api.ts';
+import type { DumpHeader, healthResponse, NodeStatus } from '../../api/api.ts';
 import { replicasOf } from '../../api/from-core.ts';
-import { wordParameter } from '../../api/query.ts';
 import { LEADER_SILENCE_MS } from '../../core/contact-meter.ts';
 import { DEFAULT_WRITE_QUORUM } from '../../core/quorum.ts';
 import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import { METRICS_TYPE } from '../metrics.ts';
+import type { Handlers } from '../operation-routes.ts';
 import type { Runtime } from '../runtime.ts';
 import { isFsyncEnabled } from '../store/fsync.ts';
 import type { DumpView, Store } from '../store/store.ts';
-import { parseDumpOptions } from './parameters.ts';
 
-export function statusRoutes(router: Router, node: NodeContext): void {
+export function statusHandlers(node: NodeContext): Handlers {
   const { runtime, metrics, nodeName, streams } = node;
+  return {
+    getHealth: () => healthOf(runtime, nodeName()),
 
-  router.get('/health', (context) => {
-    context.body = healthOf(runtime, nodeName());
-  });
+    getReady: ({ query }) => {
+      const reason = notReady(node) ?? (query.for === null ? null : notInQuorum(node));
+      if (reason !== null) throw reason;
+      return { ...healthOf(runtime, nodeName()), status: 'ready' };
+    },
 
-  router.get('/ready', (context) => {
-    // Other parameters are ignored, because released nodes ignore them, and probes may send some.
-    const purpose = new URLSearchParams(context.querystring).get('for');
-    if (purpose !== null) wordParameter('for', purpose, ['quorum']);
-    const reason = notReady(node) ?? (purpose === null ? null : notInQuorum(node));
-    if (reason !== null) throw reason;
-    context.body = { ...healthOf(runtime, nodeName()), status: 'ready' };
-  });
+    getStatus: () => statusOf(node),
 
-  router.get('/status', (context) => {
-    context.body = statusOf(node);
-  });
+    getMetrics: (_, context) => {
+      context.type = METRICS_TYPE;
+      return metrics.text();
+    },
 
-  router.get('/metrics', async (context) => {
-    context.type = METRICS_TYPE;
-    context.body = await metrics.text();
-  });
-
-  router.get('/dump', (context) => {
-    const { hasTombstones, hasRows } = parseDumpOptions(context.querystring);
-    context.type = 'application/x-ndjson';
-    if (!hasRows) {
-      context.body = headerLine(headerOf(runtime, nodeName(), summaryOf(runtime.store)));
-      return;
-    }
-    const view = runtime.store.dump({ tombstones: hasTombstones });
-    context.body = streams.body(context.res, lines(headerOf(runtime, nodeName(), view), view), () => view.close());
-  });
+    dump: ({ query: { tombstones, rows } }, { res }) => {
+      if (!rows) return headerLine(headerOf(runtime, nodeName(), summaryOf(runtime.store)));
+      const view = runtime.store.dump({ tombstones });
+      return streams.body(res, lines(headerOf(runtime, nodeName(), view), view), () => view.close());
+    },
+  };
 }
 
 /** Throws only if a restart is needed, because tools such as Kubernetes restart a node whose health check fails. */
-export function healthOf(runtime: Runtime, node: string): object {
+export function healthOf(runtime: Runtime, node: string): z.infer<typeof healthResponse> {
   const { role, epoch, storageFailure, waitingFor } = runtime.replica.status(performance.now());
   if (storageFailure !== null) throw new KvctlError('storage_failed', `${waitingFor}`, { role, node_id: node, epoch });
   return { status: 'ok', role, node_id: node, epoch };

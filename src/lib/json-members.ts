@@ -1,0 +1,43 @@
+/** Finds the members that an object of a JSON text has more than once. JSON.parse keeps the last of them without a word. */
+
+/**
+ * Returns the names of the repeated members.
+ * @param text valid JSON
+ * @param maxDepth 1 looks only at the outermost object
+ */
+export function repeatedMembers(text: string, maxDepth: number): string[] {
+  const repeated = new Set<string>();
+  /** The names so far, of each open object up to `maxDepth`. */
+  const names: Set<string>[] = [];
+  let depth = 0;
+  let stringStart = 0;
+  for (let at = 0; at < text.length; at += 1) {
+    const character = text[at];
+    if (character === '"') {
+      stringStart = at;
+      at = closingQuote(text, at);
+    } else if (character === '{') {
+      depth += 1;
+      if (depth <= maxDepth) names[depth] = new Set();
+    } else if (character === '}') {
+      depth -= 1;
+    } else if (character === ':' && depth <= maxDepth) {
+      const name: string = JSON.parse(text.slice(stringStart, at));
+      if (names[depth]?.has(name)) repeated.add(name);
+      names[depth]?.add(name);
+    }
+  }
+  return [...repeated];
+}
+
+function closingQuote(text: string, opening: number): number {
+  let at = text.indexOf('"', opening + 1);
+  while (isEscaped(text, at)) at = text.indexOf('"', at + 1);
+  return at === -1 ? text.length : at;
+}
+
+function isEscaped(text: string, at: number): boolean {
+  let backslashes = 0;
+  while (text[at - backslashes - 1] === '\\') backslashes += 1;
+  return backslashes % 2 === 1;
+}
