@@ -570,3 +570,70 @@
         - 'quick/saved-runs 1fbfa1a7: kvctl compare 20251121T014501Z-bench latest -o json'
       facts:
         - exit 1
+
+- kind: corrected result
+  reason: Acknowledged writes were lost, but later writes of their keys or a later quorum 0 hid that.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'long/verdicts 22f87683: *'
+        - 'long/verdicts 6103407a: *'
+      facts:
+        - exit 0
+      today: exit 3
+
+- kind: corrected result
+  reason: A threshold excused failed writes that it does not limit.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'long/verdicts 3e4e2219: *'
+        - 'long/verdicts 28f0ce54: *'
+      facts:
+        - exit 0
+      today: exit 5
+
+- kind: corrected result
+  reason: Failed reads, the requests of stale-reads, dropped requests and a missing kind of fault were not counted.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'long/verdicts 0d75430b: *'
+        - 'long/verdicts 99b7eeba: *'
+        - 'long/verdicts 59b1deb0: *'
+        - 'long/verdicts 4cbee63e: *'
+      facts:
+        - exit 0
+      today: exit 5
+
+- kind: corrected result
+  reason: A threshold on the replicas was met although no follower could be compared.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'long/verdicts 934936f1: *'
+      facts:
+        - exit 0
+      today: exit 99
+
+- kind: corrected result
+  reason: A run failed although it was within its limits on failures and losses.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'long/verdicts 96419f71: *'
+      facts:
+        - exit 5
+      today: exit 0
+    - releases: eb9cb45
+      steps:
+        - 'long/verdicts 4b064d43: *'
+      facts:
+        - exit 1
+      today: exit 0
+    - releases: eb9cb45
+      steps:
+        - 'long/verdicts f132f082: *'
+      facts:
+        - exit 99
+      today: exit 0

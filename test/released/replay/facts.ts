@@ -19,13 +19,14 @@ const STABLE_IF_MEASURED = / \.(?:write_quorum|error|kind|scenario)$|\.workload\
 /** The members whose existence or type depends on the moment, or on the speed of the machine. */
 const OCCASIONAL = [
   ...['connecting_ms', 'is_behind', 'is_blocked', 'fastest_commit_ms', 'pending_version', 'waiting_finding', 'unverified_keys'],
-  ...['still_ms', 'is_inconclusive', 'is_settle_bound', 'errors', 'reordering', 'cut_off', 'got', 'caveats', 'notices'],
+  ...['still_ms', 'is_inconclusive', 'is_settle_bound', 'errors', 'reordering', 'cut_off', 'got', 'caveats', 'findings', 'notices'],
 ];
 const OF_OCCASIONAL = new RegExp(`\\.(?:${OCCASIONAL.join('|')})\\b`);
 /** In the APIs of the lab assignments, an error is a sentence instead of a code. */
 const WORDED_ERROR = /\.error = "\S* /;
 
 const MET_ON_ANY_MACHINE = ['lost==0', 'parity==match', 'failed==0'];
+const OF_SLOW_MACHINES = ['unreliable_mean', 'slow_machine', 'missed_threshold', 'unchecked'];
 const RUNS = ['bench', 'run', 'chaos'];
 const INVALID_EXIT_CODES = [2, 104];
 const INVALID_STATUSES = [400, 405, 413, 415, 431];
@@ -70,9 +71,11 @@ function isInvalid({ status, text }: Answer): boolean {
   return INVALID_STATUSES.includes(status) || (status === 404 && text.includes('"not_found"'));
 }
 
-function exitOf(step: ParsedStep, { exitCode }: Outcome): string {
+function exitOf(step: ParsedStep, { exitCode, stdout }: Outcome): string {
+  const { findings = [] } = (parseJson(stdout) ?? {}) as Partial<RunResult>;
+  const failsAnywhere = findings.some(({ kind, accepted_by: rule }) => rule === undefined && !OF_SLOW_MACHINES.includes(kind));
   // A busy machine makes a run inconclusive, or lets it miss a threshold.
-  const dependsOnSpeed = isRun(step) && !step.isStrict && [0, 5, 99].includes(exitCode ?? 1);
+  const dependsOnSpeed = isRun(step) && !step.isStrict && !failsAnywhere && [0, 5, 99].includes(exitCode ?? 1);
   return dependsOnSpeed ? 'exit 0, 5 or 99' : `exit ${exitCode}`;
 }
 
