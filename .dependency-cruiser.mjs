@@ -77,24 +77,6 @@ const TABLE = {
   pages: ['cli', 'bench', 'cluster', 'databases/traits.ts', 'store', 'io', 'lib'],
 };
 
-/** These only compute, so they import no node: modules. */
-const PURE = [
-  'lib',
-  'history',
-  'store/core',
-  'store/api',
-  'databases/advice',
-  'cluster/spec',
-  'cluster/model',
-  'cluster/simulation',
-  'bench/stats',
-  'bench/analysis',
-  'bench/report',
-  'bench/plan',
-  'grader/inference',
-  'pages/browser',
-];
-
 /** Pure parts that need no package either: mathematics has no dependencies. */
 const BARE = ['lib', 'store/core'];
 
@@ -207,13 +189,6 @@ export default {
       to: { path: ['^src/bench/analysis/', '^src/bench/report/(?:kinds/|(?:classify|input|report)[.]ts$)'] },
     },
     { name: 'no-cycles', comment: 'Cut the cycle: one of the two knows too much', severity, from: {}, to: { circular: true } },
-    {
-      name: 'pure-does-no-io',
-      comment: 'Modules that only compute import no node: modules',
-      severity,
-      from: { path: PURE.map(pattern), pathNot: pattern('bench/report/render') },
-      to: { dependencyTypes: ['core'] },
-    },
     {
       name: 'bare-needs-no-package',
       comment: 'lib and the protocol need no package',

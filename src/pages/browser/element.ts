@@ -1,4 +1,4 @@
-/** Makes elements of the page in plain TypeScript: the browser runs these modules as they are, so there is no JSX and no template. */
+/** Makes elements of the page in plain TypeScript: the tests import these modules in Node, which strips types but compiles no JSX. */
 import { type ComponentChildren, h, type JSX, type VNode } from 'preact';
 
 type Tags = JSX.IntrinsicElements;
