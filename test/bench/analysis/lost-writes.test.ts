@@ -78,6 +78,7 @@ test.each<[string, number, Mark[], number[]]>([
   ['a later quorum 0 excuses no earlier write', 1, [actionAt(295, { quorum: 0 })], [300, 400]],
   ['a raised quorum protects the writes after it', 0, [actionAt(190, { quorum: 1 })], [100, 200]],
   ['a forced promotion excuses the writes of the old leader', 1, [actionAt(150, { is_forced: true })], [100, 200, 300]],
+  ['it also excuses those of earlier leaders', 1, [actionAt(450, { is_forced: true })], [100, 200, 300, 400]],
   ['the actions of an earlier step excuse nothing', 1, [actionAt(-500, { is_forced: true }), actionAt(-400, { quorum: 0 })], []],
 ])('%s', (_, quorum, marks, unprotectedMs) => {
   const samples = [writtenAt(100, 1), writtenAt(200, 2), writtenAt(300, 3), writtenAt(400, 2, 2)];

@@ -84,6 +84,7 @@ test.each<[string, Finding[], Policy, JudgedThreshold[], number]>([
   ['reads_failed covers reads', [READS], SCENARIO, [met('reads_failed>0')], 0],
   ['covered reads do not excuse writes', [READS, WRITES], SCENARIO, [met('reads_failed>0')], 5],
   ['covered writes excuse reads and the mean', [READS, WRITES, MEAN], SCENARIO, [met('failed>0')], 0],
+  ['covered writes excuse no other row', [found('failed_writes', 'a1'), found('failed_reads', 'a2')], SCENARIO, [met('ok>0', 'a1')], 5],
   ['a threshold on latency needs the mean', [WRITES, MEAN], SCENARIO, [met('failed>0'), met('p(95)<9')], 5],
   ['a covered loss excuses failures', [LOST, WRITES, READS], SCENARIO, [met('lost>0')], 0],
   ['covered failures excuse no loss', [LOST, WRITES], SCENARIO, [met('failed>0')], 3],
