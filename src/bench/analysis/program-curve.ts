@@ -5,6 +5,7 @@
 import { recordedDelays } from '../../lib/delay-plan.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { reliabilityOf } from './caveats.ts';
+import { withBatchInterval } from './figure-limits.ts';
 import { type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf, predictedLatencyMs } from './infer-fan-out.ts';
 import type { BenchResult, LabResult, QuorumResult } from './result-schema.ts';
 import { MANY_OTHERS } from './row-reliability.ts';
@@ -60,7 +61,8 @@ export function isBusy({ others_busy: share }: QuorumResult): boolean {
   return (share ?? 0) > MANY_OTHERS;
 }
 
-function sideOf({ ci95_ms: interval }: QuorumResult, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
+function sideOf(row: QuorumResult, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
+  const interval = withBatchInterval(row).ci95_ms;
   if (interval === null) return 'near';
   const farMs = FAR * Math.max(curveMs, meanDelayOf(evidence));
   if (interval[0] > curveMs + farMs) return 'above';

@@ -3,6 +3,7 @@
  * longer at the highest quorum than at the lowest.
  */
 import { reliabilityOf } from './caveats.ts';
+import { withBatchInterval } from './figure-limits.ts';
 import type { LabResult, QuorumResult } from './result-schema.ts';
 
 /** The intervals of the two means must be this factor apart, because the speed of a machine also changes between rows. */
@@ -16,7 +17,10 @@ export function isQuorumRequested(lab: QuorumSource): boolean {
 
 /** Returns true if several quorums were requested and measured, and their latencies do not confirm them. */
 export function showsNoEffect(lab: QuorumSource, rows: readonly QuorumResult[]): boolean {
-  const measured = rows.filter(({ successes }) => successes > 0).toSorted((a, b) => a.quorum - b.quorum);
+  const measured = rows
+    .filter(({ successes }) => successes > 0)
+    .map(withBatchInterval)
+    .toSorted((a, b) => a.quorum - b.quorum);
   const [lowest, highest] = [measured[0], measured.at(-1)];
   if (!isQuorumRequested(lab) || lowest === undefined || highest === undefined || lowest.quorum === highest.quorum) return false;
   if (lowest.ci95_ms === null || highest.ci95_ms === null) return true;

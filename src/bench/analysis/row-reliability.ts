@@ -84,8 +84,13 @@ export function thinFields(percentiles: Readonly<Record<string, number>>, n = 0)
  * Returns the pairs of neighbouring quorums whose confidence intervals of the mean overlap. This is cautious: all rows draw the same
  * delays, so a comparison write by write would find more differences.
  */
-export function overlappingQuorums(rows: readonly Pick<QuorumResult, 'quorum' | 'ci95_ms'>[]): (readonly [number, number])[] {
-  const known = rows.flatMap(({ quorum, ci95_ms }) => (ci95_ms === null ? [] : [{ quorum, ci95_ms }]));
+export function overlappingQuorums(
+  rows: readonly Pick<QuorumResult, 'quorum' | 'ci95_ms' | 'batch_ci95_ms'>[],
+): (readonly [number, number])[] {
+  const known = rows.flatMap((row) => {
+    const interval = row.batch_ci95_ms ?? row.ci95_ms;
+    return interval === null ? [] : [{ quorum: row.quorum, ci95_ms: interval }];
+  });
   known.sort((a, b) => a.quorum - b.quorum);
   return known.flatMap((row, i) => {
     const next = known[i + 1];

@@ -16,6 +16,7 @@ import { expectedKth } from '../stats/order-statistic.ts';
 import { lockWait } from '../stats/row-locks.ts';
 import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
 import type { Caveat } from './caveats.ts';
+import { correlatedInterval, isMostlyRampDown } from './figure-limits.ts';
 import { toleratedOutagesIn } from './metrics.ts';
 import { reorderingOf } from './reordering.ts';
 import type { QuorumResult, ReadResult } from './result-schema.ts';
@@ -77,7 +78,9 @@ interface RowInput {
 export function summarizeRow(run: RowInput): QuorumResult {
   const writes = measured(run.samples, 'put');
   const acknowledged = writes.filter((sample) => sample.ok).sort((a, b) => a.startMs - b.startMs);
-  const latency = summarise(acknowledged.map(latencyOf));
+  const latencies = acknowledged.map(latencyOf);
+  const latency = summarise(latencies);
+  const isRampDown = run.isSteady && run.offeredMs === null && acknowledged.length === writes.length && isMostlyRampDown(run.samples);
   const floors = floorsOf(run, acknowledged);
   const hasOverhead = run.isSteady && !run.isBeyondModel;
   const overhead = hasOverhead ? summarise(floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs)) : null;
@@ -101,15 +104,21 @@ export function summarizeRow(run: RowInput): QuorumResult {
     still_ms: run.longestStallMs,
     errors: Object.fromEntries([...failuresByCode].map(([code, failed]) => [code, failed.length])),
   };
+  const reliability = judgeRow(figures, run.changes, run.slowDisk);
+  // A fault during the load makes slow writes follow each other by design, and an unreliable mean already has its note.
+  const isOrdinary = run.isSteady && reliability.verdict === 'ok';
+  const correlated = isOrdinary ? correlatedInterval(latencies, latency?.ci95 ?? null) : null;
   return {
     row: run.row,
     delay: run.delay,
     began_ms: run.beganMs,
     ended_ms: run.beganMs + run.elapsedMs,
     ...figures,
-    ...judgeRow(figures, run.changes, run.slowDisk),
+    ...reliability,
     ...latencyFields(latency),
     ci95_ms: latency?.ci95 ?? null,
+    ...correlated,
+    ...(isRampDown && { is_ramp_down: true }),
     max_latency_ms: latency?.max ?? null,
     writes_per_s: throughputOf(run, acknowledged),
     gap: gap === null ? null : { ...gap, at_ms: run.beganMs + gap.at_ms },

@@ -37,6 +37,10 @@ const row = reads.extend({
   dropped: count,
   /** 95 % interval of the mean, by Student's t. */
   ci95_ms: interval.nullable(),
+  /** Present if `ci95_ms` is null because the latencies correlate: the interval of ten batches, which is then too narrow. */
+  batch_ci95_ms: interval.optional(),
+  /** Present if a closed loop mostly waited for its last responses, so that `writes_per_s` is below what its clients sustain. */
+  is_ramp_down: z.literal(true).optional(),
   max_latency_ms: numberOrNull,
   writes_per_s: number,
   /**

@@ -165,6 +165,8 @@ export interface MeasureStep extends StepBase {
   readonly network?: { readonly delay: string; readonly loss: number };
   /** Mean latency that the simulated delays alone cause at this quorum while all followers are up. Null without the leader, or with too few followers. */
   readonly modelMs: Ms | null;
+  /** The share of the writes whose delays are longer than the quorum timeout, from 0 to 1; absent without a prediction. */
+  readonly timeout?: { readonly afterMs: Ms; readonly share: number };
 }
 
 /**

@@ -15,9 +15,10 @@ import { type Distribution, meanOf } from '../../lib/distribution.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
+import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import type { Parameter } from '../analysis/result-schema.ts';
-import { expectedKth, quantileKth } from '../stats/order-statistic.ts';
+import { cdfKth, expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { type Condition, whyInapplicable } from './condition.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
 import {
@@ -160,6 +161,7 @@ export class Planner {
     // After an automatic failover, the leader and thus the delays are unknown.
     const isPredictable = this.quorum <= this.#delays().length && !this.#unavailable.has(this.#leader);
     const prediction = { quorum: this.quorum, network: this.#network(), modelMs: isPredictable ? delayMs : null };
+    const timeout = isPredictable ? { timeout: this.#timeout() } : {};
     const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
     const settlingMs = Math.max(0, this.settlingMs() - delayMs);
@@ -174,7 +176,7 @@ export class Planner {
     }
     const writes = totalWrites(load);
     const title = `${label}: ${writes === null ? formatMs(durationOf(load) ?? loadMs) : count(writes, 'write')}`;
-    return this.add({ kind: 'measure', ...identity, label, set, load, during, ...prediction, title, expectedMs });
+    return this.add({ kind: 'measure', ...identity, label, set, load, during, ...prediction, ...timeout, title, expectedMs });
   }
 
   /** Adds a step with the name `step` that performs the action. `expected` is the outcome that a scenario expects of a promotion. */
@@ -347,6 +349,13 @@ export class Planner {
   #idsOf(selector: string): readonly string[] {
     const selected = this.select(selector);
     return selected.ok ? selected.value : [];
+  }
+
+  /** A running cluster does not report its quorum timeout, so the default is assumed. */
+  #timeout(): NonNullable<MeasureStep['timeout']> {
+    const settings = this.#cluster.kind === 'temporary' ? this.#cluster.spec.settings : {};
+    const afterMs = Number(settings['QUORUM_TIMEOUT_MS'] ?? NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default);
+    return { afterMs, share: 1 - cdfKth(this.#delays(), this.quorum, afterMs) };
   }
 
   #network(): NonNullable<MeasureStep['network']> {

@@ -12,6 +12,7 @@ import type { BenchResult, Mark, Parameter, QuorumResult } from '../analysis/res
 import { columnsOf, hasProtectionColumns, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
+import { correlationNotes, rampDownNotes } from './figure-notes.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { amountText, PARAMETERS, paceText, rowsInRunOrder, sweptHeading } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
@@ -70,7 +71,7 @@ function buildLatencyTable(
 ): Table {
   const facts = tableFacts(sweeps, options);
   const rows = sweeps.flatMap(({ results }) => results);
-  const notes = [...(options.legend ?? []), ...faultNotes(rows, facts), ...remarks, ...smallSampleNote(rows)];
+  const notes = [...(options.legend ?? []), ...faultNotes(rows, facts), ...remarks, ...rampDownNotes(rows), ...smallSampleNote(rows)];
   return tableOf([...labels, ...columnsOf('latency', facts).map(withoutMs)], facts.loads, notes);
 }
 
@@ -91,7 +92,11 @@ function faultNotes(rows: readonly QuorumResult[], facts: TableFacts): string[] 
 export function detailsTable(sweep: BenchResult): Table {
   const comparesSeparateLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
   const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
-  return buildSweepTable('details', sweep, loadsOf(sweep), [...notes, ...smallSampleNote(sweep.results)]);
+  return buildSweepTable('details', sweep, loadsOf(sweep), [
+    ...notes,
+    ...correlationNotes(sweep.results),
+    ...smallSampleNote(sweep.results),
+  ]);
 }
 
 /** Returns null if there were no reads. */

@@ -34,7 +34,8 @@ const MEASURED: Terms = {
     'it counts from the scheduled start of the request. Percentile p of n values is the ⌈p·n/100⌉-th smallest value.',
   '95 % interval':
     '95 % confidence interval of the mean: in about 95 of 100 runs with other seeds, it would contain the true mean. ' +
-    'It is calculated from the means of ten batches with Student’s t, because slow writes often follow each other.',
+    'It is calculated from the means of ten batches with Student’s t, because slow writes often follow each other. ' +
+    'It is too narrow if rare, very slow writes determine the mean.',
   Model:
     'expected latency from the delays alone: the mean of the k-th smallest of N delays, one per follower. ' +
     'For uniform delays on [a, b] this is a + (b − a)·k/(N + 1). For other delays it is calculated numerically.',
@@ -55,7 +56,7 @@ const MEASURED: Terms = {
   Parity:
     'the state at the last acknowledgement is computed from the leader’s trace: a follower lacks a key until it has acknowledged the ' +
     'newest acknowledged write of that key. Without a trace, the replicas are read after the load, and the table says how late. ' +
-    'The final comparison always reads the keys, values and versions of the replicas, or their digests above 10,000 keys.',
+    'The final comparison reads the keys, values and versions of the replicas; above 10,000 keys, only if their digests differ.',
   Unreliable:
     '"?" marks a mean that is not reliable. The reason is printed below the table. ' +
     'For example, writes failed, this machine was busy or suspended, another user changed the cluster, ' +

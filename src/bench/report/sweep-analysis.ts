@@ -4,6 +4,8 @@
  *
  * A rise or a fall is claimed only if it is larger than the noise of the two means that are compared.
  */
+
+import { withBatchInterval } from '../analysis/figure-limits.ts';
 import { followersOf, halfInterval } from '../analysis/metrics.ts';
 import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
 import { followerIds, observedSlowFollower } from '../analysis/slow-follower.ts';
@@ -175,7 +177,7 @@ function largestStepOf(rows: readonly MeasuredRow[], cluster: BenchResult['clust
 
 /** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */
 function noiseOf(first: QuorumResult, last: QuorumResult): number {
-  return Math.hypot(halfInterval(first) ?? Number.POSITIVE_INFINITY, halfInterval(last) ?? Number.POSITIVE_INFINITY);
+  return Math.hypot(...[first, last].map((row) => halfInterval(withBatchInterval(row)) ?? Number.POSITIVE_INFINITY));
 }
 
 function endsOf(rows: readonly MeasuredRow[]): Facts['ends'] {

@@ -75,10 +75,15 @@ export const BATCHES = 10;
  */
 export function serialInterval95(values: readonly number[], batches = BATCHES): readonly [low: number, high: number] | null {
   if (values.length < 2 * batches) return meanInterval95(values);
-  const startOf = (batch: number) => Math.ceil((batch * values.length) / batches);
-  const means = Array.from({ length: batches }, (_, batch) => mean(values.slice(startOf(batch), startOf(batch + 1))));
+  const means = batchMeans(values, batches);
   const [centre, half] = [mean(values), halfWidth95(means)];
   return [centre - half, centre + half];
+}
+
+/** Returns the means of consecutive batches, whose sizes differ by at most one. */
+export function batchMeans(values: readonly number[], batches: number): number[] {
+  const startOf = (batch: number) => Math.ceil((batch * values.length) / batches);
+  return Array.from({ length: batches }, (_, batch) => mean(values.slice(startOf(batch), startOf(batch + 1))));
 }
 
 /** Returns the batch, from 0 to BATCHES - 1, of value i of n. */

@@ -17,14 +17,16 @@ import { type DelayPlan, formatDelays } from '../../lib/delay-plan.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 import { blockText } from './document.ts';
+import { timeoutNotes } from './timeouts.ts';
 
 export function showForecast(out: Output, plan: ClusterExperiment, description: readonly string[], runs = 1): CommandResult {
-  const rows = rowsOf(plan).map(({ label, quorum, modelMs, load }) => ({
+  const rows = rowsOf(plan).map(({ label, quorum, modelMs, load, timeout }) => ({
     row: label,
     quorum,
     model_ms: modelMs,
     // By Little's law, in a closed loop.
     most_writes_per_s: isOpenLoop(load) || !modelMs ? null : (load.concurrency * 1000) / modelMs,
+    timeout_share: timeout?.share ?? null,
   }));
   const cells = rows.map(({ row, model_ms: modelMs, most_writes_per_s: most }) => [
     row,
@@ -43,6 +45,7 @@ export function showForecast(out: Output, plan: ClusterExperiment, description: 
         ...description,
         '',
         out.table(['row', '>delays alone', '>writes/s at most'], cells),
+        ...timeoutNotes(rowsOf(plan)),
       ].join('\n'),
     json: { forecast: rows, ...(first === undefined ? {} : { answer: first }), expected_ms: runs * plan.expectedMs },
     rows,

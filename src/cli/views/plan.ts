@@ -7,6 +7,7 @@ import { describeAction } from '../../cluster/model/action.ts';
 import { oneLine } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { ExperimentOptions } from '../experiment/run-and-print.ts';
+import { timeoutNotes } from './timeouts.ts';
 
 /** Returns the plan in words, and what the file expects in the file's own. */
 export function describeScenario(plan: ClusterExperiment, { expect = {} }: LoadedScenario['scenario']): string[] {
@@ -75,7 +76,14 @@ function describeStep(step: Step, index: number, steps: readonly Step[]): string
       ? ' (no prediction, because of the earlier faults)'
       : ` (the delays alone cost ${formatMs(step.modelMs)}, by the model)`;
   const during = step.during.map(({ atMs, action }) => `  at ${formatMs(atMs)}: ${describeAction(action)}`);
-  return [`${step.step}${model}`, `  ${describeSettings(step)}`, ...(isFirst ? [`  ${describeLoad(step.load)}`] : []), ...during];
+  const timeouts = timeoutNotes([step]).map((note) => `  ${note}`);
+  return [
+    `${step.step}${model}`,
+    `  ${describeSettings(step)}`,
+    ...(isFirst ? [`  ${describeLoad(step.load)}`] : []),
+    ...during,
+    ...timeouts,
+  ];
 }
 
 function describeSettings({ quorum, quorumFrom, network }: MeasureStep): string {

@@ -1,5 +1,6 @@
 /** The topic of sweeps, and of single loads without actions: their rows, and the figure that differs most between them. */
 import { capitalised, list } from '../../../lib/text.ts';
+import { withBatchInterval } from '../../analysis/figure-limits.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import { halfInterval } from '../../analysis/metrics.ts';
 import type { BenchResult, Outage, RunResult } from '../../analysis/result-schema.ts';
@@ -129,7 +130,7 @@ function latencySentence(compared: ComparedLoads): string {
   if (from === undefined) return 'No write succeeded.';
   if (to === undefined) return `The mean latency is ${from}.`;
   const [low = 0, high = 0] = ends.map(({ row }) => row.avg_latency_ms ?? 0);
-  const noiseMs = Math.hypot(...ends.map(({ row }) => halfInterval(row) ?? 0));
+  const noiseMs = Math.hypot(...ends.map(({ row }) => halfInterval(withBatchInterval(row)) ?? 0));
   return high - low > noiseMs
     ? `The mean latency ranges from ${from} to ${to}.`
     : `This run does not show whether the mean latency changes from ${from} to ${to}: make more writes.`;

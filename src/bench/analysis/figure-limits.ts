@@ -1,0 +1,37 @@
+/** Detects figures of a row that are outside the range of their method. They get a note, and never change a verdict. */
+import { latencyOf, type Sample } from '../../store/client/sample.ts';
+import type { Interval } from '../stats/confidence-intervals.ts';
+import { areCorrelated } from '../stats/correlated.ts';
+import type { QuorumResult } from './result-schema.ts';
+
+/** Clients that waited for responses during less of the load than this were idle enough to distort its rate. */
+const MIN_OCCUPIED = 0.6;
+/** Under a constant delay, only the small overhead correlates. An interval whose ends differ by less than this factor is kept. */
+const NEGLIGIBLE_RATIO = 1.1;
+
+/** Returns true if a closed loop spent most of its time after its last request, with idle clients. */
+export function isMostlyRampDown(samples: readonly Sample[]): boolean {
+  const requests = samples.filter(({ phase }) => phase === 'load');
+  if (requests.length === 0) return false;
+  const beganMs = requests.reduce((first, { startMs }) => Math.min(first, startMs), Infinity);
+  const lastSentMs = requests.reduce((last, { startMs }) => Math.max(last, startMs), beganMs);
+  const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), beganMs);
+  if (endedMs - lastSentMs <= lastSentMs - beganMs) return false;
+  const clients = requests.filter(({ endMs }) => endMs > lastSentMs).length;
+  const occupiedMs = requests.reduce((sum, request) => sum + latencyOf(request), 0);
+  return occupiedMs < MIN_OCCUPIED * clients * (endedMs - beganMs);
+}
+
+/** Returns the members that withdraw the interval of a row with correlated latencies; null for other rows. */
+export function correlatedInterval(
+  latencies: readonly number[],
+  usual: Interval | null,
+): Pick<QuorumResult, 'ci95_ms' | 'batch_ci95_ms'> | null {
+  if (usual === null || usual[1] < NEGLIGIBLE_RATIO * usual[0]) return null;
+  return areCorrelated(latencies) ? { ci95_ms: null, batch_ci95_ms: usual } : null;
+}
+
+/** Returns the row with the interval by which it is compared with the other rows of its run. A growing queue would otherwise hide itself. */
+export function withBatchInterval(row: QuorumResult): QuorumResult {
+  return { ...row, ci95_ms: row.batch_ci95_ms ?? row.ci95_ms };
+}

@@ -1,0 +1,24 @@
+/**
+ * Detects values that rise and fall together for longer than a batch of statistics.ts lasts, as behind a queue. One load then does not
+ * show how far its mean may be from that of the next load, so a wider interval would not help.
+ */
+import { batchMeans, mean } from './statistics.ts';
+
+/** Longer loads are reduced to this many means, so that only a correlation over a noticeable part of the load counts. */
+const BLOCKS = 100;
+const MIN_VALUES = 20;
+const MIN_CORRELATION = 0.7;
+
+/** Takes latencies in the order of their requests. */
+export function areCorrelated(values: readonly number[]): boolean {
+  if (values.length < MIN_VALUES) return false;
+  return neighbourCorrelation(batchMeans(values, Math.min(BLOCKS, values.length))) >= MIN_CORRELATION;
+}
+
+function neighbourCorrelation(values: readonly number[]): number {
+  const centre = mean(values);
+  const deviations = values.map((value) => value - centre);
+  const squares = deviations.reduce((sum, each) => sum + each ** 2, 0);
+  const products = deviations.reduce((sum, each, i) => sum + each * (deviations[i + 1] ?? 0), 0);
+  return squares === 0 ? 0 : products / squares;
+}
