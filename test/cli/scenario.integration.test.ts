@@ -101,7 +101,7 @@ test('a sweep without a majority shows which quorums fail, and a later load name
   const words = ['run', file, '--initial-warmup', '0', '--no-report', '--out', join(home.path, 'run')];
   const { stdout, stderr } = await runHere(home, words);
   expect(stderr).toContain('warning: quorum 1 is set without a majority');
-  expect(stdout).toContain('All 10 writes failed at quorum 2 in "sweep", and in "after" with n3 and n4 down.');
+  expect(stdout).toContain('The number of failed writes ranges from 0 of 5 at quorum 1 in "sweep" to 5 of 5 in "after".');
   expect(stdout).toContain('Load "after" ran at quorum 2, which step "sweep" left in force.');
   expect(stdout).toMatch(/\ninconclusive: .* 10 of 10 writes failed; to expect that/);
   const [, advised] = /add\n +expect: (.*)/.exec(stdout) ?? [];

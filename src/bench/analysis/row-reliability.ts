@@ -4,7 +4,7 @@
  */
 import { percentileRank } from '../../lib/quantile.ts';
 import { type Caveat, type Reliability, reliabilityOf } from './caveats.ts';
-import type { QuorumResult, ReadResult } from './result-schema.ts';
+import type { Phase, QuorumResult, ReadResult } from './result-schema.ts';
 
 /**
  * Smallest ratio of the time that a write waits for its quorum to the time that software and machine need for a request. Below it, more
@@ -60,6 +60,13 @@ export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDi
     [isOwn && isLeaderBusy, { code: 'leader_busy' }],
   ];
   return reliabilityOf([...changes, ...caveats.flatMap(([isFound, caveat]) => (isFound ? [caveat] : []))]);
+}
+
+/** Marks the mean of a phase by the same ratio as that of a row. `overheadMs` is the mean overhead of a write of its load. */
+export function judgePhase(phase: Phase, overheadMs: number): Phase {
+  if (phase.mean_ms === null || phase.quorum === 0) return phase;
+  const waitMs = phase.mean_ms - overheadMs;
+  return waitMs < MIN_WAIT_PER_COST * overheadMs ? { ...phase, is_unreliable: true } : phase;
 }
 
 /** The percentiles of the latencies of writes and of reads, by their members in a row. */

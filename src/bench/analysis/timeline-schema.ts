@@ -2,12 +2,13 @@
 import { z } from 'zod';
 
 const count = z.int().min(0);
+const events = z.array(z.object({ kind: z.string(), text: z.string() }));
 
 /** The time between two actions or changes of leader. A request belongs to the phase in which it was due. */
 const phase = z.object({
   from_ms: z.number(),
   /** The simultaneous marks that begin it; none for the first phase. */
-  events: z.array(z.object({ kind: z.string(), text: z.string() })),
+  events,
   /** When all of them had taken effect. A restart or a promotion can take seconds. */
   done_ms: z.number(),
   /** The write quorum, the leader, and the killed or paused nodes, once these events had taken effect. */
@@ -19,6 +20,8 @@ const phase = z.object({
   /** Of the successful writes; null without any. */
   mean_ms: z.number().nullable(),
   p95_ms: z.number().nullable(),
+  /** Present if too much of the mean is overhead. It has no effect on the verdict. */
+  is_unreliable: z.literal(true).optional(),
   reads: count,
   reads_failed: count,
 });
@@ -30,6 +33,8 @@ const outage = z.object({
   /** The indexes of the phases with which it began, and in which it ended. `ended_in` is null if it lasted until the end of the load. */
   began_in: count,
   ended_in: count.nullable(),
+  /** All events from the time at which the last successful write was due until the end of the outage. Older versions did not store them. */
+  events: events.optional(),
 });
 
 export const timelineSchema = z.object({
@@ -38,6 +43,6 @@ export const timelineSchema = z.object({
   /** When its last request ended. */
   ended_ms: z.number(),
   phases: z.array(phase),
-  /** At most one for each phase: the longest that began with it. */
+  /** Of the outages that began and ended in the same phases, only the longest. */
   outages: z.array(outage),
 });

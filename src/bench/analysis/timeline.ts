@@ -9,30 +9,29 @@ import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { summarise } from '../stats/statistics.ts';
 import { loadsOf, type MeasuredLoad } from './loads.ts';
-import type { Mark, Outage, Phase, RunResult, Timeline } from './result-schema.ts';
-import { gapsOf } from './write-outage.ts';
+import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
+import { judgePhase } from './row-reliability.ts';
+import { outagesOf } from './write-outage.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
 
 /** A request that is due at the same time as an action belongs to its phase, however the two times were rounded. */
 const ROUNDING_MS: Ms = 0.001;
-/** A wait without a failed write is an outage only from this length on, and only from twice the usual latency. */
-const MIN_STALL_MS: Ms = 500;
-/** Older versions recorded only when an action had taken effect, which is up to this long after the last success. */
-const RECORDING_DELAY_MS: Ms = 250;
 
 /** The beginning of a phase. Its times count from the beginning of the load. */
 interface Boundary {
   readonly marks: readonly Mark[];
   readonly fromMs: Ms;
   /** When all its marks had taken effect. */
-  readonly effectMs: Ms;
+  readonly doneMs: Ms;
 }
 
-/** Returns a scenario with its timelines. Stored ones are kept, because the requests may be gone. */
+/** Returns a scenario with its timelines. A stored timeline is kept only if the requests of its load are gone. */
 export function addTimelines(result: RunResult, samples: Samples): RunResult {
-  if (result.kind !== 'run' || result.timelines !== undefined) return result;
-  return { ...result, timelines: loadsOf(result).flatMap((load) => timelineOf(load, result.marks, samples) ?? []) };
+  if (result.kind !== 'run') return result;
+  const stored = new Map(result.timelines?.map((timeline) => [timeline.load, timeline]));
+  const timelines = loadsOf(result).flatMap((load) => timelineOf(load, result.marks, samples) ?? stored.get(load.name) ?? []);
+  return { ...result, timelines };
 }
 
 /**
@@ -72,29 +71,43 @@ function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples
   const boundaries = boundariesOf(marks, originMs, load.rows.at(-1)?.ended_ms ?? originMs);
   const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => measuredFrom(samples.get(row) ?? [], beganMs - originMs));
   if (boundaries.length === 1 || requests.length === 0) return null;
-  const phases = cutLoad(requests, boundaries).map(({ marks: own, fromMs, effectMs: doneMs, requests: due }, index): Phase => {
-    const past = boundaries.slice(0, index + 1);
-    const events = past.flatMap((each) => each.marks);
-    const effectMs = Math.max(originMs, ...events.map(({ at_ms: atMs }) => atMs));
-    const elected = events.filter(({ kind }) => kind === 'promote' || kind === 'takeover').toSorted((a, b) => a.at_ms - b.at_ms);
-    return {
-      from_ms: fromMs,
-      events: [...new Map(own.map(eventOf).map((event) => [event.text, event])).values()],
-      done_ms: Number(doneMs.toFixed(3)),
-      quorum: events.findLast(({ quorum }) => quorum !== undefined)?.quorum ?? load.rows[0].quorum,
-      leader: elected.at(-1)?.nodes[0] ?? first.leaders?.[0] ?? load.sweep.cluster.leader,
-      down: downNodes(faultsAt(marks, effectMs).filter((mark) => beginningOf(mark) < originMs || events.includes(mark))),
-      ...countsOf(due),
-    };
-  });
   const writes = requests.filter(({ op }) => op === 'put');
+  const undisturbed = writes.filter(({ ok, endMs }) => ok && phaseAt(boundaries, endMs) === 0);
+  // Under a fault, a write may wait for a slower follower than its floor assumes, so its overhead is unknown.
+  const overheadMs = faultsAt(marks, originMs).length === 0 ? meanOverhead(undisturbed) : 0;
+  const phases = cutLoad(requests, boundaries).map((cut, index) => {
+    const past = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.marks);
+    const phase = { from_ms: cut.fromMs, events: eventsOf(cut.marks), done_ms: cut.doneMs };
+    return judgePhase({ ...phase, ...stateAfter(past, load, marks), ...countsOf(cut.requests) }, overheadMs);
+  });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
-  return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, boundaries) };
+  const slowestMs = undisturbed.reduce((most, write) => Math.max(most, latencyOf(write)), 0);
+  return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases, slowestMs) };
+}
+
+/** Returns the state of the cluster once the `past` events of the load had taken effect. */
+function stateAfter(past: readonly Mark[], load: MeasuredLoad, marks: readonly Mark[]): Pick<Phase, 'quorum' | 'leader' | 'down'> {
+  const [first] = load.rows;
+  const doneMs = Math.max(first.began_ms, ...past.map((mark) => mark.at_ms));
+  const elections = past.filter(({ kind }) => kind === 'promote' || kind === 'takeover').sort((a, b) => a.at_ms - b.at_ms);
+  const begun = marks.filter((mark) => beginningOf(mark) < first.began_ms || past.includes(mark));
+  return {
+    quorum: past.findLast(({ quorum }) => quorum !== undefined)?.quorum ?? first.quorum,
+    leader: elections.at(-1)?.nodes[0] ?? first.leaders?.[0] ?? load.sweep.cluster.leader,
+    down: downNodes(faultsAt(begun, doneMs)),
+  };
+}
+
+function meanOverhead(writes: readonly Sample[]): Ms {
+  const overheads = writes.flatMap((write) => (write.floorMs === null ? [] : latencyOf(write) - write.floorMs));
+  return summarise(overheads)?.mean ?? 0;
 }
 
 /** The text of a quorum's mark also has the previous quorum, which differs between the rows of a sweep. */
-function eventOf({ kind, text, quorum }: Mark): Phase['events'][number] {
-  return { kind, text: quorum === undefined ? text : `quorum ${quorum}` };
+function eventsOf(marks: readonly Mark[]): Phase['events'] {
+  const events = marks.map(({ kind, text, quorum }) => ({ kind, text: quorum === undefined ? text : `quorum ${quorum}` }));
+  // One action has several marks if its nodes recovered at different times.
+  return [...new Map(events.map((event) => [event.text, event])).values()];
 }
 
 function measuredFrom(samples: readonly Sample[], offsetMs: Ms): Sample[] {
@@ -110,12 +123,13 @@ export function beginningOf({ began_ms: beganMs, at_ms: atMs }: Mark): Ms {
 function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary[] {
   const during = marks.filter((mark) => beginningOf(mark) >= originMs && beginningOf(mark) <= endMs);
   const inOrder = during.toSorted((a, b) => beginningOf(a) - beginningOf(b));
+  const sinceOrigin = (atMs: Ms): Ms => Number((atMs - originMs).toFixed(3));
   const later = [...Map.groupBy(inOrder, beginningOf)].map(([beganMs, group]) => ({
     marks: group,
-    fromMs: Number((beganMs - originMs).toFixed(3)),
-    effectMs: Math.max(...group.map(({ at_ms: atMs }) => atMs)) - originMs,
+    fromMs: sinceOrigin(beganMs),
+    doneMs: sinceOrigin(Math.max(...group.map((mark) => mark.at_ms))),
   }));
-  return [{ marks: [], fromMs: 0, effectMs: 0 }, ...later];
+  return [{ marks: [], fromMs: 0, doneMs: 0 }, ...later];
 }
 
 function phaseAt(boundaries: readonly { readonly fromMs: Ms }[], atMs: Ms): number {
@@ -133,31 +147,4 @@ function countsOf(requests: readonly Sample[]): Pick<Phase, 'writes' | 'failed' 
     reads: reads.length,
     reads_failed: reads.filter(({ ok }) => !ok).length,
   };
-}
-
-/**
- * Every two successes have a gap between them. A gap is an outage if a write was due and failed within it, or if it is long and an
- * event falls into it, as when writes wait for a paused node.
- */
-function outagesOf(writes: readonly Sample[], boundaries: readonly Boundary[]): Outage[] {
-  const undisturbed = writes.filter(({ ok, endMs }) => ok && phaseAt(boundaries, endMs) === 0);
-  const usualMs = undisturbed.reduce((most, write) => Math.max(most, latencyOf(write)), 0);
-  const failures = writes.filter(({ ok }) => !ok).sort((a, b) => a.endMs - b.endMs);
-  const longest = new Map<number, Outage>();
-  let next = 0;
-  for (const { at_ms: fromMs, ms, is_over: isOver } of gapsOf(writes)) {
-    const toMs = isOver ? fromMs + ms : Number.POSITIVE_INFINITY;
-    let hasFailure = false;
-    for (; next < failures.length && (failures[next] as Sample).endMs <= toMs; next++)
-      hasFailure ||= !isOver || (failures[next] as Sample).intendedMs >= fromMs;
-    const isStall = ms >= Math.max(MIN_STALL_MS, 2 * usualMs) && phaseAt(boundaries, fromMs) < phaseAt(boundaries, toMs);
-    if (ms <= usualMs || !(hasFailure || isStall)) continue;
-    // The last success can precede an action by up to one latency.
-    const latestMs = Math.min(toMs, fromMs + usualMs + RECORDING_DELAY_MS);
-    const following = boundaries.findIndex((each, index) => index > 0 && each.effectMs >= fromMs && each.fromMs <= latestMs);
-    const beganIn = following === -1 ? phaseAt(boundaries, fromMs) : following;
-    const outage = { from_ms: fromMs, ms, began_in: beganIn, ended_in: isOver ? phaseAt(boundaries, toMs) : null };
-    if (ms > (longest.get(beganIn)?.ms ?? 0)) longest.set(beganIn, outage);
-  }
-  return [...longest.values()].sort((a, b) => a.from_ms - b.from_ms);
 }

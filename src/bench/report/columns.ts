@@ -1,7 +1,7 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
 import { halfInterval, throughputIn, toleratedOutagesIn } from '../analysis/metrics.ts';
 import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
-import { percent, signed } from './format.ts';
+import { latencyCell, percent, signed } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 
@@ -78,15 +78,15 @@ const COLUMNS: readonly Column[] = [
     ...MS,
     tables: ['latency', 'details', 'reads', 'forecast'],
     isBrief: true,
-    value: ({ row, tradeoff }) => (row === undefined ? (tradeoff?.ms ?? null) : row.avg_latency_ms),
+    value: ({ row, tradeoff }) => (row === undefined ? (tradeoff?.ms ?? null) : latencyCell(row.avg_latency_ms)),
     isUnreliable: ({ row }) => row?.verdict === 'inconclusive',
   },
   { heading: '±95 %', ...MS, tables: ['details'], priority: 'medium', isBrief: true, value: of(halfInterval) },
-  { heading: 'median', ...MS, tables: ['latency', 'reads'], priority: 'high', isBrief: true, value: of((row) => row.median_latency_ms) },
+  { heading: 'median', ...MS, tables: ['latency', 'reads'], priority: 'high', isBrief: true, value: latency('median_latency_ms') },
   { heading: 'p95', ...percentile('p95_latency_ms'), tables: ['latency', 'reads'], priority: 'high', isBrief: true },
   { heading: 'p99', ...percentile('p99_latency_ms'), tables: ['latency', 'reads'], priority: 'medium', isBrief: true },
   { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details', 'reads'], priority: 'wide' },
-  { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: of((row) => row.max_latency_ms) },
+  { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: latency('max_latency_ms') },
   { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', value: of(throughputIn) },
   {
     heading: 'increase',
@@ -113,7 +113,7 @@ const COLUMNS: readonly Column[] = [
     priority: 'high',
     isBrief: true,
     isShown: hasKnownRules,
-    value: of((row) => row.model_ms),
+    value: latency('model_ms'),
   },
   // A program is judged by its distance from the model.
   {
@@ -122,7 +122,7 @@ const COLUMNS: readonly Column[] = [
     tables: ['latency'],
     priority: 'high',
     isShown: (facts) => !hasKnownRules(facts),
-    value: of((row) => row.model_ms),
+    value: latency('model_ms'),
   },
   { heading: 'sampling', ...MS, tables: ['details'], priority: 'medium', isShown: hasKnownRules, value: of(samplingOf) },
   {
@@ -200,8 +200,12 @@ function of<Value>(value: (row: SweptRow) => Value): (load: Load) => Value | nul
   return ({ row }) => (row === undefined ? null : value(row));
 }
 
+function latency(member: keyof SweptRow & (`${string}_latency_ms` | 'model_ms')): (load: Load) => string | null {
+  return ({ row }) => latencyCell(row?.[member]);
+}
+
 function percentile(member: 'p95_latency_ms' | 'p99_latency_ms' | 'p999_latency_ms'): Omit<Column, 'heading' | 'tables'> {
-  return { ...MS, value: of((row) => row[member] ?? null), isThin: isThin(member) };
+  return { ...MS, value: latency(member), isThin: isThin(member) };
 }
 
 function isThin(member: string): (load: Load) => boolean {

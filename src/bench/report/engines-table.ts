@@ -2,6 +2,7 @@
 import type { BenchResult } from '../analysis/result-schema.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
+import { latencyCell } from './format.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
@@ -16,7 +17,7 @@ export function enginesTable(sweeps: readonly BenchResult[]): TitledTable {
       return {
         heading: name,
         isNumber: true,
-        value: (quorum) => rowOf(quorum)?.avg_latency_ms ?? null,
+        value: (quorum) => latencyCell(rowOf(quorum)?.avg_latency_ms),
         isUnreliable: (quorum) => rowOf(quorum)?.verdict === 'inconclusive',
       };
     }),
@@ -24,7 +25,7 @@ export function enginesTable(sweeps: readonly BenchResult[]): TitledTable {
       heading: 'delays alone',
       isNumber: true,
       priority: 'high',
-      value: (quorum) => rows.find((row) => row.quorum === quorum && row.model_ms !== null)?.model_ms ?? null,
+      value: (quorum) => latencyCell(rows.find((row) => row.quorum === quorum && row.model_ms !== null)?.model_ms),
     },
   ];
   const notes = all.flatMap((facts) => {

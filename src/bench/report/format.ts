@@ -20,6 +20,15 @@ export function ms(value: number): string {
   return formatMs(Math.abs(value) < 0.0005 ? 0 : value);
 }
 
+/** Formats a latency for a table. It has the same digits as in a plot and in `latencyText`, whatever else its column contains. */
+export function latencyCell(value: number | null | undefined): string | null {
+  return value == null ? null : figure(value);
+}
+
+export function latencyText(value: number): string {
+  return `${figure(value)} ms`;
+}
+
 /** Formats a difference with its sign and no unit. Smaller ones than 10 have a decimal. */
 export function signed(difference: number): string {
   const text = Math.abs(difference).toFixed(Math.abs(difference) < 9.95 ? 1 : 0);

@@ -186,7 +186,7 @@ figure svg { display: block; max-width: 100%; height: auto; }
 :is(.large, .figures, .scrolls) svg { zoom: 1.1; margin-inline: auto; }
 .large figure, .figures.phone { margin-bottom: .4rem; }
 .legend { margin: 0; }
-.figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 24rem), 1fr)); gap: 1rem; margin: 1.2rem 0 1.8rem; }
+.figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 28rem), 1fr)); gap: 1rem; margin: 1.2rem 0 1.8rem; }
 .figures figure { margin: 0; max-width: 34rem; padding: .7rem; }
 .figures.phone { display: none; }
 figcaption { font-size: .95rem; font-weight: 600; line-height: 1.3; margin-bottom: .5rem; }

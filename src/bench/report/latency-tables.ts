@@ -8,13 +8,13 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import { rowOfReads } from '../analysis/metrics.ts';
-import type { BenchResult, Mark, Parameter, QuorumResult } from '../analysis/result-schema.ts';
+import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
 import { columnsOf, hasProtectionColumns, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
-import { amountText, PARAMETERS, paceText, rowsInRunOrder, sweptHeading } from './sweep.ts';
+import { rowsInRunOrder, sweptHeading, titleWithWorkload } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type Table, THIN_MARK, type TitledTable, tableOf } from './table.ts';
 
@@ -31,20 +31,8 @@ export interface LatencyOptions {
 
 /** Returns the first table of a sweep, with its rows in the order in which they ran. */
 export function latencyTable(sweep: BenchResult, options: LatencyOptions = {}): TitledTable {
-  const title = `Latency${options.isNamed ? ` of ${sweep.name}` : ''} in ms: ${describeWorkload(sweep)}`;
+  const title = titleWithWorkload(options.isNamed ? `Latency of ${sweep.name} in ms` : 'Latency in ms', [sweep]);
   return { title, table: buildLatencyTable([sweep], labelColumns(sweep), options, loadNotes([sweep])) };
-}
-
-/** Returns the rows of several sweeps in one table, which begins with these columns. */
-export function labelledTable(
-  sweeps: readonly BenchResult[],
-  labels: readonly ColumnDefinition<Load>[],
-  options: LatencyOptions,
-): TitledTable {
-  const workloads = new Set(sweeps.map((sweep) => workloadText(sweep).join(', ')));
-  const isSame = new Set([...workloads].map((text) => text.replace(/ per (?:quorum|row)/, ''))).size === 1;
-  const title = `Latency in ms${isSame ? `: ${[...workloads][0]}` : ''}`;
-  return { title, table: buildLatencyTable(sweeps, labels, options, loadNotes(sweeps)) };
 }
 
 /** Explains row locks, failed writes and unreliable means. */
@@ -63,7 +51,8 @@ export function loadsTable(sweeps: readonly BenchResult[], options: LatencyOptio
   return { title: `Latency in ms: ${count(sweeps.length, 'load')}`, table: buildLatencyTable(sweeps, [name], options, notes) };
 }
 
-function buildLatencyTable(
+/** Returns the rows of the sweeps in one table, which begins with the columns `labels`. */
+export function buildLatencyTable(
   sweeps: readonly BenchResult[],
   labels: readonly ColumnDefinition<Load>[],
   options: LatencyOptions,
@@ -155,23 +144,6 @@ function commonQuorum({ results }: BenchResult): number | null {
 /** The title of the table has the unit. */
 function withoutMs(column: ColumnDefinition<Load>): ColumnDefinition<Load> {
   return column.unit === 'ms' ? { ...column, unit: '' } : column;
-}
-
-function describeWorkload(sweep: BenchResult): string {
-  const { parameter } = sweep.sweep;
-  const quorum = parameter === 'quorum' ? null : commonQuorum(sweep);
-  return [...workloadText(sweep), ...(quorum === null ? [] : [`${PARAMETERS.quorum.noun} ${quorum}`])].join(', ');
-}
-
-/** Leaves out what the step sweeps. */
-function workloadText(sweep: BenchResult): string[] {
-  const isSwept = (...names: readonly Parameter[]): boolean =>
-    names.some((name) => name === sweep.sweep.parameter || sweep.sweep.fixed?.[name]);
-  return [
-    ...(isSwept('writes') ? [] : [amountText(sweep)]),
-    ...(isSwept('rate', 'concurrency') ? [] : [paceText(sweep.workload)]),
-    ...(isSwept('keys') ? [] : [`on ${count(sweep.workload.keys, 'key')}`]),
-  ];
 }
 
 /** A table keeps this note as long as one of its cells is marked. */

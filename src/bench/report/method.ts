@@ -81,7 +81,7 @@ const OUTAGE: Terms = {
     'the time from the beginning of an action, or a change of leader, to the next one. A request counts in the phase in which it was due.',
   Outage:
     'a time in which writes were due and none succeeded. It counts if a write failed in it, or if an action fell into it and it lasted at least ' +
-    '500 ms and twice the slowest write before the first action. The report names the actions around an outage, and not its cause.',
+    '500 ms and twice the slowest write before the first action. The report lists the events of an outage, and names no cause.',
   'Longest outage':
     'longest time without a successful write, from the beginning of a load to its last response. ' +
     'Times without a scheduled write do not count. It is gap_ms in summary.csv, and gap in expectations.',

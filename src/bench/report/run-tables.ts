@@ -60,7 +60,7 @@ export function responsesTable({ steps }: RunResult, { isComplete }: { readonly 
   return shown.length === 0 ? null : { title: 'Steps and their responses', table: tableOf(columns, shown) };
 }
 
-export function responseOf({ title, detail }: StepResult): string {
+function responseOf({ title, detail }: StepResult): string {
   return detail.startsWith(title) ? detail.slice(title.length).replace(/^: /, '') : detail;
 }
 

@@ -8,7 +8,6 @@
 import { withBatchInterval } from '../analysis/figure-limits.ts';
 import { followersOf, halfInterval } from '../analysis/metrics.ts';
 import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
-import { followerIds, observedSlowFollower } from '../analysis/slow-follower.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 
 /** A row in which at least one write succeeded. */
@@ -17,9 +16,8 @@ export type MeasuredRow = SweptRow & { readonly avg_latency_ms: number };
 /**
  * How the mean latency changes from the first measured row to the last.
  *
- * In a sweep of the quorum, `flat` means that the mean does not change although this run is precise enough to show the change that the
- * delays predict, or that the delays predict none; `undecided` means that the noise is too large to tell. In a sweep of anything else,
- * `flat` is any change within the noise.
+ * `flat` means that the mean does not change although this run is precise enough to show the change that the delays predict, or that the
+ * delays predict none. `undecided` means that the noise is too large to tell. A report states the trend only of a sweep of the quorum.
  */
 export type Trend = 'none' | 'single' | 'rising' | 'flat' | 'falling' | 'undecided';
 
@@ -32,17 +30,11 @@ export interface Facts {
   /** All rows in the order of the axis, including those in which every write failed. */
   readonly rows: readonly SweptRow[];
   readonly measured: readonly MeasuredRow[];
-  /**
-   * The rows on which exceptions and explanations are based. In a sweep of the quorum these are the rows whose mean can be trusted, if
-   * there are at least two of them; otherwise all measured rows.
-   */
+  /** The rows on which exceptions and explanations are based: those with a reliable mean if there are two, or else all measured rows. */
   readonly compared: readonly MeasuredRow[];
   /** True if the trend depends on a mean that cannot be trusted. Then nothing is explained by these rows. */
   readonly isUnreliable: boolean;
-  /**
-   * The two rows whose difference is the change: the first and the last on the axis, or those with the lowest and the highest mean if the
-   * values of the sweep have no order. Null with fewer than two rows.
-   */
+  /** The measured rows of the lowest and the highest quorum, whose difference is the change. Null with fewer than two rows. */
   readonly ends: readonly [from: MeasuredRow, to: MeasuredRow] | null;
   /** Names rows as a sentence does, like `quorums 1 to 3` or `delay 0-10 and 0-100 ms`. */
   readonly name: (rows: readonly SweptRow[]) => string;
@@ -60,16 +52,6 @@ export interface Facts {
   readonly expectedChangeMs: number | null;
   /** True if the delays alone make higher quorums slower; false also where this is not known. */
   readonly expectsRise: boolean;
-  /** The quorum that costs most compared to the one before it; null if all steps cost about the same, and where there are none. */
-  readonly largestStep: SweepStep | null;
-}
-
-export interface SweepStep {
-  readonly from: number;
-  readonly to: number;
-  readonly changeMs: number;
-  /** The one follower that the higher quorum has to wait for besides, by the delays; null if it is another one for each write. */
-  readonly waitsFor: string | null;
 }
 
 /** A smaller share of the predicted change counts as flat, even if it is significant, as 2 ms are with 10,000 writes. */
@@ -78,46 +60,30 @@ const MIN_SHARE_OF_EXPECTED = 0.1;
 const SAME_MODEL = 0.01;
 /** A smaller share of a mean is no exception to a trend. */
 const MIN_EXCEPTION = 0.02;
-/** Steps are alike if the ratio of their expected costs is at most this. */
-const ALIKE_STEPS = 1.5;
 /** Measured figures that differ by at most this share count as equal. */
 export const NEARLY_EQUAL = 0.1;
 
 export function factsOf(result: BenchResult): Facts {
   const { parameter } = result.sweep;
-  const isQuorumSweep = parameter === 'quorum';
   const rows = rowsInAxisOrder(result);
   const measured = rows.filter((row): row is MeasuredRow => row.avg_latency_ms !== null);
   const trusted = measured.filter((row) => row.verdict === 'ok');
-  const compared = isQuorumSweep && trusted.length >= 2 ? trusted : measured;
+  const compared = trusted.length >= 2 ? trusted : measured;
   const change = changeAcross(measured);
-  const trend = isQuorumSweep ? quorumTrend(change) : trendAcross(change);
-  const { ends, changeMs, noiseMs, expectedChangeMs, expectsRise } = change;
-  const isUnconfirmed = isQuorumSweep && quorumTrend(changeAcross(compared)) !== trend;
+  const trend = quorumTrend(change);
   return {
+    ...change,
     result,
-    isQuorumSweep,
+    isQuorumSweep: parameter === 'quorum',
     followers: Math.max(result.cluster.followers, ...rows.map(followersOf)),
     rows,
     measured,
     compared,
-    isUnreliable: isUnconfirmed || compared.some((row) => row.verdict !== 'ok' && (isQuorumSweep || !isNegligible(row, changeMs))),
-    ends,
+    isUnreliable: quorumTrend(changeAcross(compared)) !== trend || compared.some((row) => row.verdict !== 'ok'),
     name: (named) => nameRows(parameter, named),
     trend,
     exception: exceptionTo(trend, compared),
-    changeMs,
-    noiseMs,
-    expectedChangeMs,
-    expectsRise,
-    largestStep:
-      isQuorumSweep && trend === 'rising' && compared.length === measured.length ? largestStepOf(compared, result.cluster) : null,
   };
-}
-
-/** Returns true if all writes of the row were made and succeeded, and even their whole latency is small beside the change. */
-function isNegligible(row: MeasuredRow, changeMs: number): boolean {
-  return row.fails === 0 && row.dropped === 0 && row.avg_latency_ms < NEARLY_EQUAL * Math.abs(changeMs);
 }
 
 type FactChange = Pick<Facts, 'compared' | 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise' | 'ends'>;
@@ -139,12 +105,6 @@ function quorumTrend({ compared, changeMs: change, noiseMs: noise, expectedChang
   return !expectsRise || expected > change + noise ? 'flat' : 'undecided';
 }
 
-function trendAcross({ compared, changeMs, noiseMs }: FactChange): Trend {
-  if (compared.length < 2) return compared.length === 0 ? 'none' : 'single';
-  if (Math.abs(changeMs) > noiseMs) return changeMs > 0 ? 'rising' : 'falling';
-  return noiseMs === Number.POSITIVE_INFINITY ? 'undecided' : 'flat';
-}
-
 function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): Facts['exception'] {
   if (rows.some((row) => typeof row.x !== 'number')) return null;
   const changeOf = ([from, to]: readonly [MeasuredRow, MeasuredRow]) => to.avg_latency_ms - from.avg_latency_ms;
@@ -161,28 +121,13 @@ function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): Facts['excepti
   );
 }
 
-function largestStepOf(rows: readonly MeasuredRow[], cluster: BenchResult['cluster']): SweepStep | null {
-  const pairs = rows.slice(1).map((to, i) => [rows[i] as MeasuredRow, to] as const);
-  const costs = pairs.map(
-    ([from, to]) => (expectedChange(from, to) ?? to.avg_latency_ms - from.avg_latency_ms) / (to.quorum - from.quorum),
-  );
-  if (pairs.length < 2 || Math.max(...costs) <= ALIKE_STEPS * Math.min(...costs)) return null;
-  const changeOf = ([from, to]: (typeof pairs)[number]) => to.avg_latency_ms - from.avg_latency_ms;
-  const [from, to] = pairs.reduce((best, next) => (changeOf(next) > changeOf(best) ? next : best));
-  const changeMs = to.avg_latency_ms - from.avg_latency_ms;
-  return changeMs <= noiseOf(from, to)
-    ? null
-    : { from: from.quorum, to: to.quorum, changeMs, waitsFor: observedSlowFollower(to, followerIds(cluster)) };
-}
-
 /** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */
 function noiseOf(first: QuorumResult, last: QuorumResult): number {
   return Math.hypot(...[first, last].map((row) => halfInterval(withBatchInterval(row)) ?? Number.POSITIVE_INFINITY));
 }
 
 function endsOf(rows: readonly MeasuredRow[]): Facts['ends'] {
-  const hasOrder = rows.every((row) => typeof row.x === 'number');
-  const ordered = hasOrder ? rows : rows.toSorted((a, b) => a.avg_latency_ms - b.avg_latency_ms);
+  const ordered = rows.toSorted((a, b) => a.quorum - b.quorum);
   const [first, last] = [ordered[0], ordered.at(-1)];
   return first === undefined || last === undefined || first === last ? null : [first, last];
 }

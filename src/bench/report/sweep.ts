@@ -121,31 +121,55 @@ export function workloadParts(sweep: BenchResult): string[] {
   const { workload, cluster, results } = sweep;
   const { parameter } = sweep.sweep;
   const quorums = [...new Set(results.map((row) => row.quorum))];
+  // The rows named `from=` can differ in their network.
+  const isNetworkShared = parameter !== 'from';
   const parts = [
     parameter !== 'writes' && amountText(sweep),
-    parameter !== 'read_share' && workload.read_share > 0 && `${Math.round(workload.read_share * 100)} % of the requests read`,
+    parameter !== 'read_share' && workload.read_share > 0 && `${Math.round(workload.read_share * 100)} % reads at the leader`,
     parameter !== 'rate' && parameter !== 'concurrency' && paceText(workload),
     quorums.length === 1 && `quorum ${quorums[0]}`,
     parameter !== 'followers' && count(cluster.followers, 'follower'),
-    parameter !== 'delay' && `delay ${cluster.delay} ms`,
-    parameter !== 'loss' && cluster.loss > 0 && `${cluster.loss * 100} % lost`,
+    isNetworkShared && parameter !== 'delay' && `delay ${cluster.delay} ms`,
+    isNetworkShared && parameter !== 'loss' && cluster.loss > 0 && `${cluster.loss * 100} % lost`,
     // A real database is named with its version.
     parameter !== 'store' && cluster.store !== 'lab' && (cluster.engine?.version ?? describeStore(cluster)),
   ];
   return parts.filter((part) => part !== false);
 }
 
+/** Returns a title like `Phases: 3 s per row, on 10 keys`, with only those parts of the workload that all rows share. */
+export function titleWithWorkload(subject: string, sweeps: readonly BenchResult[]): string {
+  const amountOf = (sweep: BenchResult): string => (sweeps.length === 1 ? amountText(sweep) : `${sizeText(sweep.workload)} per load`);
+  const [first = [], ...others] = sweeps.map((sweep) => unsweptWorkload(sweep, amountOf(sweep)));
+  const shared = first.filter((part) => others.every((parts) => parts.includes(part)));
+  return shared.length === 0 ? subject : `${subject}: ${shared.join(', ')}`;
+}
+
+function unsweptWorkload(sweep: BenchResult, amount: string): string[] {
+  const { parameter } = sweep.sweep;
+  const parts = [
+    parameter !== 'writes' && amount,
+    parameter !== 'rate' && parameter !== 'concurrency' && paceText(sweep.workload),
+    parameter !== 'keys' && `on ${count(sweep.workload.keys, 'key')}`,
+  ];
+  return parts.filter((part) => part !== false);
+}
+
 /** Returns the size of each load, like `100 writes per quorum` or `30 s`. */
-export function amountText({ workload, sweep: { parameter, values } }: BenchResult): string {
+function amountText({ workload, sweep: { parameter, values } }: BenchResult): string {
+  if (values.length === 1 || parameter === 'from') return sizeText(workload);
+  return `${sizeText(workload)} per ${parameter === 'quorum' ? 'quorum' : 'row'}`;
+}
+
+function sizeText(workload: BenchResult['workload']): string {
   const whose = workload.executor === 'per-vu-iterations' ? ' per client' : '';
   const duration = workload.duration_ms === null ? 'stages' : `${workload.duration_ms / 1000} s`;
   const limit = workload.writes !== null && workload.duration_ms !== null ? ` or ${duration}` : '';
-  const amount = workload.writes === null ? duration : `${count(workload.writes, 'write')}${whose}${limit}`;
-  return values.length === 1 || parameter === 'from' ? amount : `${amount} per ${parameter === 'quorum' ? 'quorum' : 'row'}`;
+  return workload.writes === null ? duration : `${count(workload.writes, 'write')}${whose}${limit}`;
 }
 
 /** Returns how requests are sent, like `10 at a time` or `50 requests per second`. */
-export function paceText({ loop, rate, concurrency, executor }: BenchResult['workload']): string {
+function paceText({ loop, rate, concurrency, executor }: BenchResult['workload']): string {
   const isRamping = executor.startsWith('ramping');
   if (loop === 'open') return isRamping ? 'at a changing rate' : `${rate ?? 0} requests per second`;
   return isRamping ? 'at a changing concurrency' : `${concurrency} at a time`;

@@ -1,7 +1,7 @@
 /**
  * Tables as data: headings, units, and cells as text. The command line, the Markdown and the web page lay out the same tables.
  *
- * All cells of a column have the same number of decimals, so that their decimal points are aligned.
+ * All numbers of a column get the same number of decimals, so that their decimal points are aligned.
  */
 import { decimalsFor } from './format.ts';
 
@@ -34,6 +34,8 @@ export interface TableColumn {
   readonly isBrief: boolean;
   /** If the table is too wide, a terminal breaks the heading and its unit into lines of at most this many characters. */
   readonly wrapAt?: number;
+  /** True for a last column whose cells are lists with semicolons. If the table is too wide, a terminal gives each item a line. */
+  readonly isList?: boolean;
   /** The indexes of the rows whose cell a page highlights as a bad result. */
   readonly badRows?: readonly number[];
 }
@@ -96,7 +98,15 @@ export function fitTable(table: Table, width: number, gap: number): Table {
     if (rankOf(last) === 0) break;
     kept.splice(kept.indexOf(last), 1);
   }
-  return selectColumns(table, kept);
+  const narrowed = selectColumns(table, kept);
+  return total() > width && table.columns.at(-1)?.isList ? { ...narrowed, rows: narrowed.rows.flatMap(linePerItem) } : narrowed;
+}
+
+function linePerItem(row: readonly string[]): string[][] {
+  const cells = row.slice(0, -1);
+  const blanks = cells.map(() => '');
+  const [first = '', ...others] = (row.at(-1) ?? '').split('; ');
+  return [[...cells, first], ...others.map((item) => [...blanks, item])];
 }
 
 /** Returns the table for a page, which has room for all columns but the details. */
@@ -156,9 +166,9 @@ function selectColumns(table: Table, kept: readonly number[] = [...table.columns
 }
 
 function columnOf<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {
-  const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isBad } = column;
+  const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isList, isBad } = column;
   const badRows = isBad && rows.flatMap((row, index) => (isBad(row) ? [index] : []));
-  return { heading, unit, isNumber, priority, isBrief, ...(wrapAt === undefined ? {} : { wrapAt }), ...(badRows && { badRows }) };
+  return { heading, unit, isNumber, priority, isBrief, ...(wrapAt && { wrapAt }), ...(isList && { isList }), ...(badRows && { badRows }) };
 }
 
 function cellsOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {

@@ -99,9 +99,9 @@ function paragraphsOf({ input }: MadeRun): string[] {
   ];
 }
 
-/** A run whose sentence chance seldom produces: a latency that falls at one step. */
+/** A run whose sentence chance seldom produces: the same mean in all rows. */
 const RARE: readonly (readonly [DrawnLab, typeof drawScenario])[] = [
-  [{ followers: 4, quorums: [1, 2, 3, 4], delay: '500-900', waitsFor: (quorum) => (quorum === 3 ? 1 : quorum) }, drawBenchmark],
+  [{ followers: 4, quorums: [1, 2], delay: '500', overheadMs: 0.1 }, drawScenario],
 ];
 
 test(`no sentence about ${RUNS} random runs contradicts their data, and every kind of claim occurs`, () => {
@@ -134,7 +134,7 @@ test.each([
   'Recommended: quorum 2, the fastest that survives any 3 failed nodes, if a follower is promoted when the leader fails.',
   'Recommended: quorum 3, as fast as quorum 2; both survive any 2 failed nodes, if a follower is promoted when the leader fails.',
   'At quorum 2, a write usually waits for n6.',
-  'All 100 writes failed at quorum 3 with n4 down.',
+  'The number of failed writes is 100 of 100 in each of 5 measurements.',
   'With n4 down, a write takes 51.7 ms at every quorum.',
   'In the end all 4 matched the leader.',
   'In the end all 5 matched: followers get every write, and ignore older versions.',

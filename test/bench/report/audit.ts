@@ -36,7 +36,6 @@ type Check = (words: readonly string[], experiment: Experiment) => boolean;
 const GENERAL = /\b(?:[Ee]ach|[Ee]very|[Aa]ll|[Aa]ny|[Nn]one|[Bb]ecause)\b/;
 const TIME = String.raw`[\d.]+ m?s`;
 const RANGE = String.raw`(?:[\d.]+(?: m?s)? to )?${TIME}`;
-const QUORUMS = String.raw`quorums? \d+(?:(?:, | to | and )\d+)*`;
 
 const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>> = {
   recommendation: [
@@ -60,7 +59,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     (_, experiment) => range(0, experiment.followers).every((quorum) => tolerated(experiment, quorum) === 0),
   ],
   conclusion: [
-    String.raw`(?:Inconclusive: t|T|(?:Inconclusive: w|W)ith .*, t)he mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.`,
+    String.raw`(?:Inconclusive: t|T)he mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.?`,
     ([from, low, to, high], experiment) =>
       isTime(from, meanOf(loadAt(experiment, Number(low)))) && isTime(to, meanOf(loadAt(experiment, Number(high)))),
   ],
@@ -69,20 +68,22 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     ([k, down], { followers }) => Number(down ?? 0) === followers - Number(k ?? followers),
   ],
   slowFollower: [
-    String.raw`(?:At quorum (\d+), a write usually waits for (n\d+)\.|Quorum (\d+) usually waits for (n\d+), .*)`,
-    (words, experiment) => {
-      const [k, id] = words.filter((word) => word !== undefined);
+    String.raw`At quorum (\d+), a write usually waits for (n\d+)\.`,
+    ([k, id], experiment) => {
       const { writes } = loadAt(experiment, Number(k));
       return writes.filter((write) => kthFollower(write, Number(k)) === id).length > 0.8 * writes.length;
     },
   ],
-  noSuccess: [String.raw`No write succeeded at any quorum\.`, (_, experiment) => measured(experiment).length === 0],
-  allFailed: [
-    String.raw`All (\d+) writes failed(?: at (${QUORUMS}))?(?: with .*)?\.`,
-    ([all, quorums], experiment) => {
-      const loads = quorums === undefined ? experiment.loads : numbersIn(quorums).map((k) => loadAt(experiment, k));
-      return loads.flatMap(({ writes }) => writes).length === Number(all) && loads.every((load) => successes(load).length === 0);
-    },
+  noSuccess: [String.raw`No write succeeded at any quorum\.?`, (_, experiment) => measured(experiment).length === 0],
+  failedInEach: [
+    String.raw`The number of failed writes is (\d+) of (\d+) in each of (\d+) measurements\.`,
+    ([failed, all, rows], { loads }) =>
+      loads.length === Number(rows) &&
+      loads.every((load) => load.writes.length === Number(all) && successes(load).length === Number(all) - Number(failed)),
+  ],
+  meanInEach: [
+    String.raw`The mean latency is (${TIME})(?: \(\?\))? in each of (\d+) measurements\.`,
+    ([mean, rows], { loads }) => loads.length === Number(rows) && loads.every((load) => isTime(mean, meanOf(load))),
   ],
   replication: [
     String.raw`Replication to a follower took (${RANGE}) on average at every quorum\.`,
@@ -144,15 +145,6 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     ([all, outcome], { loads }) => {
       const writes = loads.flatMap((load) => load.writes);
       return writes.length === Number(all) && writes.every(({ isOk }) => isOk === (outcome === 'succeeded'));
-    },
-  ],
-  notAtEveryStep: [
-    String.raw`(?:Inconclusive: f|F)rom quorum (\d+) to quorum (\d+) latency (rises|falls) by ${TIME}(?: \(\?\))?, but not at every step`,
-    ([from, to, direction], experiment) => {
-      const means = measured(experiment)
-        .filter(({ quorum }) => quorum >= Number(from) && quorum <= Number(to))
-        .map(meanOf);
-      return means.slice(1).some((mean, index) => mean < (means[index] as number) === (direction === 'rises'));
     },
   ],
 };
@@ -274,9 +266,4 @@ function isRange(text: string | undefined, values: readonly number[]): boolean {
   const [low = '', high = low] = (text ?? '').split(' to ');
   const lowest = low.includes(' ') ? low : `${low} ${high.split(' ')[1]}`;
   return isTime(lowest, Math.min(...values)) && isTime(high, Math.max(...values));
-}
-
-/** Returns 1, 2, 3 and 5 for `quorums 1 to 3 and 5`. */
-function numbersIn(text = ''): number[] {
-  return [...text.matchAll(/(\d+)(?: to (\d+))?/g)].flatMap(([, from = '', to = from]) => range(Number(from), Number(to)));
 }

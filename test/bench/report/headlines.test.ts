@@ -3,7 +3,6 @@
  * scenario.test.ts has those about failures, and golden/sentences/headlines.txt those of benchmarks.
  */
 import { expect, test } from 'vitest';
-import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
 import { computeTradeoffs, type QuorumCost } from '../../../src/bench/analysis/quorum-tradeoffs.ts';
 import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { reportHtml } from '../../../src/bench/report/files.ts';
@@ -19,41 +18,40 @@ const steps = [stepOf('a', 'put', 0, 1)];
 
 const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: RunResult])[] = [
   [/^Violation: n2 had other data than the leader\.$/, violation(), { ...violation(), verdict: 'ok' }],
-  [/^\d\d % of the reads at a follower miss the write right after its ack/, run({ sweeps: [], staleReads: [makeStale().stale] }), run({})],
-  [/^The load had ended 900 ms before "kill n4", so it does not show the effect: use a longer load\.$/, late(900), run({})],
   [
-    /^The mean latency was \d+ ms at the start and \d+ ms after "kill n6"\.$/,
+    /^The share of stale reads ranges from 0 % after 400 ms at quorum 1 to [\d.]+ % after 0 ms at quorum 1\.$/,
+    run({ sweeps: [], staleReads: [makeStale().stale] }),
+    run({}),
+  ],
+  [/^The mean latency ranges from \d+ ms at quorum 1 and 10+ keys to \d+ ms at quorum 5 and 10+ keys\.$/, grid([1, 3, 5]), grid([1, 3])],
+  [
+    /^The mean latency ranges from \d+ ms at the start to \d+ ms after "kill n6"\.$/,
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 1e8, until_ms: 1e9 }] }),
   ],
   [
-    /^The mean latency rises from [\d.]+ ms at delay 50 /,
+    /^The mean latency ranges from [\d.]+ ms at delay 50 /,
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '500'], each: (delay) => ({ delay }) })] }),
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '50'], each: (delay) => ({ delay }) })] }),
   ],
   [/^The scenario ran to its end, and met 1 expectation\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ sweeps: [], steps })],
-  [
-    /^The responses to the reads were "new" \(get a at leader\) and "old" \(get a at n3\)\.$/,
-    run({ sweeps: [], steps: [read('leader', '"new"'), read('n3', '"old"')] }),
-    run({ sweeps: [], steps: [read('leader', '"new"'), { ...read('n3', ''), status: 'skipped' }] }),
-  ],
   [/^The scenario ran to its end\.$/, run({ sweeps: [], steps }), run({ sweeps: [], steps, expectations: [met] })],
   [
     /^Expectation not met: mean<9 at a, which got 12\.$/,
     run({ expectations: [{ ...met, got: 12, is_met: false }] }),
     run({ expectations: [met] }),
   ],
-  [/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
+  [/^The mean latency ranges from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
 
-function read(node: string, detail: string): RunResult['steps'][number] {
-  return stepOf(node, 'get', 0, 1, { title: `get a at ${node}`, detail });
-}
-
-function late(ms: number): RunResult {
-  const reliability = reliabilityOf([{ code: 'late_fault', action: 'kill n4', late_ms: ms }]);
-  return run({ sweeps: [quorumSweep({ values: ['3'], override: () => reliability })] });
+/** Sweeps the quorum, and within each quorum the number of keys, which has no effect. */
+function grid(quorums: readonly number[]): RunResult {
+  const sweepAt = (quorum: number) =>
+    quorumSweep({ name: `grid quorum=${quorum}`, parameter: 'keys', values: ['10', '100'], each: () => ({ quorums: [quorum] }) });
+  const result = run({ sweeps: quorums.map(sweepAt) });
+  const sweeps = result.sweeps.map((each, index) => ({ ...each, sweep: { ...each.sweep, fixed: { quorum: `${quorums[index]}` } } }));
+  return { ...result, sweeps };
 }
 
 function violation(): RunResult {

@@ -159,3 +159,35 @@ test('the download link holds the result', () => {
   const [, encoded] = /<a download="kvctl-run\.json" href="data:application\/json;charset=utf-8,([^"]*)"/.exec(htmlOf(input))!;
   expect(JSON.parse(decodeURIComponent(encoded!))).toEqual({ result: input.result, environment: input.environment });
 });
+
+test('a sweep with actions begins with its timelines, keeps its other chart files, and has titles that hold for all rows', () => {
+  const sweeps = [quorumSweep({ parameter: 'rate', values: ['10', '20'], each: (rate) => ({ rate: Number(rate), readShare: 0.5 }) })];
+  const marks = makeRun({ sweeps }).result.sweeps[0]!.results.map((row) => markOf('heal', 'heal all', row.began_ms + 2000));
+  const { input } = makeRun({ sweeps, marks });
+  const [first, ...others] = chartsOf(documentOf(input)).map(({ name }) => name);
+  expect(first).toBe('timeline');
+  expect(others).toEqual(expect.arrayContaining(['time', 'latency-vs-rate', 'throughput']));
+  expect(/^## .*/m.exec(markdownOf(input))?.[0]).toBe('## Phases, with reads at the leader: 100 writes per row, on 10 keys');
+});
+
+test('the main plot has one line of subtitle, and the same digits as the table and the headline', () => {
+  const { input } = makeBenchRun({ quorums: [1, 5], override: ({ quorum }) => ({ avg_latency_ms: quorum === 1 ? 91.46 : 1318.2 }) });
+  const document = documentOf(input);
+  const { spec } = chartsOf(document)[0]!;
+  const text = 'The mean latency rises from 91.5 ms at quorum 1 to 1318 ms at quorum 5';
+  expect(document.headline.text).toBe(`${text}.`);
+  expect(spec['title']).toEqual({ text, subtitle: [expect.any(String)] });
+  expect(JSON.stringify(spec['layer'])).toMatch(/"91\.5".*"mean 1318"/);
+  expect(markdownOf(input)).toMatch(/\| 1 \| 91\.5 \|.*\n\| 5 \| 1318 \|/);
+});
+
+// The fastest of five delays of 0 to 1000 ms has a mean of 166.7 ms. For 100 writes, 2.5 standard errors are 35.2 ms.
+test.each([
+  [203, 'Quorum 1 drew long delays by chance: the model expects 167 ms. Try --runs 5.'],
+  [201, undefined],
+  [132, undefined],
+  [130, 'Quorum 1 drew short delays by chance: the model expects 167 ms. Try --runs 5.'],
+])('drawn delays of %d ms get a line only beyond 2.5 standard errors', (drawn, line) => {
+  const { input } = makeBenchRun({ quorums: [1], override: () => ({ floor_ms: drawn }) });
+  expect(/Quorum 1 drew.*/.exec(markdownOf(input))?.[0]).toBe(line);
+});

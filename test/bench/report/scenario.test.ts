@@ -1,6 +1,7 @@
 /**
  * What the report of a scenario says about loads with actions. In the body of `run`, a row of a sweep is a line of characters, one for
  * each write of an open loop with ten writes per second: `.` succeeds after 10 ms, `x` fails after 10 ms, and `w` waits for the next `.`.
+ * `s` succeeds after a simulated delay of 1.5 s, and `o` after 10 ms that are mostly overhead.
  * The indented lines below it are its events, each with its time in ms.
  */
 import { z } from 'zod';
@@ -21,9 +22,10 @@ const ROW_MS = 100_000;
 
 function samplesOf(writes: string, template: Sample): Sample[] {
   return [...writes].map((sign, index) => {
-    const endMs = 100 * (sign === 'w' ? writes.indexOf('.', index) : index) + 10;
+    const endMs = 100 * (sign === 'w' ? writes.indexOf('.', index) : index) + (sign === 's' ? 1500 : 10);
+    const floorMs = { s: 1499, o: 1 }[sign] ?? 9;
     const outcome = sign === 'x' ? { ok: false, error: 'unreachable', version: null } : {};
-    return { ...template, index, intendedMs: 100 * index, startMs: 100 * index, endMs, ...outcome };
+    return { ...template, index, intendedMs: 100 * index, startMs: 100 * index, endMs, floorMs, ...outcome };
   });
 }
 
@@ -75,13 +77,15 @@ const run = command({
     const result: RunResult = addTimelines({ ...recorded, ...conclusion }, samples);
     const document = documentOf({ ...made.input, result, ...rawInput(result, samples) });
     const blocks = mainBlocks(document);
-    const [table] = blocks.flatMap((block) => (block.kind === 'table' ? [markdownTable({ ...block.table, notes: [] }, true)] : []));
+    const tables = blocks.flatMap((block) =>
+      block.kind === 'table' && !block.isWhole ? [markdownTable({ ...block.table, notes: [] }, true)] : [],
+    );
     const advice = blocks.flatMap((block) =>
       block.kind === 'list' && block.title === undefined ? block.lines.map(({ text }) => text) : [],
     );
     const { headline, verdict } = document;
     const sentences = `${headline.text} ${headline.reason}`.trim().split(/(?<=\.) (?=[A-Z\d])/);
-    return [table, ...sentences, ...advice, verdict?.text ?? 'ok', `chart: ${chartsOf(document)[0]?.name}`].join('\n');
+    return [...tables, ...sentences, ...advice, verdict?.text ?? 'ok', `chart: ${chartsOf(document)[0]?.name}`].join('\n');
   },
 });
 

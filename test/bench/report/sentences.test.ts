@@ -285,6 +285,7 @@ function chartTitle(name: string, options: Experiment): string {
 
 const TEXTS: Readonly<Record<string, (facts: Facts) => string | null>> = {
   conclusion: (facts) => explainConclusion(facts).join(' '),
+  extremes: ({ result }) => headlineOf({ ...NOTHING, sweeps: [result] }).text,
   rise: explainRise,
   replication: explainReplication,
   'quorum-zero': explainQuorumZero,

@@ -3,7 +3,7 @@ import type { BenchResult, Mark } from '../../../src/bench/analysis/result-schem
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
 import { latencyTable } from '../../../src/bench/report/latency-tables.ts';
 import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
-import { fitTable, headingLines, type Table } from '../../../src/bench/report/table.ts';
+import { fitTable, headingLines, type Table, tableOf } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
 import { makeBench, makeSweep } from './bench-fixture.ts';
 
@@ -20,6 +20,13 @@ test('a table that is too wide first breaks its headings, then loses its least i
   expect(headingsAt(70)).toEqual([...measured, 'copies', 'followers that/may be down']);
   expect(headingsAt(48)).toEqual(measured);
   expect(headingsAt(1)).toEqual(['quorum', 'mean']);
+});
+
+test('a list in the last column gets a line for each item only if the table is too wide', () => {
+  const events = { heading: 'events', isList: true, value: () => 'kill n1; restart n1' };
+  const table = tableOf([{ heading: 'quorum', value: String }, events], [1]);
+  expect(fitTable(table, 29, 2).rows).toEqual([['1', 'kill n1; restart n1']]);
+  expect(fitTable(table, 28, 2).rows.map(String)).toEqual(['1,kill n1', ',restart n1']);
 });
 
 test('how long no write succeeded is a column where something was broken meanwhile, and only there', () => {

@@ -1,4 +1,6 @@
 /** Holds each cell of a scenario's tables against the raw data and the file. It shares no code with kvctl. */
+
+import { unsharedParts } from './check-labels.ts';
 import {
   type Event,
   endOf,
@@ -18,6 +20,8 @@ type Row = Readonly<Record<string, string>>;
 /** A number is compared as far as it is printed, and NaN is `-`. A function accepts a cell. */
 type Cells = Readonly<Record<string, string | number | ((cell: string) => boolean)>>;
 
+export const OUTAGE = 'no write succeeded';
+
 export interface PrintedTable {
   readonly title: string;
   readonly rows: readonly Row[];
@@ -35,14 +39,14 @@ export function tablesOf(markdown: string): PrintedTable[] {
   });
 }
 
-/** Returns whether a text like `2.31 s`, `>40.0 ms` or `18?` is this number, in ms if it is a time. */
+/** Returns whether a text like `2.31 s`, `40.0 ms` or `18?` is this number, in ms if it is a time. */
 export function isFigure(text: string, value: number): boolean {
-  const [, digits, decimals = '', unit] = /^>?(\d+(?:\.(\d+))?)(?: (m?s))?[*?]*$/.exec(text) ?? [];
+  const [, digits, decimals = '', unit] = /^(\d+(?:\.(\d+))?)(?: (m?s))?[*?]*$/.exec(text) ?? [];
   const scale = unit === 's' ? 1000 : 1;
   return Number.isNaN(value) ? text === '-' : Math.abs(Number(digits) * scale - value) <= 0.501 * scale * 10 ** -decimals.length + 0.001;
 }
 
-export interface RawPhase {
+interface RawPhase {
   readonly events: readonly Event[];
   readonly fromMs: number;
   readonly writes: readonly Write[];
@@ -64,41 +68,42 @@ export function phasesOf(load: RawLoad): RawPhase[] {
   }));
 }
 
+export function hasPhases(load: RawLoad): boolean {
+  return phasesOf(load).length > 1;
+}
+
 /** Returns the indexes of the phases that a cell like `kill n3 + quorum 1` can name. */
 function phaseNamed(load: RawLoad, cell: string): number[] {
   const textsOf = ({ events }: RawPhase): string => `${[...new Set(events.map(({ text }) => text))].sort()}` || 'start';
   return phasesOf(load).flatMap((phase, index) => (textsOf(phase) === `${cell.split(' + ').sort()}` ? [index] : []));
 }
 
-/**
- * Returns true if the silence began with this phase: writes succeeded until its events, and either none failed long before them or
- * the silence began before the next events had taken effect.
- */
-export function beganWith(load: RawLoad, { fromMs, toMs }: Silence, index: number): boolean {
-  const [phase, next] = phasesOf(load).slice(index);
-  const slowestMs = percentileOf(phasesOf(load)[0]?.writes ?? [], 100) || 0;
-  const isInTime = phase !== undefined && phase.fromMs <= Math.min(toMs, fromMs + slowestMs + 250);
-  return isInTime && fromMs <= Math.max(...(next?.events.map(({ doneMs }) => doneMs) ?? [Infinity]));
+/** Returns the events that were not yet done when the newest write was due that succeeded before the silence. */
+function eventsIn(load: RawLoad, { fromMs, toMs }: Silence): string[] {
+  const servedMs = Math.max(0, ...load.writes.filter(({ ok, endMs }) => ok && endMs <= fromMs).map(({ intendedMs }) => intendedMs));
+  const phases = phasesOf(load).filter((phase) => phase.fromMs <= toMs && phase.events.some(({ doneMs }) => doneMs >= servedMs));
+  return phases.flatMap(({ events }) => [...new Set(events.map(({ text }) => text))]);
 }
 
-export function endedIn(load: RawLoad, { toMs }: Silence): number {
-  return phasesOf(load).findLastIndex(({ fromMs }) => fromMs <= toMs);
+/** Returns the longest silence that a cell like `1.0 to 2.2 s` or `1.0 s to the end` can name. */
+export function silenceOf(load: RawLoad, cell = ''): Silence | undefined {
+  const [from = '', to] = cell.match(/\d+\.\d/g) ?? [];
+  const isEnd = ({ toMs, isOpen }: Silence): boolean => (to === undefined ? isOpen : !isOpen && isFigure(to, toMs / 1000));
+  return longestFirst(load).find((silence) => isFigure(from, silence.fromMs / 1000) && isEnd(silence));
 }
 
-function silenceOf(load: RawLoad, cell: string): Silence | undefined {
-  return silencesOf(load).find(({ fromMs, toMs, isOpen }) => isOpen === cell.startsWith('>') && isFigure(cell, toMs - fromMs));
+function longestFirst(load: RawLoad): Silence[] {
+  return silencesOf(load).sort((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
 }
 
-/** The longest silence must be reported if many writes failed in it. */
+/** The longest silence must be reported if a write failed in it, unless an undisturbed write or a simulated delay took as long. */
 function mustReport(load: RawLoad): Silence | undefined {
-  const [longest] = silencesOf(load).sort((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
-  const failed = load.writes.filter(
-    ({ ok, intendedMs, endMs }) => !ok && intendedMs >= (longest?.fromMs ?? 0) && endMs <= (longest?.toMs ?? 0),
-  );
-  const slowestMs = percentileOf(phasesOf(load)[0]?.writes ?? [], 100) || 0;
-  return phasesOf(load).length > 1 && failed.length > 3 && longest !== undefined && longest.toMs - longest.fromMs > slowestMs
-    ? longest
-    : undefined;
+  const [longest] = longestFirst(load);
+  const [, second] = phasesOf(load);
+  if (longest === undefined || second === undefined) return undefined;
+  const hasFailure = load.writes.some(({ ok, intendedMs, endMs }) => !ok && intendedMs >= longest.fromMs && endMs <= longest.toMs);
+  const usual = load.writes.map(({ intendedMs, endMs, floorMs }) => (endMs < second.fromMs ? endMs - intendedMs : (floorMs ?? 0)));
+  return hasFailure && longest.toMs - longest.fromMs > Math.max(...usual) ? longest : undefined;
 }
 
 function labelsOf({ step, quorum, delay, concurrency, down }: RawLoad): Cells {
@@ -112,7 +117,7 @@ function labelsOf({ step, quorum, delay, concurrency, down }: RawLoad): Cells {
 }
 
 /** Returns the load that the labels of a row name, if they name only one of these. */
-function loadOf(row: Row, candidates: readonly RawLoad[]): RawLoad | undefined {
+export function loadOf(row: Row, candidates: readonly RawLoad[]): RawLoad | undefined {
   const named = candidates.filter((load) =>
     Object.entries(labelsOf(load)).every(([heading, value]) => !(heading in row) || isCell(row[heading], value)),
   );
@@ -138,12 +143,10 @@ function latencyCells(load: RawLoad, { followers }: RawRun): Cells {
     'writes/s': concurrency === undefined ? (cell) => Number(cell) >= throughputOf(load) - 0.1 && Number(cell) <= 20.5 : throughputOf(load),
     ...(load.events.length === 0 && { copies: Number.isNaN(meanOf(writes)) ? '-' : quorum + 1 }),
     'followers that may be down': Math.max(0, followers - down.length - quorum),
-    'took over': load.events.flatMap(({ kind, nodes }) => (kind === 'promote' || kind === 'takeover' ? nodes : [])).join(' ') || '-',
-    lost: (cell) => cell === '-' || cell === '0',
   };
 }
 
-function phaseCells(load: RawLoad, index: number, row: Row): Cells {
+function phaseCells(load: RawLoad, index: number): Cells {
   const phases = phasesOf(load);
   const { fromMs = Number.NaN, writes = [], events = [] } = phases[index] ?? {};
   const past = phases.slice(0, index + 1).flatMap(({ events }) => events);
@@ -154,38 +157,30 @@ function phaseCells(load: RawLoad, index: number, row: Row): Cells {
       if (kind === 'restart' || kind === 'resume') down.delete(node);
     }
   const quorum = Number(past.findLast(({ kind }) => kind === 'quorum')?.text.split(' ')[1] ?? load.quorum);
-  const isOutage = (cell: string): boolean => {
-    const silence = silenceOf(load, cell);
-    return cell === '-' || (silence !== undefined && beganWith(load, silence, index));
-  };
   return {
     ...labelsOf(load),
     'from s': fromMs / 1000,
     after: (cell) => phaseNamed(load, cell).includes(index),
     'done s': index === 0 ? '-' : Math.max(...events.map(({ doneMs }) => doneMs)) / 1000,
-    ['quorum in force' in row ? 'quorum in force' : 'quorum']: quorum,
+    'quorum in force': quorum,
     leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',
     down: [...down].sort().join(' ') || '-',
     writes: writes.length,
     failed: failuresIn(writes),
-    outage: isOutage,
     'mean ms': meanOf(writes),
     'p95 ms': percentileOf(writes, 95),
   };
 }
 
 function outageCells(load: RawLoad, isFirst: boolean, row: Row): Cells {
-  const silence = silenceOf(load, row['outage'] ?? '');
-  const began = phaseNamed(load, row['began after'] ?? '').find((index) => silence !== undefined && beganWith(load, silence, index));
-  const isEndShown = silence !== undefined && !silence.isOpen && endedIn(load, silence) > (began ?? 0);
-  const totals = { writes: load.writes.length, failed: failuresIn(load.writes), 'mean ms': meanOf(load.writes) };
+  const silence = silenceOf(load, row[OUTAGE]);
   return {
     ...labelsOf(load),
-    ...(isFirst ? totals : { writes: '', failed: '', 'mean ms': '' }),
+    writes: isFirst ? load.writes.length : '',
+    failed: isFirst ? failuresIn(load.writes) : '',
     lost: (cell) => (isFirst ? Number(cell === '-' ? 0 : cell) >= provenLosses(load) : cell === ''),
-    outage: (cell) => cell === '-' || silence !== undefined,
-    'began after': (cell) => (silence === undefined ? cell === '-' : began !== undefined),
-    'ended after': (cell) => (isEndShown ? phaseNamed(load, cell).includes(endedIn(load, silence)) : cell === '-'),
+    [OUTAGE]: (cell) => cell === '-' || silence !== undefined,
+    events: (silence && eventsIn(load, silence).join('; ')) || '-',
   };
 }
 
@@ -200,28 +195,20 @@ export function checkTables(run: RawRun, tables: readonly PrintedTable[]): strin
   const problems: string[] = [];
   const shown = new Set<RawLoad>();
   const outages = new Set<string>();
-  for (const { title, rows } of tables.filter((table) => /^(Latency in ms|Phases|Outages|Stale reads:)/.test(table.title))) {
-    const hasPhases = (load: RawLoad): boolean => phasesOf(load).length > 1;
-    const isOfSweeps = (load: RawLoad): boolean => load.name !== load.step;
-    const hasOutageTable = tables.some((table) => table.title.startsWith('Outages'));
-    const candidates = run.loads.filter((load) => {
-      if (!title.startsWith('Latency')) return run.loads.some((other) => other.step === load.step && hasPhases(other));
-      return isOfSweeps(load) ? !hasOutageTable || load.during.length === 0 : !hasPhases(load);
-    });
+  for (const { title, rows } of tables.filter((table) => /^(Latency|Phases|Outages|Stale reads:)/.test(table.title))) {
+    const candidates = run.loads.filter((load) => hasPhases(load) !== title.startsWith('Latency'));
+    if (!title.startsWith('Stale')) problems.push(...unsharedParts(title.split(': ')[1] ?? '', candidates, run));
     const lines = new Map<RawLoad, number>();
     for (const [index, row] of rows.entries()) {
-      const load =
-        candidates.length === 1
-          ? candidates[0]
-          : (loadOf(row, candidates) ?? loadOf({ ...row, quorum: `${candidates[0]?.quorum}` }, candidates));
+      const load = loadOf(row, candidates);
       const line = load === undefined ? 0 : (lines.get(load) ?? 0);
       const cellsOf = (): Cells => {
         if (title.startsWith('Stale')) return staleCells(run, run.staleQuorums[index] ?? Number.NaN);
         if (load === undefined) return {};
         shown.add(load);
         lines.set(load, line + 1);
-        if (row['outage'] !== undefined) outages.add(`${load.name} ${silenceOf(load, row['outage'])?.fromMs}`);
-        if (title.startsWith('Phases')) return phaseCells(load, line, row);
+        if (row[OUTAGE] !== undefined) outages.add(`${load.name} ${silenceOf(load, row[OUTAGE])?.fromMs}`);
+        if (title.startsWith('Phases')) return phaseCells(load, line);
         return title.startsWith('Outages') ? outageCells(load, line === 0, row) : latencyCells(load, run);
       };
       const cells = cellsOf();

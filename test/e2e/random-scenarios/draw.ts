@@ -13,6 +13,7 @@ export interface WrittenLoad {
   readonly delay: string;
   /** Undefined for an open loop. */
   readonly concurrency: number | undefined;
+  readonly duration: string;
   /** The nodes that earlier steps have killed. */
   readonly down: readonly string[];
   readonly during: readonly TimedEntry[];
@@ -28,6 +29,8 @@ export interface DrawnScenario {
 }
 
 const DELAYS = ['0-40', '60-120', '150-200'];
+/** The delays of a file that names none. */
+const DEFAULT_DELAY = '0-1000';
 
 /** What happens during the last step. `fails` is true if some writes fail in every row. */
 interface Story {
@@ -41,10 +44,10 @@ export async function drawScenario(seed: number): Promise<DrawnScenario> {
   const numbers = await fc.sample(fc.noBias(fc.nat(9_999)), { seed: Math.imul(seed, 0x9e3779b1), numRuns: 100 });
   const pick = <T>(...choices: readonly T[]): T => choices[(numbers.pop() as number) % choices.length] as T;
   const story = pick(followerStory, followerStory, leaderStory, leaderStory, noStory)(pick);
-  const cluster = { followers: 3, delay: pick(...DELAYS), ...story.cluster };
+  const cluster = { followers: 3, ...pick<{ delay?: string }>({}, {}, ...DELAYS.map((delay) => ({ delay }))), ...story.cluster };
   const steps: object[] = [];
   const loads: WrittenLoad[] = [];
-  const state = { quorum: 3, delay: cluster.delay, down: [] as string[] };
+  const state = { quorum: 3, delay: cluster.delay ?? DEFAULT_DELAY, down: [] as string[] };
 
   const addStep = (
     name: string,
@@ -70,7 +73,15 @@ export async function drawScenario(seed: number): Promise<DrawnScenario> {
       const { concurrency = (load as { concurrency?: number }).concurrency, ...settings } = Object.fromEntries(row);
       Object.assign(state, settings);
       const table = words.slice(0, Math.max(1, row.length)).join(' ');
-      loads.push({ ...state, name: words.join(' '), step: name, sweep: table, concurrency: concurrency as number | undefined, during });
+      loads.push({
+        ...state,
+        name: words.join(' '),
+        step: name,
+        sweep: table,
+        concurrency: concurrency as number | undefined,
+        duration,
+        during,
+      });
     }
   };
 
@@ -101,7 +112,7 @@ function noStory(): Story {
   return { during: [] };
 }
 
-/** Two faults or settings, sometimes at the same time, and sometimes the end of the first one. */
+/** Two faults or settings, at the same time, within one latency or further apart, and sometimes the end of the first one. */
 function followerStory(pick: Pick): Story {
   const faultOf = (node: string): readonly [begin: object, end: object] =>
     pick<readonly [object, object]>(
@@ -113,8 +124,9 @@ function followerStory(pick: Pick): Story {
     );
   const [begin, end] = pick<readonly [object, object]>(faultOf('n4'), faultOf('n4'), [{ network: { delay: '300-400' } }, { quorum: 1 }]);
   const second = pick<object>(faultOf('n3')[0], { network: { delay: '220-260' } }, { kill: 'n3' });
-  const ending = pick(true, false) ? [{ at: '1500ms', ...end }] : [];
-  return { during: [{ at: '500ms', ...begin }, { at: pick('500ms', '1s', '1s'), ...second }, ...ending] };
+  const [secondAt, endAt] = pick<[string, string]>(['500ms', '1500ms'], ['510ms', '540ms'], ['550ms', '1500ms'], ['1s', '1500ms']);
+  const ending = pick(true, false) ? [{ at: endAt, ...end }] : [];
+  return { during: [{ at: '500ms', ...begin }, { at: secondAt, ...second }, ...ending] };
 }
 
 function leaderStory(pick: Pick): Story {
@@ -133,7 +145,7 @@ function leaderStory(pick: Pick): Story {
     {
       during: [
         { at, pause: 'n1' },
-        { at: '1600ms', resume: 'n1' },
+        { at: pick('620ms', '1600ms', '1600ms'), resume: 'n1' },
       ],
       cluster: {},
     },

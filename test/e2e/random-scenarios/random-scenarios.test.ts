@@ -9,14 +9,15 @@ import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { selectedSeeds } from '../../support/seeds.ts';
 import { homeOfTest } from '../home-per-test.ts';
+import { checkCharts } from './check-charts.ts';
 import { checkExperiment, checkRequestsCsv, checkSummaryCsv } from './check-run.ts';
 import { checkSentences } from './check-sentences.ts';
 import { checkTables, type PrintedTable, tablesOf } from './check-tables.ts';
 import { drawScenario } from './draw.ts';
 import { failuresIn, type RawRun, readRawRun } from './raw-run.ts';
 
-/** Among these are a sweep of two parameters, changes of the network, failed writes, and a forced promotion in a sweep. */
-const SEEDS = selectedSeeds([13, 16, 92]);
+/** Among these are two parameters, the default delays, a forced promotion, stale reads, and a load that is cut 10 ms after a fault. */
+const SEEDS = selectedSeeds([12, 13, 18, 35]);
 
 /** The terminal may leave out columns, but no row, and it shows no other cell than the Markdown. */
 function checkTerminal(stdout: string, tables: readonly PrintedTable[]): string[] {
@@ -66,7 +67,8 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
     ...checkExperiment(run),
     ...checkSummaryCsv(run, read('summary.csv')),
     ...checkRequestsCsv(run, read('requests.csv')),
-    ...checkSentences(run, conclusion),
+    ...checkSentences(run, conclusion, tables),
+    ...checkCharts(run, folder, markdown),
     ...checkTables(run, [...tables, ...phases]),
     ...checkTerminal(stdout, tables),
     ...checkVerdict(run, exitCode, stdout),

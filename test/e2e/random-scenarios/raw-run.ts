@@ -5,6 +5,7 @@ import type { DrawnScenario, WrittenLoad } from './draw.ts';
 
 export interface Write {
   readonly row: string;
+  readonly key: string;
   readonly ok: boolean;
   readonly error: string | null;
   readonly version: string | null;
@@ -25,13 +26,19 @@ export interface Event {
   readonly doneMs: number;
 }
 
+interface Traced {
+  readonly need: number;
+  readonly admittedAtMs: number;
+  readonly followers: Record<string, { readonly delayMs: number; readonly sentMs: number | null; readonly ackedMs: number | null }>;
+}
+
 export interface RawLoad extends WrittenLoad {
   readonly beganMs: number;
   readonly writes: readonly Write[];
   /** All events of its step, also those after the last response. */
   readonly events: readonly Event[];
   /** The quorum and the delays with which the last leader replicated each write, by version. */
-  readonly traced: ReadonlyMap<string, { readonly need: number; readonly followers: Record<string, { readonly delayMs: number }> }>;
+  readonly traced: ReadonlyMap<string, Traced>;
 }
 
 export interface RawRun extends Omit<DrawnScenario, 'loads'> {
@@ -52,10 +59,7 @@ export function readRawRun(folder: string, scenario: DrawnScenario): RawRun {
   };
   const { marks, steps, sweeps }: Recorded = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
   const beginnings = new Map(sweeps.flatMap(({ results }) => results.map(({ row, began_ms: ms }) => [row, ms] as const)));
-  const [samples, trace] = [
-    linesOf<Write>('samples.ndjson'),
-    linesOf<{ row: string; version: string; need: number; followers: never }>('trace.ndjson'),
-  ];
+  const [samples, trace] = [linesOf<Write>('samples.ndjson'), linesOf<Traced & { row: string; version: string }>('trace.ndjson')];
   const loads = scenario.loads.map((load): RawLoad => {
     const isOwn = ({ row }: { readonly row: string }): boolean => row.replace(/ from=.*/, '') === load.name;
     const beganMs = beginnings.get(load.name) ?? beginnings.get(`${load.name} from=0s`) ?? Number.NaN;

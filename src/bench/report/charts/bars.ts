@@ -2,7 +2,7 @@
 import { followersOf, isUntimed } from '../../analysis/metrics.ts';
 import { figure, ms } from '../format.ts';
 import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
-import { type Facts, NEARLY_EQUAL } from '../sweep-analysis.ts';
+import type { Facts } from '../sweep-analysis.ts';
 import { barWidth, fromZeroWithFigures, sweptBands } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE, widthOf } from './chart.ts';
 
@@ -17,22 +17,19 @@ export function throughput(facts: Facts): Panel {
   const textOf = (row: SweptRow): string => (isUntimed(row) ? '-' : figure(row.writes_per_s));
   const bars = facts.rows.map((row) => ({ x: row.x, height: row.writes_per_s, text: textOf(row), color: COLORS.measured }));
   return {
-    title: throughputFinding(facts),
+    title: `Throughput by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
     subtitle: [workloadText(facts.result)],
     alt: altOf('Acknowledged writes per second', facts, textOf),
     draw: (width) => barChart(facts, width, bars, 'acknowledged writes per second'),
   };
 }
 
-/**
- * The longest time without a successful write in each row. If it lasted until the end of the load, the bar has another colour,
- * and its figure a sign.
- */
+/** The longest time without a successful write in each row. If it lasted until the end of the load, its figure has a sign. */
 export function gaps(facts: Facts): Panel {
-  const bars = facts.rows.flatMap(({ x, gap }) => {
+  const bars = facts.rows.flatMap(({ x, gap }): Bar[] => {
     if (gap == null) return [{ x, height: 0, text: '× all failed', color: COLORS.bad }];
-    const [sign, color] = gap.is_over ? ['', COLORS.measured] : ['> ', COLORS.bad];
-    return [{ x, height: gap.ms / 1000, text: `${sign}${ms(gap.ms)}`, color }];
+    const sign = gap.is_over ? '' : '> ';
+    return [{ x, height: gap.ms / 1000, text: `${sign}${ms(gap.ms)}`, color: COLORS.measured }];
   });
   return {
     title: 'Longest time without a successful write',
@@ -150,14 +147,6 @@ function stackedBars(facts: Facts, width: number, segments: readonly Segment[], 
       },
     ],
   };
-}
-
-function throughputFinding({ measured, result: { sweep }, isUnreliable, name }: Facts): string {
-  const [first, last] = [measured[0], measured.at(-1)];
-  if (first === undefined || last === undefined) return 'No write succeeded';
-  const isSame = Math.abs(last.writes_per_s - first.writes_per_s) <= NEARLY_EQUAL * first.writes_per_s;
-  if (isSame || isUnreliable || typeof first.x === 'string') return `Throughput by ${PARAMETERS[sweep.parameter].noun}`;
-  return `Throughput: ${figure(first.writes_per_s)} writes/s at ${name([first])}, ${figure(last.writes_per_s)} at ${name([last])}`;
 }
 
 /** Says when the followers were compared. Without a trace, they were read after the load. */

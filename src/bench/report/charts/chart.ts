@@ -199,15 +199,16 @@ export function overviewOf(
 
 /** Puts views below each other, with the left and right ends of their plots aligned. */
 export function stackViews(
-  { title, subtitle, alt }: { readonly title: string; readonly subtitle: string; readonly alt: string },
+  { title, subtitle, alt }: { readonly title: string; readonly subtitle: string | readonly string[]; readonly alt: string },
   width: number,
   views: readonly { readonly height: number; readonly spec: ChartSpec }[],
+  spacing = 30,
 ): ChartSpec {
   return {
     $schema: SCHEMA,
     description: alt,
     title: { text: title, subtitle },
-    spacing: 30,
+    spacing,
     bounds: 'flush',
     vconcat: views.map((view): ChartSpec => ({ width, height: view.height, ...view.spec })),
     resolve: { scale: { x: 'independent', y: 'independent', color: 'independent' } },

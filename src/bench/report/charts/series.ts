@@ -19,12 +19,14 @@ export interface Series {
   readonly color: string;
   /** Points in the order of the axis. A series without points is not drawn. */
   readonly points: readonly Point[];
-  readonly style: 'strong' | 'thin' | 'dashed' | 'rings';
+  /** `plain` is `thin` without points. */
+  readonly style: 'strong' | 'thin' | 'plain' | 'dashed' | 'rings';
 }
 
 const STROKE = {
   strong: { strokeWidth: 2.5 },
   thin: { strokeWidth: 1.25 },
+  plain: { strokeWidth: 1.25 },
   dashed: { strokeWidth: 1.75, strokeDash: [5, 4] },
 } as const;
 /** With more points than this, their figures would overlap. */
@@ -45,17 +47,26 @@ function marksOf({ points, color, style }: Series): ChartSpec[] {
   // A ring stays visible around the point of a strong line.
   if (style === 'rings') return [{ type: 'point', opacity: 1, color, size: 150, strokeWidth: 1.5 }];
   const line = { type: 'line', color, ...STROKE[style] };
-  if (style === 'dashed' && points.length > 1) return [line];
+  if ((style === 'dashed' || style === 'plain') && points.length > 1) return [line];
   return [line, { type: 'point', filled: true, opacity: 1, color, size: style === 'strong' ? 64 : 22 }];
 }
 
 /** Draws 95 % intervals as broad pale lines, from `ms` to `high`. */
-export function intervalBars(values: readonly (Point & { readonly high: number })[], strokeWidth = 10): ChartSpec {
+export function intervalBars(values: readonly (Point & { readonly high: number })[]): ChartSpec {
   return {
     data: { values },
-    mark: { type: 'rule', color: COLORS.measured, strokeWidth, opacity: 0.28 },
+    mark: { type: 'rule', color: COLORS.measured, strokeWidth: 10, opacity: 0.28 },
     encoding: { y2: { field: 'high' } },
   };
+}
+
+/** Draws 95 % intervals as thin lines with a cap at `ms` and at `high`. */
+export function errorBars(values: readonly (Point & { readonly high: number })[]): ChartSpec[] {
+  const ends = values.flatMap(({ x, ms, high }) => [ms, high].map((end) => ({ x, ms: end })));
+  return [
+    { data: { values }, mark: { type: 'rule', color: COLORS.measured }, encoding: { y2: { field: 'high' } } },
+    { data: { values: ends }, mark: { type: 'point', shape: 'stroke', color: COLORS.measured, opacity: 1, size: 80, strokeWidth: 1 } },
+  ];
 }
 
 interface Plot {
@@ -83,6 +94,12 @@ export function endLabels(all: readonly Series[], { top, height, places, figureO
     ends.filter((end) => end.x === right),
     { top, height },
   );
+}
+
+/** Puts the name of each series beside its last point, wherever the series ends. */
+export function ownEndLabels(all: readonly Series[], plot: Plot): ChartSpec[] {
+  const byEnd = Map.groupBy(all, ({ points }) => points.at(-1)?.x);
+  return [...byEnd.values()].flatMap((own) => endLabels(own, { ...plot, separator: ': ' }));
 }
 
 /** Writes a name to the right of each point, far enough apart to be read. */

@@ -4,7 +4,7 @@ import type { StalePoint, StaleReads } from '../../analysis/result-schema.ts';
 import { figure, ms, percent, short } from '../format.ts';
 import { quorumAxis, roundUp } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, lineColor, onAxis, type Panel, UPRIGHT_TITLE } from './chart.ts';
-import { endLabels, intervalBars, lines, namesBeside, type Series } from './series.ts';
+import { endLabels, intervalBars, lines, namesBeside, ownEndLabels, type Series } from './series.ts';
 
 /** If the last time is at least this many times the first one, the axis is logarithmic. */
 const LOGARITHMIC_FROM = 25;
@@ -78,7 +78,7 @@ export function staleByQuorumChart(steps: readonly LabelledReads[], cluster: str
     alt: altOf(title, measured, (quorum) => `quorum ${quorum}`),
     draw: (width, height) => ({
       encoding: { x: quorumAxis(places, width), y: shareAxis(top) },
-      layer: [intervalBars(intervals), ...lines(series), ...endLabels(series, { top, height, places, figureOf: percent, separator: ': ' })],
+      layer: [intervalBars(intervals), ...lines(series), ...ownEndLabels(series, { top, height, places, figureOf: percent })],
     }),
   });
 }

@@ -6,7 +6,7 @@ import { PARAMETERS, workloadText } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { gaps, parityAtLastAck, throughput } from './bars.ts';
 import { type Chart, chart, overviewOf } from './chart.ts';
-import { latencyVsQuorum } from './latency.ts';
+import { latencyVsQuorum, meanVsModel } from './latency.ts';
 import { latencyDistribution } from './latency-distribution.ts';
 
 /** Name, panel and height of a chart. */
@@ -34,7 +34,7 @@ export function hasSuccessor({ results }: BenchResult): boolean {
 }
 
 /**
- * Returns the overview, followed by its panels. Charts without data are left out. A sweep with a single row has the distribution of its
+ * Returns the overview, followed by its panels and the chart of the model. Charts without data are left out. A sweep with a single row has the distribution of its
  * latencies only, because bars and lines would show a single point, and one whose leader was replaced has only how long no write succeeded.
  */
 export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyDistribution[], prefix = ''): readonly Chart[] {
@@ -57,6 +57,8 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
     panels.map(([, panel]) => panel),
   );
   const single = panels.map((each) => chart(...each));
+  const model = meanVsModel(facts);
+  if (model !== null) single.splice(1, 0, chart(`${prefix}model`, model));
   // The workload is text of the page already.
   const onPage = single.flatMap((each) => each.onPage ?? []).map((picture) => ({ ...picture, subtitle: picture.subtitle.slice(1) }));
   return [{ ...overview, onPage }, ...single];

@@ -37,8 +37,8 @@ export function timeChart(result: RunResult, points: readonly TimePoint[]): Char
   const scale = scaleOf(result, points);
   const { strip, lines } = markStrip(result, scale);
   const panels = [
-    ...(writes.length === 0 ? [] : [requestsPanel('latency of a write, ms', writes, scale, WRITES_HEIGHT)]),
-    ...(reads.length === 0 ? [] : [requestsPanel('latency of a read, ms', reads, scale, READS_HEIGHT)]),
+    ...(writes.length === 0 ? [] : [requestsPanel(writes, scale, latencyAxis('latency of a write, ms', writes, WRITES_HEIGHT))]),
+    ...(reads.length === 0 ? [] : [requestsPanel(reads, scale, latencyAxis('latency of a read, ms', reads, READS_HEIGHT))]),
   ];
   const subtitle = [
     `${count(writes.length, 'write')}${reads.length === 0 ? '' : `, ${count(reads.length, 'read')}`}, ` +
@@ -74,17 +74,14 @@ interface RequestsPanel {
   readonly layer: readonly ChartSpec[];
 }
 
-/** Draws the latencies, and above the end of their axis the failed requests. */
-function requestsPanel(title: string, points: readonly TimePoint[], scale: TimeScale, height: number): RequestsPanel {
+/** Draws the latencies, and above the end of their axis the failed requests. `most` limits the points of each kind. */
+export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, axis: LatencyAxis, most = MAX_POINTS): RequestsPanel {
+  const { title, height } = axis;
   const successful = points.filter((point) => point.ok);
   const failed = points.filter((point) => !point.ok);
-  const axis = latencyAxis(
-    successful.map((point) => point.latency_ms),
-    1 - AXIS_TOP_PX / height,
-  );
   const xOf = (point: TimePoint) => (point.at_ms / scale.endMs) * scale.width;
-  const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.share(point.latency_ms) * height], MAX_POINTS);
-  const shownFailed = thinOut(failed, (point) => [xOf(point), 0], MAX_POINTS);
+  const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.share(point.latency_ms) * height], most);
+  const shownFailed = thinOut(failed, (point) => [xOf(point), 0], most);
   const at = (point: TimePoint, value: number) => ({ s: point.at_ms / 1000, ms: value });
   const failedAt = axis.at(1 - FAILED_ROW_PX / height);
   const y = {
@@ -117,7 +114,10 @@ function requestsPanel(title: string, points: readonly TimePoint[], scale: TimeS
   };
 }
 
-interface LatencyAxis {
+export interface LatencyAxis {
+  readonly title: string | null;
+  /** Of the panel, in px. */
+  readonly height: number;
   readonly scale: ChartSpec;
   readonly ticks: readonly number[];
   /** Returns the value at a share of the panel's height. */
@@ -126,9 +126,11 @@ interface LatencyAxis {
   readonly share: (value: number) => number;
 }
 
-/** @param end the share of the panel's height at which the axis of latencies ends */
-function latencyAxis(latencies: readonly number[], end: number): LatencyAxis {
-  const sorted = Float64Array.from(latencies).sort();
+/** Returns an axis with room for the latencies of these requests. */
+export function latencyAxis(title: string | null, points: readonly TimePoint[], height: number): LatencyAxis {
+  // The share of the panel's height at which the latencies end.
+  const end = 1 - AXIS_TOP_PX / height;
+  const sorted = Float64Array.from(points.flatMap((point) => (point.ok ? point.latency_ms : []))).sort();
   const least = sorted[0] ?? 0;
   const median = sorted[Math.floor(sorted.length / 2)] ?? 0;
   const most = sorted.at(-1) ?? 0;
@@ -140,6 +142,8 @@ function latencyAxis(latencies: readonly number[], end: number): LatencyAxis {
     const at = (share: number) => low * 10 ** ((share / end) * decades);
     const ticks = Array.from({ length: Math.round(decades) + 1 }, (_, i) => low * 10 ** i);
     return {
+      title,
+      height,
       scale: { type: 'log', domain: [low, at(1)], nice: false },
       ticks,
       at,
@@ -147,10 +151,10 @@ function latencyAxis(latencies: readonly number[], end: number): LatencyAxis {
     };
   }
   const at = (share: number) => (share / end) * top;
-  return { scale: { domain: [0, at(1)], nice: false }, ticks: ticksTo(top), at, share: (value) => (value / top) * end };
+  return { title, height, scale: { domain: [0, at(1)], nice: false }, ticks: ticksTo(top), at, share: (value) => (value / top) * end };
 }
 
-function outcomeText(points: readonly TimePoint[], noun: string): string {
+export function outcomeText(points: readonly TimePoint[], noun: string): string {
   const failed = points.filter((point) => !point.ok);
   if (failed.length === 0) return points.length === 1 ? `The ${noun} succeeded` : `All ${count(points.length, noun)} succeeded`;
   if (failed.length === points.length) return `All ${count(points.length, noun)} failed`;

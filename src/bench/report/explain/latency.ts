@@ -1,42 +1,24 @@
 /** Sentences about latency: the conclusion of a sweep, and why the latency rises with the quorum. */
 
-import { capitalised, count, list } from '../../../lib/text.ts';
-import { ms, msRange } from '../format.ts';
-import { type Facts, type MeasuredRow, NEARLY_EQUAL, type SweepStep } from '../sweep-analysis.ts';
+import { capitalised, count } from '../../../lib/text.ts';
+import { totalOf } from '../../analysis/loads.ts';
+import { latencyText, ms, msRange } from '../format.ts';
+import { type Facts, type MeasuredRow, NEARLY_EQUAL } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 
-interface Wording {
-  /** Begins the first sentence, like `with n4 down`; may be empty. */
-  readonly context: string;
-  /** The advice if the run is too short to show a change. */
-  readonly moreWrites: string;
-  /** False if another sentence has the number of failed writes. */
-  readonly countsFailures: boolean;
+/** Returns how the latency changes with the quorum, and then what limits that statement: failed writes and exceptions. */
+export function explainConclusion(facts: Facts): readonly [string, ...string[]] {
+  const { rows, measured, trend } = facts;
+  const fails = totalOf(rows, 'fails');
+  const failures = fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(totalOf(rows, 'requests'), 'write')} failed.`];
+  // An unreliable row has its own advice.
+  const advice = trend === 'undecided' && rows.every(({ caveats }) => caveats.length === 0) ? ': increase --writes' : '';
+  return [`${describeTrend(facts)}${advice}.`, ...failures, ...exceptionText(facts)];
 }
 
-const OF_BENCH: Wording = { context: '', moreWrites: 'increase --writes', countsFailures: true };
-
-/** Returns how the latency changes, and then what limits that statement: failed writes and exceptions. */
-export function explainConclusion(
-  facts: Facts,
-  { context, moreWrites, countsFailures }: Wording = OF_BENCH,
-): readonly [string, ...string[]] {
-  const { rows, measured, isUnreliable } = facts;
-  const [fails, requests] = [rows.reduce((sum, row) => sum + row.fails, 0), rows.reduce((sum, row) => sum + row.requests, 0)];
-  const text = `${context === '' ? '' : `${context}, `}${conclusion(facts, moreWrites)}`;
-  return [
-    isUnreliable ? `Inconclusive: ${text}` : capitalised(text),
-    ...(!countsFailures || fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(requests, 'write')} failed.`]),
-    ...exceptionText(facts),
-    ...quorumText(facts),
-  ];
-}
-
-/** Says if the rows of another sweep have different quorums, as with fewer followers than the quorum asks for. */
-function quorumText({ measured, isQuorumSweep, name }: Facts): string[] {
-  const groups = [...Map.groupBy(measured, ({ quorum }) => quorum)];
-  if (isQuorumSweep || groups.length < 2) return [];
-  return [`The write quorum is not the same: ${list(groups.map(([quorum, rows]) => `${quorum} with ${name(rows)}`))}.`];
+/** Returns the words that the headline of a benchmark and the title of its plot share. */
+export function describeTrend(facts: Facts): string {
+  return facts.isUnreliable ? `Inconclusive: ${conclusion(facts)}` : capitalised(conclusion(facts));
 }
 
 /** Returns a sentence about the rows that contradict what the first and the last row show; nothing if all rows agree. */
@@ -48,39 +30,31 @@ function exceptionText({ exception, name }: Facts): string[] {
 }
 
 /** Returns the conclusion, which begins with a small letter. It names no cause, because a mean does not show one. */
-function conclusion(facts: Facts, moreWrites: string): string {
-  const { ends, isQuorumSweep, compared, trend, noiseMs, name } = facts;
+function conclusion(facts: Facts): string {
+  const { ends, compared, trend, noiseMs, name } = facts;
   const [only] = compared;
-  if (facts.rows.length > 0 && facts.rows.every(({ requests }) => requests === 0)) return 'no write was made.';
-  if (only === undefined) return `no write succeeded ${isQuorumSweep ? 'at any quorum' : 'in any row'}.`;
-  if (ends === null) return `at ${name([only])} a write takes ${ms(only.avg_latency_ms)} on average.`;
+  if (facts.rows.length > 0 && facts.rows.every(({ requests }) => requests === 0)) return 'no write was made';
+  if (only === undefined) return 'no write succeeded at any quorum';
+  if (ends === null) return `at ${name([only])} a write takes ${latencyText(only.avg_latency_ms)} on average`;
   const span = `from ${meanText(facts, ends[0])} to ${meanText(facts, ends[1])}`;
   switch (trend) {
     case 'rising':
-    case 'falling': {
-      const direction = trend === 'rising' ? 'rises' : 'falls';
-      return `the mean latency ${typeof ends[0].x === 'string' ? 'ranges' : direction} ${span}.`;
-    }
+      return `the mean latency rises ${span}`;
+    case 'falling':
+      return `the mean latency falls ${span}`;
     case 'flat':
       return Math.abs(facts.changeMs) > noiseMs
-        ? `the mean latency hardly rises ${span}${expectation(facts)}.`
-        : `the mean latency is the same within the noise${expectation(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}.`;
-    default: {
-      // An unreliable row has its own advice.
-      const advice = facts.rows.some(({ caveats }) => caveats.length > 0) ? '' : `: ${moreWrites}`;
-      return `this run does not show whether the mean latency changes ${span}${advice}.`;
-    }
+        ? `the mean latency hardly rises ${span}${expectation(facts)}`
+        : `the mean latency is the same within the noise${expectation(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}`;
+    default:
+      return `this run does not show whether the mean latency changes ${span}`;
   }
 }
 
-/** Returns `86.0 ms at quorum 1`. */
-function meanText(facts: Facts, row: MeasuredRow): string {
-  return `${ms(row.avg_latency_ms)}${caveatSuffix(facts, [row])} at ${facts.name([row])}`;
-}
-
-/** Marks a figure of a quorum sweep that rests on an unreliable mean, unless the whole statement is called inconclusive. */
-export function caveatSuffix({ isQuorumSweep, isUnreliable }: Facts, rows: readonly MeasuredRow[]): string {
-  return isQuorumSweep && !isUnreliable && rows.some(({ verdict }) => verdict !== 'ok') ? ` (${CAVEAT_MARK})` : '';
+/** Returns `86.0 ms at quorum 1`. An unreliable mean has a mark, unless the whole statement is called inconclusive. */
+function meanText({ isUnreliable, name }: Facts, row: MeasuredRow): string {
+  const mark = row.verdict === 'ok' || isUnreliable ? '' : ` (${CAVEAT_MARK})`;
+  return `${latencyText(row.avg_latency_ms)}${mark} at ${name([row])}`;
 }
 
 /** Returns the change that the delays predict, if the run would have shown it. */
@@ -88,11 +62,6 @@ function expectation({ changeMs, noiseMs, expectedChangeMs, ends }: Facts): stri
   if (expectedChangeMs === null || Math.abs(expectedChangeMs - changeMs) <= noiseMs) return '';
   const isNotable = Math.abs(expectedChangeMs) > NEARLY_EQUAL * (ends?.[0].avg_latency_ms ?? 0);
   return isNotable ? `, although the delays predict a change of ${ms(Math.abs(expectedChangeMs))}` : '';
-}
-
-/** Returns a clause like `quorum 5 usually waits for n6, and takes 553 ms more than quorum 4`. */
-export function describeStep({ from, to, changeMs, waitsFor }: SweepStep): string {
-  return `quorum ${to} ${waitsFor === null ? '' : `usually waits for ${waitsFor}, and `}takes ${ms(changeMs)} more than quorum ${from}`;
 }
 
 /** Explains the rise by the order of the delays, if the latencies were those of the delays: at least their floor, and close to it. */

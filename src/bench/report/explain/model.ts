@@ -1,7 +1,19 @@
 /** Sentences about the model: how far the measured latency is from it, and why. */
-import { ms, msRange } from '../format.ts';
+import { samplingErrors } from '../../analysis/sampling.ts';
+import { latencyText, ms, msRange } from '../format.ts';
 import { lossOf } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
+
+/** A row draws delays this many standard errors from the model with about one seed in 80. */
+const RARE_ERRORS = 2.5;
+
+/** Returns one line about the first row that drew rare delays; nothing if no row did. */
+export function explainChance({ measured }: Facts): string[] {
+  const row = measured.find((each) => samplingErrors(each) > RARE_ERRORS);
+  if (row?.model_ms == null || row.floor_ms === null) return [];
+  const length = row.floor_ms > row.model_ms ? 'long' : 'short';
+  return [`Quorum ${row.quorum} drew ${length} delays by chance: the model expects ${latencyText(row.model_ms)}. Try --runs 5.`];
+}
 
 /**
  * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the figures of the row in
@@ -22,8 +34,8 @@ export function explainOverhead({ measured, name, result, isQuorumSweep }: Facts
   const sharedSeed = isQuorumSweep && measured.length > 1 ? ' The quorums share one --seed, so they tend to deviate alike.' : '';
   const onChance = Math.abs(drawn - model) > overhead ? `${sharedSeed} More --writes reduce the effect of chance.` : '';
   return (
-    `At ${name([row])}, the mean is ${ms(row.avg_latency_ms)}, and the model expects ${ms(model)}. ` +
-    `The delays that this run drew cost ${ms(drawn)}: by chance, they were ${ms(Math.abs(drawn - model))} ${drawn > model ? 'longer' : 'shorter'} than expected (sampling). ` +
+    `At ${name([row])}, the mean is ${latencyText(row.avg_latency_ms)}, and the model expects ${latencyText(model)}. ` +
+    `The delays that this run drew cost ${latencyText(drawn)}: by chance, they were ${ms(Math.abs(drawn - model))} ${drawn > model ? 'longer' : 'shorter'} than expected (sampling). ` +
     `The remaining ${ms(overhead)} come from ${software} and the machine (overhead).${onChance}`
   );
 }

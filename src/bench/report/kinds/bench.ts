@@ -3,6 +3,7 @@ import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
+import { explainChance } from '../explain/model.ts';
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
@@ -44,11 +45,12 @@ function measurementsOf(
   const shown = mainChart(input, sweep);
   const showsProtection = answer === undefined || !hasSettingsTable(answer);
   const sentences = explainDetails(sweep);
+  const legend = [...quorumLegend(sweep), ...explainChance(factsOf(sweep))];
   const failover = answer === undefined || !showsProtection ? [] : [failoverTable(answer)];
   return {
     parts: sweepParts(result, sweep, [
       ...chartBlocks([shown]),
-      ...titledBlocks(latencyTable(sweep, { marks: result.marks, showsProtection, legend: quorumLegend(sweep) })),
+      ...titledBlocks(latencyTable(sweep, { marks: result.marks, showsProtection, legend })),
       ...readsBlocks(result),
     ]),
     summary: [...expectationBlocks(result), ...(showsProtection ? [] : settingBlocks(answer))],

@@ -27,7 +27,8 @@ export function mainChart(input: ReportInput, sweep: BenchResult): Chart | null 
 export function readsBlocks({ sweeps }: RunResult): Block[] {
   return sweeps.flatMap((sweep) => {
     const table = readsTable(sweep);
-    return table === null ? [] : titledBlocks({ title: sweeps.length === 1 ? 'Reads' : `Reads of ${sweep.name}`, table });
+    const title = sweeps.length === 1 ? 'Reads at the leader' : `Reads of ${sweep.name} at the leader`;
+    return table === null ? [] : titledBlocks({ title, table });
   });
 }
 

@@ -1,28 +1,27 @@
-/** Charts of one figure by the swept value: bars for a single sweep, and a line for each of several. */
+/** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
+import { lostIn } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { fromZero, fromZeroWithFigures, sweptAxis } from '../charts/axes.ts';
-import { barChart, gaps, throughput } from '../charts/bars.ts';
+import { barChart } from '../charts/bars.ts';
 import { type Chart, type ChartSpec, COLOR, COLORS, chart, lineColor, type Panel, TEXT } from '../charts/chart.ts';
 import { latencyVsQuorum } from '../charts/latency.ts';
-import { endLabels, lines, type Point, type Series } from '../charts/series.ts';
+import { lines, ownEndLabels, type Point, type Series } from '../charts/series.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
-import { figure, ms, short, slug } from '../format.ts';
-import { nameRows, PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
+import { figure, latencyText, ms, short, slug } from '../format.ts';
+import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
 import { type Facts, factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { ComparedLoads } from './labels.ts';
-import { clusterNote, isSwept } from './settings.ts';
-
-export type FigureName = 'lost' | 'outage' | 'throughput' | 'latency';
+import { type LabelledLoad, labelOf, sharedCluster, sweepsOf } from './labels.ts';
+import { isSwept } from './settings.ts';
 
 interface Figure {
   readonly title: string;
   readonly axis: string;
   readonly format: (value: number) => string;
   readonly pointOf: (row: SweptRow) => Omit<Point, 'x'> | null;
-  /** The name and the panel of its chart for a single sweep. */
-  readonly single: (facts: Facts) => readonly [name: string, panel: Panel];
 }
+
+type FigureName = 'lost' | 'outage' | 'throughput' | 'latency';
 
 const FIGURES: Readonly<Record<FigureName, Figure>> = {
   lost: {
@@ -30,28 +29,24 @@ const FIGURES: Readonly<Record<FigureName, Figure>> = {
     axis: 'lost writes, at least',
     format: String,
     pointOf: ({ lost }) => (lost === undefined ? null : { ms: lost }),
-    single: (facts) => ['lost', lostBars(facts)],
   },
   outage: {
     title: 'Longest time without a successful write',
     axis: 'longest time without a successful write, ms',
     format: ms,
     pointOf: ({ gap }) => (gap == null ? null : { ms: gap.ms, isOpen: !gap.is_over }),
-    single: (facts) => ['gap', gaps(facts)],
   },
   throughput: {
     title: 'Throughput',
     axis: 'acknowledged writes per second',
     format: figure,
     pointOf: ({ writes_per_s: rate }) => ({ ms: rate }),
-    single: (facts) => ['throughput', throughput(facts)],
   },
   latency: {
     title: 'Mean latency of a write',
     axis: 'mean latency of a write, ms',
-    format: ms,
+    format: latencyText,
     pointOf: ({ avg_latency_ms: mean, verdict }) => (mean === null ? null : { ms: mean, ...(verdict !== 'ok' && { mark: CAVEAT_MARK }) }),
-    single: (facts) => [`latency-vs-${slug(facts.result.sweep.parameter)}`, latencyVsQuorum(facts)],
   },
 };
 
@@ -61,31 +56,63 @@ const MAX_LABEL = 32;
 const BAR_HEIGHT = 56;
 const UNRELIABLE_SIGN = `${CAVEAT_MARK} a mean that is not reliable`;
 
-/** All compared sweeps vary the same parameter. */
-export function rowChart(result: RunResult, compared: ComparedLoads, name: FigureName): Chart {
-  const [first, other] = compared.sweeps as [BenchResult, BenchResult?];
-  if (other !== undefined) return chart(`${name}-by-${slug(first.sweep.parameter)}`, linesPanel(compared, FIGURES[name]));
-  const [own, panel] = FIGURES[name].single(factsOf(first));
-  return chart(`${chartPrefix(result, first)}${own}`, panel);
+/** Returns a chart of the mean latency for each swept parameter. Without a sweep, one chart compares the single loads. */
+export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
+  const groups = byParameter(loads);
+  if (groups.length === 0 && loads.length > 1) return [meansChart(loads)];
+  return groups.map((group) => figureChart(result, group, 'latency'));
 }
 
-/** Compares all sweeps of the quorum, under a name that does not depend on their results. Returns null unless there are several. */
-export function situationsChart(result: RunResult): Chart | null {
-  const sweeps = result.sweeps.filter(({ sweep, results }) => sweep.parameter === 'quorum' && results.length > 1);
-  if (sweeps.length < 2) return null;
-  const shown = sweeps.some(hasSuccessor) ? FIGURES.outage : FIGURES.latency;
-  return chart('situations', linesPanel(new ComparedLoads(result, sweeps), shown));
+/** Returns the charts whose files scripts rely on. Their figures cover all phases of a load, so the report does not begin with them. */
+export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
+  const charts = byParameter(loads).flatMap((group) => figuresOf(group).map((name) => figureChart(result, group, name)));
+  const comparable = loads.filter(({ sweep, timeline }) => isSwept(sweep) || timeline === undefined);
+  if (charts.length === 0) return latencyCharts(result, comparable);
+  const ofQuorums = loads.filter(({ sweep }) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
+  const sweeps = sweepsOf(ofQuorums);
+  if (sweeps.length > 1) charts.push(chart('situations', linesPanel(ofQuorums, sweeps.some(hasSuccessor) ? 'outage' : 'latency')));
+  return charts;
 }
 
-/** Returns a horizontal bar with the mean of each load, for loads that are not rows of a sweep. */
-export function meansChart(compared: ComparedLoads): Chart {
+function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
+  if (loads.some((load) => lostIn(load))) return ['lost'];
+  if (loads.some(({ timeline }) => timeline?.outages.length)) return ['outage'];
+  return ['latency', 'throughput'];
+}
+
+/** Groups the loads of all sweeps with several rows by the parameter that they vary. */
+function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
+  const swept = loads.filter(({ sweep, rows }) => sweep.results.length > rows.length);
+  return [...Map.groupBy(swept, ({ sweep }) => sweep.sweep.parameter).values()];
+}
+
+function figureChart(result: RunResult, loads: readonly LabelledLoad[], name: FigureName): Chart {
+  const [first, other] = sweepsOf(loads) as [BenchResult, BenchResult?];
+  const parameter = slug(first.sweep.parameter);
+  if (other !== undefined) return chart(`${name}-by-${parameter}`, linesPanel(loads, name));
+  const prefix = chartPrefix(result, first);
+  if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyVsQuorum(factsOf(first)));
+  return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(factsOf(first), FIGURES[name]));
+}
+
+function barsPanel(facts: Facts, { title, axis, format, pointOf }: Figure): Panel {
+  const bars = facts.rows.map((row) => {
+    const point = pointOf(row);
+    const bound = point?.isOpen ? '> ' : '';
+    return { x: row.x, height: point?.ms ?? 0, text: point === null ? '-' : bound + format(point.ms), color: COLORS.measured };
+  });
+  const alt = `${title}. ${bars.map(({ x, text }) => `${x}: ${text}`).join('; ')}.`;
+  return { title, subtitle: [workloadText(facts.result)], alt, draw: (width) => barChart(facts, width, bars, axis) };
+}
+
+function meansChart(loads: readonly LabelledLoad[]): Chart {
   const { title, axis } = FIGURES.latency;
-  const bars = compared.loads.map(({ sweep, row }, place) => ({
-    place,
-    label: `${compared.lineLabel(sweep)}${isSwept(sweep) ? `, ${nameRows(sweep.sweep.parameter, [row])}` : ''}`,
-    ms: row.avg_latency_ms ?? 0,
-    text: row.avg_latency_ms === null ? '-' : `${ms(row.avg_latency_ms)}${row.verdict === 'ok' ? '' : ` ${CAVEAT_MARK}`}`,
-  }));
+  const bars = loads.map((load, place) => {
+    const { avg_latency_ms: mean, verdict, fails } = load.row;
+    const mark = verdict === 'ok' ? '' : ` ${CAVEAT_MARK}`;
+    const latency = mean === null ? 'no write succeeded' : latencyText(mean) + mark;
+    return { place, label: labelOf(load), ms: mean ?? 0, text: fails === 0 ? latency : `${latency}, ${fails} failed` };
+  });
   const { encoding } = fromZeroWithFigures(
     bars.map((bar) => bar.ms),
     axis,
@@ -96,10 +123,7 @@ export function meansChart(compared: ComparedLoads): Chart {
     'latency-by-load',
     {
       title,
-      subtitle: [
-        clusterNote(compared.loads.map(({ settings }) => settings)),
-        ...(compared.loads.some(({ row }) => row.verdict !== 'ok') ? [UNRELIABLE_SIGN] : []),
-      ],
+      subtitle: [sharedCluster(loads), ...(loads.some(({ row }) => row.verdict !== 'ok') ? [UNRELIABLE_SIGN] : [])],
       alt: `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join('; ')}.`,
       draw: () => ({
         data: { values: bars.map((bar) => ({ ...bar, text: `${short(bar.label, 2 * MAX_LABEL)}: ${bar.text}` })) },
@@ -117,25 +141,10 @@ export function meansChart(compared: ComparedLoads): Chart {
   );
 }
 
-function lostBars(facts: Facts): Panel {
-  const { title, axis } = FIGURES.lost;
-  const textOf = ({ lost }: SweptRow): string => lost?.toString() ?? 'not counted';
-  const bars = facts.rows.map((row) => ({
-    x: row.x,
-    height: row.lost ?? 0,
-    text: textOf(row),
-    color: row.lost ? COLORS.bad : COLORS.quiet,
-  }));
-  return {
-    title,
-    subtitle: [workloadText(facts.result)],
-    alt: `${title}. ${facts.rows.map((row) => `${facts.name([row])}: ${textOf(row)}`).join('; ')}.`,
-    draw: (width) => barChart(facts, width, bars, axis),
-  };
-}
-
-function linesPanel(compared: ComparedLoads, { title, axis, format, pointOf }: Figure): Panel {
-  const { sweeps } = compared;
+function linesPanel(loads: readonly LabelledLoad[], name: FigureName): Panel {
+  const { title, axis, format, pointOf } = FIGURES[name];
+  const sweeps = sweepsOf(loads);
+  const labels = new Map(loads.map(({ sweep, step }) => [sweep, labelOf({ step, swept: sweep.sweep.fixed ?? {} })]));
   const all = sweeps.map(factsOf);
   const { result } = all[0] as Facts;
   // The sweeps may have different values, of which some are numbers.
@@ -145,7 +154,7 @@ function linesPanel(compared: ComparedLoads, { title, axis, format, pointOf }: F
   const rows = isNumeric ? distinct.sort((a, b) => Number(a.x) - Number(b.x)) : distinct;
   const series = sweeps.map(
     (sweep, index): Series => ({
-      label: short(compared.lineLabel(sweep), MAX_LABEL),
+      label: short(labels.get(sweep) || sweep.name, MAX_LABEL),
       color: lineColor(index),
       style: 'strong',
       points: (placed[index] ?? []).flatMap((row) => {
@@ -172,22 +181,21 @@ function linesPanel(compared: ComparedLoads, { title, axis, format, pointOf }: F
   const heading = `${title} by ${PARAMETERS[result.sweep.parameter].noun}`;
   return {
     title: heading,
-    subtitle: [clusterNote(sweeps.map((sweep) => compared.settingsOf(sweep))), ...(signs.length === 0 ? [] : [signs.join(' · ')])],
+    subtitle: [sharedCluster(loads), ...(signs.length === 0 ? [] : [signs.join(' · ')])],
     alt: `${heading}. ${said.join('; ')}.`,
     draw: (width, height) => {
       const y = fromZero(
         points.map((point) => point.ms),
         axis,
       );
-      const plot = { top: y.top, height, places: rows.map(({ x }) => x), figureOf: format, separator: ': ' };
+      const plot = { top: y.top, height, places: rows.map(({ x }) => x), figureOf: format };
       const inner = series.flatMap((each) => each.points.slice(0, -1).map((point) => ({ ...point, color: each.color })));
       return {
         encoding: { x: sweptAxis({ rows, result }, width), y: y.encoding },
         layer: [
           ...lines(series),
           ...openTriangles(points.filter(({ isOpen }) => isOpen)),
-          // A line ends where writes begin to fail, and has its name there.
-          ...[...Map.groupBy(series, (each) => each.points.at(-1)?.x).values()].flatMap((own) => endLabels(own, plot)),
+          ...ownEndLabels(series, plot),
           ...signLayer(
             inner.flatMap((point) => (point.mark ? [{ ...point, text: point.mark, dy: -6 }] : [])),
             12,

@@ -8,7 +8,7 @@ import { downNodes, faultsAt } from '../../analysis/timeline.ts';
 import { nameValues, PARAMETERS } from '../sweep.ts';
 import type { ColumnDefinition } from '../table.ts';
 
-export type SettingName = Exclude<Parameter, 'from'> | 'faults' | 'duration';
+type SettingName = Exclude<Parameter, 'from'> | 'faults' | 'duration';
 
 /** A setting is absent if it is unknown or changes, and null if it does not apply, as the rate of a closed loop. */
 export type Settings = Readonly<Partial<Record<SettingName, string | null>>>;
@@ -24,18 +24,15 @@ export function isSwept({ sweep: { parameter, values, fixed } }: BenchResult): b
   return parameter !== 'from' && (parameter !== 'quorum' || values.length > 1 || fixed !== undefined);
 }
 
-/** Returns the settings with which all loads of the sweep began. */
-export function settingsOf(result: BenchResult, marks: readonly Mark[]): Settings {
-  const { sweep, cluster, workload, results } = result;
-  const quorums = new Set(results.slice(0, isSwept(result) ? undefined : 1).map(({ quorum }) => quorum));
+/** Returns the settings with which the first load of the sweep began, except its quorum. */
+export function settingsOf({ cluster, workload, results }: BenchResult, marks: readonly Mark[]): Settings {
   const textOf = (value: number | null): string | null => value?.toString() ?? null;
-  const settings: Settings = {
+  return {
     faults: faultsText(marks, results[0]?.began_ms ?? 0),
     followers: `${cluster.followers}`,
     store: cluster.store,
     delay: delayText(cluster.delay),
     loss: `${cluster.loss}`,
-    ...(quorums.size === 1 && { quorum: `${[...quorums]}` }),
     writes: textOf(workload.writes),
     duration: workload.duration_ms === null ? null : `${workload.duration_ms / 1000} s`,
     concurrency: workload.loop === 'closed' && !workload.executor.startsWith('ramping') ? `${workload.concurrency}` : null,
@@ -43,9 +40,7 @@ export function settingsOf(result: BenchResult, marks: readonly Mark[]): Setting
     keys: `${workload.keys}`,
     value_bytes: `${workload.value_bytes}`,
     read_share: `${workload.read_share}`,
-    ...sweep.fixed,
   };
-  return Object.fromEntries(Object.entries(settings).filter(([name]) => !isSwept(result) || name !== sweep.parameter));
 }
 
 /** Returns the faults that were in force at this time of the run, like `n4 and n5 down`. */
@@ -54,10 +49,6 @@ export function faultsText(marks: readonly Mark[], atMs: number): string {
   const down = downNodes(faults);
   const others = faults.flatMap(({ kind, text }) => (TRAITS[kind as MarkKind]?.isSilent ? [] : [`"${text}"`]));
   return [...(down.length === 0 ? [] : [`${list(down)} down`]), ...new Set(others)].join(', ') || NO_FAULT;
-}
-
-export function hasFaults({ faults = NO_FAULT }: Settings): boolean {
-  return faults !== NO_FAULT;
 }
 
 /** Results name the delay of each follower unless all are equal. This returns the usual delay, and then the exceptions. */
@@ -73,7 +64,7 @@ export function differencesOf(all: readonly Settings[]): SettingName[] {
 }
 
 /** Returns these settings in words, like `n4 down, delay 0-100 ms`. */
-export function describeSettings(settings: Settings, names: readonly SettingName[]): string {
+function describeSettings(settings: Settings, names: readonly SettingName[]): string {
   const phrases = names.flatMap((name) => {
     const value = settings[name];
     if (value == null) return [];
@@ -86,7 +77,8 @@ export function describeSettings(settings: Settings, names: readonly SettingName
 /** Returns a line with the settings of the cluster that all measurements share. */
 export function clusterNote(all: readonly Settings[]): string {
   const [first = {}] = all;
-  const isUsual = (name: SettingName): boolean => (name === 'faults' && !hasFaults(first)) || (name === 'loss' && first.loss === '0');
+  const isUsual = (name: SettingName): boolean =>
+    (name === 'faults' && first.faults === NO_FAULT) || (name === 'loss' && first.loss === '0');
   const shared = (['followers', 'store', 'failover', 'quorum', 'delay', 'loss', 'faults'] as const).filter(
     (name) => !isUsual(name) && all.every((settings) => settings[name] === first[name]),
   );

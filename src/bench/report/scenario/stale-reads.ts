@@ -1,69 +1,72 @@
-/** The topic of stale reads: a row for each step, labelled with its quorum and the other settings that differ. */
+/** The stale reads of a scenario: a row for each step and quorum, with the settings in which the rows differ. */
 import { list } from '../../../lib/text.ts';
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/result-schema.ts';
-import { staleByQuorumChart, staleFinding, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
-import { titledBlocks } from '../document.ts';
-import { figure, ms, percent, slug } from '../format.ts';
+import { staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
+import { type Block, chartBlocks, titledBlocks } from '../document.ts';
+import { figure, slug } from '../format.ts';
 import { staleTable } from '../run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
-import { clusterNote, delayText, describeSettings, differencesOf, faultsText, type Settings, settingColumn } from './settings.ts';
-import type { Topic } from './topic.ts';
+import type { Reading } from './headline.ts';
+import { labelOf, whereOf } from './labels.ts';
+import { clusterNote, delayText, differencesOf, faultsText, type Settings, settingColumn } from './settings.ts';
 
 interface StaleRow {
   readonly reads: StaleReads;
+  /** The name of its step; empty if no other step counts stale reads. */
+  readonly step: string;
+  readonly swept: Settings;
   readonly settings: Settings;
-  /** The settings in which it differs from the others, or else its name. */
-  readonly label: string;
-  /** Its name in a sentence, like `with quorum 2` or `in "healed"`. */
-  readonly where: string;
 }
 
-/** With more rows, a sentence names only the first and the last one. */
-const MAX_NAMED_ROWS = 6;
 const TITLE = 'Stale reads: reads at followers that missed an acknowledged write';
 
-export function staleTopic({ stale_reads: all, steps, marks }: RunResult): Topic {
-  const settings = all.map(({ name, quorum, followers, delay }): Settings => {
-    const beganMs = steps.find(({ step }) => step === name)?.began_ms ?? 0;
-    return { faults: faultsText(marks, beganMs), followers: `${followers}`, delay: delayText(delay), quorum: `${quorum}` };
+function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
+  const stepOf = ({ name }: StaleReads): string => name.replace(/ quorum=\d+$/, '');
+  const hasSeveralSteps = new Set(all.map(stepOf)).size > 1;
+  return all.map((reads) => {
+    const beganMs = steps.find(({ step }) => step === reads.name)?.began_ms ?? 0;
+    const swept = { quorum: `${reads.quorum}` };
+    const settings = { faults: faultsText(marks, beganMs), followers: `${reads.followers}`, delay: delayText(reads.delay), ...swept };
+    return { reads, step: hasSeveralSteps ? stepOf(reads) : '', swept, settings };
   });
-  const differences = differencesOf(settings);
-  const labels = settings.map((own) => describeSettings(own, differences));
-  const isDistinct = new Set(labels).size === all.length;
-  const rows = all.map((reads, i): StaleRow => {
-    const label = isDistinct ? (labels[i] as string) : reads.name;
-    const where = isDistinct ? `with ${label || `quorum ${reads.quorum}`}` : `in "${label}"`;
-    return { reads, settings: settings[i] as Settings, label, where };
+}
+
+/** Returns the shares that the headline compares: each row at its earliest time, or the only row at all its times. */
+export function staleShares(result: RunResult): Reading[] {
+  const rows = rowsOf(result);
+  return rows.flatMap((row) => {
+    const points = row.reads.points.toSorted((a, b) => a.after_ms - b.after_ms);
+    const readings = points.flatMap(({ share, after_ms: afterMs }) =>
+      share === null ? [] : { value: share, text: `${figure(share * 100)} %`, where: ` after ${afterMs} ms${whereOf(row)}` },
+    );
+    return rows.length === 1 ? readings : readings.slice(0, 1);
   });
+}
+
+/** Returns the chart and the table; nothing if no step counts stale reads. */
+export function staleBlocks(result: RunResult): Block[] {
+  const all = result.stale_reads;
+  const [first] = all;
+  if (first === undefined) return [];
+  const rows = rowsOf(result);
+  const settings = rows.map((row) => row.settings);
   const cluster = clusterNote(settings);
   const times = [...new Set(all.flatMap(({ points }) => points.map(({ after_ms: afterMs }) => afterMs)))].sort((a, b) => a - b);
-  const [first] = all as [StaleReads];
   if (all.length === 1 && times.length > 1) {
-    return {
-      findings: [{ kind: 'stale', sentences: [`${staleFinding(first)}.`] }],
-      tables: titledBlocks({ title: TITLE, table: { ...staleTable(first), notes: [`Cluster: ${cluster}.`] } }),
-      charts: () => [staleChart(first)],
-    };
+    const table = { ...staleTable(first), notes: [`Cluster: ${cluster}.`] };
+    return [...chartBlocks([staleChart(first)]), ...titledBlocks({ title: TITLE, table })];
   }
-  const others = differences.filter((name) => name !== 'quorum');
+  const others = differencesOf(settings).filter((name) => name !== 'quorum');
   const columns: readonly ColumnDefinition<StaleRow>[] = [
-    ...(isDistinct ? [] : [{ heading: 'step', value: ({ reads }: StaleRow) => reads.name }]),
+    ...(rows.some(({ step }) => step !== '') ? [{ heading: 'step', value: ({ step }: StaleRow) => step }] : []),
     ...(all.some(({ nodes }) => nodes) ? [{ heading: 'read at', value: ({ reads }: StaleRow) => placeOf(reads) }] : []),
     ...[...others, 'quorum' as const].map((name) => settingColumn(name, (row: StaleRow) => row.settings[name])),
   ];
-  const lineOf = (row: StaleRow): string => (isDistinct ? describeSettings(row.settings, others) : row.label);
-  return {
-    findings: [{ kind: 'stale', sentences: sentencesOf(rows, times) }],
-    tables: titledBlocks({ title: TITLE, table: tableByTime(columns, rows, times, cluster) }).map((block) => ({ ...block, isWhole: true })),
-    charts: () => [
-      times.length > 1
-        ? staleLinesChart(rows, cluster)
-        : staleByQuorumChart(
-            rows.map((row) => ({ ...row, label: lineOf(row) })),
-            cluster,
-          ),
-    ],
-  };
+  const linePerRow = rows.map((row) => ({ ...row, label: labelOf(row) }));
+  const linePerStep = rows.map((row) => ({ ...row, label: row.step }));
+  const chart = times.length > 1 ? staleLinesChart(linePerRow, cluster) : staleByQuorumChart(linePerStep, cluster);
+  const table = tableByTime(columns, rows, times, cluster);
+  return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
 }
 
 export function staleChart(reads: StaleReads): ReturnType<typeof staleReadsChart> {
@@ -76,23 +79,6 @@ function placeOf({ nodes }: StaleReads): string {
 
 function pointAt({ reads }: StaleRow, afterMs: number | undefined): StalePoint | undefined {
   return reads.points.find((point) => point.after_ms === afterMs);
-}
-
-/** The first sentence compares the rows at the earliest time. The second one says when no read was stale any more. */
-function sentencesOf(rows: readonly StaleRow[], times: readonly number[]): string[] {
-  const [place = 'followers', other] = new Set(rows.map(({ reads }) => placeOf(reads)));
-  const at = (afterMs: number): string[] => {
-    const shares = rows.flatMap((row) => {
-      const share = pointAt(row, afterMs)?.share ?? null;
-      return share === null ? [] : [`${percent(share)} ${row.where}`];
-    });
-    if (shares.length === 0) return [];
-    const figures = shares.length > MAX_NAMED_ROWS ? `${shares[0]}, and ${shares.at(-1)}` : list(shares);
-    const when = `${afterMs === 0 ? 'Right' : ms(afterMs)} after the acknowledgement`;
-    return [`${when}, the share of stale reads at ${other === undefined ? place : 'followers'} was ${figures}.`];
-  };
-  const sentences = [...new Set([...times.slice(0, 1), ...times.slice(-1)])].flatMap(at);
-  return sentences.length === 0 ? ['No read at a follower succeeded.'] : sentences;
 }
 
 /** Has the counts and the model if there is one time, and else the share at each time. */

@@ -51,7 +51,7 @@ const PAGES: Readonly<Record<string, () => Page>> = {
   'a run with faults, reads, sweeps and stale reads': () => {
     const { marks = [] } = RUNS['faults, reads and a sweep of delays'] ?? {};
     const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '3', '5'] }), singleLoad('crash', { readShare: 0.3 })];
-    return pageOf(makeRun({ marks, sweeps, staleReads: [makeStale().stale] }).input, 'of the reads at a follower miss');
+    return pageOf(makeRun({ marks, sweeps, staleReads: [makeStale().stale] }).input, 'The share of stale reads');
   },
   'a judged history': () => {
     const file = new URL('../../../history/testdata/split-brain-bad.ndjson', import.meta.url);
@@ -109,7 +109,7 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
           return { left, top, bottom, width, hidden: (figure as unknown as Box).scrollWidth - (figure as unknown as Box).clientWidth };
         }),
       );
-    expect(places).toHaveLength(5);
+    expect(places).toHaveLength(6);
     for (const [i, { left, top, width, hidden }] of places.entries()) {
       expect([left, hidden]).toEqual([places[0]!.left, 0]);
       expect(width).toBeGreaterThan(350);
@@ -129,7 +129,7 @@ test('a window of 1366 × 768 px shows the first part of a benchmark, whose plot
   try {
     await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
     const [latency, replicas] = await tab.locator('.part').allInnerTexts();
-    expect(latency).toMatch(/^Why does the latency rise.*pale bars.*model \(dashed\).*k-th smallest.*this run drew cost \d+ ms.*median/s);
+    expect(latency).toMatch(/^Why does the latency rise.*95 % interval.*model \d+.*k-th smallest.*this run drew cost \d+ ms.*median/s);
     expect(replicas).toMatch(/^Do the replicas match.*all 5 matched.*higher version.*in sync after/s);
     expect(await tab.locator('details[open]').count()).toBe(0);
     expect(await tab.evaluate<number>("document.querySelector('.part').getBoundingClientRect().bottom")).toBeLessThan(700);

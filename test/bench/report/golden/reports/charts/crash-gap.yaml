@@ -14,7 +14,7 @@ data:
     - x: 3
       height: 2.7
       text: "> 2.70 s"
-      color: "#CC3311"
+      color: "#0072B2"
 encoding:
   x:
     field: x

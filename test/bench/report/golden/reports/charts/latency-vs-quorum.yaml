@@ -1,11 +1,8 @@
 alt: "Mean write latency against the write quorum. quorum 1: 84.7 ms ± 18.5 ms, model 66.7 ms; quorum 3: 217 ms ± 33.9 ms, model 200 ms."
 title:
-  text: From quorum 1 to quorum 3 latency rises by 133 ms
+  text: The mean latency rises from 84.7 ms at quorum 1 to 217 ms at quorum 3
   subtitle:
     - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
-    - "pale bars: 95 % interval of the mean · p95, p99: 95 and 99 % of writes were faster"
-    - "model (dashed): the expected delay of the k-th fastest follower"
-    - "delays (rings): what the random delays of this run cost, without any overhead"
 width: 600
 height: 320
 encoding:
@@ -33,29 +30,13 @@ encoding:
         - 400
       nice: false
     axis:
-      title: latency of a write, ms
+      title: "latency of a write, ms (bars: 95 % interval of the mean)"
       tickCount: 5
       labels: true
 layer:
   - data:
       values:
         - x: 1
-          ms: 66.2452
-          high: 103.219
-        - x: 3
-          ms: 183.503
-          high: 251.341
-    mark:
-      type: rule
-      color: "#0072B2"
-      strokeWidth: 22
-      opacity: 0.28
-    encoding:
-      y2:
-        field: high
-  - data:
-      values:
-        - x: 1
           ms: 187.589
         - x: 3
           ms: 348.032
@@ -63,18 +44,6 @@ layer:
       type: line
       color: "#666666"
       strokeWidth: 1.25
-  - data:
-      values:
-        - x: 1
-          ms: 187.589
-        - x: 3
-          ms: 348.032
-    mark:
-      type: point
-      filled: true
-      opacity: 1
-      color: "#666666"
-      size: 22
   - data:
       values:
         - x: 1
@@ -88,18 +57,6 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 171.852
-        - x: 3
-          ms: 323.766
-    mark:
-      type: point
-      filled: true
-      opacity: 1
-      color: "#B0578A"
-      size: 22
-  - data:
-      values:
-        - x: 1
           ms: 76.2238
         - x: 3
           ms: 209.401
@@ -110,15 +67,16 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 76.2238
+          ms: 66.6667
         - x: 3
-          ms: 209.401
+          ms: 200
     mark:
-      type: point
-      filled: true
-      opacity: 1
-      color: "#009E73"
-      size: 22
+      type: line
+      color: "#D55E00"
+      strokeWidth: 1.75
+      strokeDash:
+        - 5
+        - 4
   - data:
       values:
         - x: 1
@@ -144,28 +102,34 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 82.6472
+          ms: 66.2452
+          high: 103.219
         - x: 3
-          ms: 215.673
+          ms: 183.503
+          high: 251.341
     mark:
-      type: point
-      opacity: 1
-      color: "#D55E00"
-      size: 150
-      strokeWidth: 1.5
+      type: rule
+      color: "#0072B2"
+    encoding:
+      y2:
+        field: high
   - data:
       values:
         - x: 1
-          ms: 66.6667
+          ms: 66.2452
+        - x: 1
+          ms: 103.219
         - x: 3
-          ms: 200
+          ms: 183.503
+        - x: 3
+          ms: 251.341
     mark:
-      type: line
-      color: "#D55E00"
-      strokeWidth: 1.75
-      strokeDash:
-        - 5
-        - 4
+      type: point
+      shape: stroke
+      color: "#0072B2"
+      opacity: 1
+      size: 80
+      strokeWidth: 1
   - data:
       values:
         - x: 1
@@ -228,7 +192,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 201.249
+          ms: 208.941
     mark:
       type: text
       text: median 209
@@ -240,31 +204,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 238.749
-    mark:
-      type: text
-      text: mean 217
-      align: left
-      baseline: middle
-      dx: 12
-      color: "#0072B2"
-      fontWeight: bold
-  - data:
-      values:
-        - x: 3
-          ms: 219.999
-    mark:
-      type: text
-      text: delays 216
-      align: left
-      baseline: middle
-      dx: 12
-      color: "#D55E00"
-      fontWeight: normal
-  - data:
-      values:
-        - x: 3
-          ms: 182.499
+          ms: 190.191
     mark:
       type: text
       text: model 200
@@ -273,6 +213,18 @@ layer:
       dx: 12
       color: "#D55E00"
       fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          ms: 227.691
+    mark:
+      type: text
+      text: mean 217
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#0072B2"
+      fontWeight: bold
   - data:
       values: []
     mark:

@@ -1,9 +1,8 @@
-alt: "Stale reads 0 ms after the acknowledgement, by write quorum. measured: 79 % at quorum 1, 38 % at quorum 3."
+alt: "Stale reads 0 ms after the acknowledgement, by write quorum. at-1: 79 % at quorum 1; at-3: 38 % at quorum 3."
 title:
   text: Stale reads 0 ms after the acknowledgement, by write quorum
   subtitle:
     - 5 followers, delay 0-400 ms
-    - "shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes"
 width: 600
 height: 320
 encoding:
@@ -36,13 +35,7 @@ encoding:
       tickCount: 5
 layer:
   - data:
-      values:
-        - x: 1
-          ms: 0.710523
-          high: 0.854716
-        - x: 3
-          ms: 0.301245
-          high: 0.472659
+      values: []
     mark:
       type: rule
       color: "#0072B2"
@@ -55,21 +48,6 @@ layer:
       values:
         - x: 1
           ms: 0.791667
-        - x: 3
-          ms: 0.383333
-    mark:
-      type: line
-      color: "#D55E00"
-      strokeWidth: 1.75
-      strokeDash:
-        - 5
-        - 4
-  - data:
-      values:
-        - x: 1
-          ms: 0.791667
-        - x: 3
-          ms: 0.383333
     mark:
       type: line
       color: "#0072B2"
@@ -78,8 +56,6 @@ layer:
       values:
         - x: 1
           ms: 0.791667
-        - x: 3
-          ms: 0.383333
     mark:
       type: point
       filled: true
@@ -89,24 +65,42 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 0.359896
+          ms: 0.383333
     mark:
-      type: text
-      text: "model: 38 %"
-      align: left
-      baseline: middle
-      dx: 12
-      color: "#D55E00"
-      fontWeight: normal
+      type: line
+      color: "#E69F00"
+      strokeWidth: 2.5
   - data:
       values:
         - x: 3
-          ms: 0.406771
+          ms: 0.383333
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      color: "#E69F00"
+      size: 64
+  - data:
+      values:
+        - x: 1
+          ms: 0.791667
     mark:
       type: text
-      text: "measured: 38 %"
+      text: "at-1: 79 %"
       align: left
       baseline: middle
       dx: 12
       color: "#0072B2"
+      fontWeight: bold
+  - data:
+      values:
+        - x: 3
+          ms: 0.383333
+    mark:
+      type: text
+      text: "at-3: 38 %"
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#E69F00"
       fontWeight: bold

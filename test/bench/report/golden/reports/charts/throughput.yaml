@@ -1,6 +1,6 @@
 alt: "Acknowledged writes per second, by write quorum. quorum 1: 93.1; quorum 3: 40.5."
 title:
-  text: "Throughput: 93.1 writes/s at quorum 1, 40.5 at quorum 3"
+  text: Throughput by write quorum
   subtitle:
     - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
 width: 600

@@ -1,0 +1,22 @@
+/** How far the delays that a row drew are from the model. */
+import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
+import { quantileKth } from '../stats/order-statistic.ts';
+import { mean } from '../stats/statistics.ts';
+import { followersOf } from './metrics.ts';
+import type { QuorumResult } from './result-schema.ts';
+
+/** The number of evenly spaced quantiles that stand for the distribution. They give its spread within 1 % for uniform delays. */
+const QUANTILES = 100;
+/** The leader rounds the delays that it reports, so a smaller distance is not chance. */
+const MIN_DISTANCE_MS = 0.01;
+
+/** Returns the distance in standard errors of the model; 0 without a model, and if failed writes are missing from the sample. */
+export function samplingErrors(row: QuorumResult): number {
+  const { model_ms: model, floor_ms: drawn, quorum } = row;
+  if (model === null || drawn === null || row.fails > 0 || Math.abs(drawn - model) < MIN_DISTANCE_MS) return 0;
+  const delays = listDelays(recordedDelays(row.delay), followersOf(row));
+  if (quorum > delays.length) return 0;
+  const quantiles = Array.from({ length: QUANTILES }, (_, index) => quantileKth(delays, quorum, (index + 0.5) / QUANTILES));
+  const deviation = Math.sqrt(mean(quantiles.map((ms) => (ms - model) ** 2)));
+  return deviation < MIN_DISTANCE_MS ? 0 : (Math.abs(drawn - model) / deviation) * Math.sqrt(row.successes);
+}

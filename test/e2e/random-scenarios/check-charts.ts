@@ -1,0 +1,166 @@
+/** Holds the title of every chart against the raw data. A title without a check is wrong, too. It shares no code with kvctl. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { labelOf, unsharedParts } from './check-labels.ts';
+import { hasPhases, isFigure, phasesOf } from './check-tables.ts';
+import { failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
+
+interface Spec {
+  readonly title: { readonly text: string | string[]; readonly subtitle?: string | string[] };
+  readonly concat?: readonly Spec[];
+  readonly vconcat?: readonly { readonly layer: readonly { readonly data: { readonly values: { text: string; s: number }[] } }[] }[];
+}
+
+interface Drawn {
+  readonly name: string;
+  readonly loads: readonly RawLoad[];
+  readonly run: RawRun;
+}
+
+const FIGURES =
+  'Latency|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Acknowledged writes that were lost';
+const MEAN = String.raw`([\d.]+ ms) at quorum (\d)`;
+const PREDICTION = String.raw`(?:, although the delays predict a change of [\d.]+ m?s)?`;
+
+/** Titles that only name what is drawn. */
+const PLAIN = [
+  FIGURES,
+  'Distribution of the write latency',
+  'The mean, the model, and the delays that this run drew',
+  'Latency of requests in ms, by the time when they were due',
+  'Followers in sync when (?:the last write was acknowledged|they were read after the last write)',
+  'Stale reads 0 ms after the acknowledgement, by write quorum',
+];
+
+const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly string[], drawn: Drawn) => boolean])[] = [
+  [PLAIN.join('|'), () => true],
+  [
+    String.raw`(${FIGURES}) by (?:write )?(\w+)(, over all phases of a row)?`,
+    ([figure, noun, blended], { loads }) =>
+      loads.every((load) => parameterOf(load) === noun) && (figure !== 'Latency' || loads.some(hasPhases) === (blended !== undefined)),
+  ],
+  [String.raw`((?:All|\d+ of) \d+ writes \w+)`, ([text], { loads }) => text === outcomeOf(loads.flatMap(({ writes }) => writes))],
+  ['No write succeeded(?: at any quorum)?', (_, { loads }) => loads.every(({ writes }) => failuresIn(writes) === writes.length)],
+  [
+    String.raw`At quorum (\d) a write takes ([\d.]+ ms) on average`,
+    ([quorum, mean = ''], { loads }) => isFigure(mean, meanAt(loads, quorum)),
+  ],
+  [
+    `(?:This run does not show whether )?the mean latency (?:(?:hardly )?(rises|falls|changes) from|is the same within the noise${PREDICTION}:) ${MEAN} (?:to|and) ${MEAN}${PREDICTION}`,
+    ([verb = 'changes', from = '', low, to = '', high], { loads }) => {
+      const direction = meanAt(loads, low) < meanAt(loads, high) ? 'rises' : 'falls';
+      const hasMeans = isFigure(from, meanAt(loads, low)) && isFigure(to, meanAt(loads, high));
+      return hasMeans && Number(low) < Number(high) && [direction, 'changes'].includes(verb);
+    },
+  ],
+  [
+    String.raw`Without versions, (\d+) of (\d+) values would have ended wrong`,
+    ([wrong, all], { loads }) => {
+      const values = loads.flatMap(endsWrong);
+      return values.length === Number(all) && values.filter(Boolean).length === Number(wrong);
+    },
+  ],
+  [
+    String.raw`([\d.]+) % of the reads at a follower miss the write right after its ack|No read at a follower missed the write`,
+    ([share = '0.00'], { name, run }) => {
+      const reads = run.staleReads.filter(({ row, isStale }) => name.startsWith(slugOf(row)) && isStale !== null);
+      return isFigure(share, (100 * reads.filter(({ isStale }) => isStale).length) / reads.length);
+    },
+  ],
+];
+
+/** Also checks the settings in each subtitle, and that a report with actions begins with their timelines. */
+export function checkCharts(run: RawRun, folder: string, markdown: string): string[] {
+  const files = readdirSync(join(folder, 'charts')).filter((file) => file.endsWith('.vl.json'));
+  const problems = files.flatMap((file) => {
+    const spec: Spec = JSON.parse(readFileSync(join(folder, 'charts', file), 'utf8'));
+    const name = file.replace('.vl.json', '');
+    const drawn = { name, run, loads: loadsIn(name, run) };
+    const titles = [spec, ...(spec.concat ?? [])].map(({ title }) => [title.text].flat().join(' '));
+    const own = [
+      ...titles.filter((title) => !isTrue(title, drawn)).map((title) => `false, or without a check: ${title}`),
+      ...(name === 'time' || name.endsWith('stale-reads') ? [] : unsharedParts(settingsIn(spec), drawn.loads, run)),
+      ...(name === 'timeline' ? checkTimelines(spec, drawn) : []),
+    ];
+    return own.map((problem) => `${name}: ${problem}`);
+  });
+  const [, first] = /\]\(charts\/([\w-]+)/.exec(markdown) ?? [];
+  return run.loads.some(hasPhases) && first !== 'timeline' ? [...problems, `the first chart is ${first}`] : problems;
+}
+
+function isTrue(title: string, drawn: Drawn): boolean {
+  return CLAIMS.some(([pattern, check]) => {
+    const found = new RegExp(`^(?:Inconclusive: )?(?:${pattern})$`, 'i').exec(title.replaceAll(' (?)', ''));
+    return found !== null && check(found.slice(1), drawn);
+  });
+}
+
+/** Returns the subtitle without the legend that ends it. */
+function settingsIn({ title }: Spec): string {
+  const text = [title.subtitle ?? ''].flat().join(' ');
+  return text.replace(/(?: ·)? (?:[?×△]|rings:).*/, '').replace(/(?<=\d,) (?=n\d=)/, '');
+}
+
+/** Each load has two views: one with its heading, and one whose first layer has its events. */
+function checkTimelines({ vconcat: views = [] }: Spec, { loads, run }: Drawn): string[] {
+  if (views.length !== 2 * loads.length) return [`${views.length} views for ${loads.length} loads`];
+  return loads.flatMap((load, index) => {
+    const [headings = [], events = []] = views.slice(2 * index).map(({ layer }) => layer[0]?.data.values);
+    const { steps, values } = labelOf(load, run);
+    const heading = `${[...steps, ...values].join(', ') || load.name}: ${outcomeOf(load.writes)}`;
+    const [, ...phases] = phasesOf(load);
+    const isOnTime =
+      events.length === phases.length && phases.every(({ fromMs }, i) => Math.abs(1000 * (events[i]?.s ?? 0) - fromMs) < 0.01);
+    return isOnTime && headings[0]?.text.split(';')[0] === heading ? [] : [`${JSON.stringify([headings, events])} is not ${heading}`];
+  });
+}
+
+/** Returns the loads that the chart with this name shows. */
+function loadsIn(name: string, { loads }: RawRun): readonly RawLoad[] {
+  if (name === 'time' || name === 'latency-by-load' || loads.length === 1) return loads;
+  if (name === 'timeline') return loads.filter(hasPhases);
+  const [, parameter] = /-by-(\w+)$/.exec(name === 'situations' ? '-by-quorum' : name) ?? [];
+  if (parameter === undefined) {
+    const named = loads.filter(({ sweep }) => name.startsWith(slugOf(sweep)));
+    return named.length > 0 ? named : loads.filter((load) => parameterOf(load) !== undefined);
+  }
+  const swept = loads.filter((load) => parameterOf(load) === parameter);
+  const steady = swept.filter((load) => !hasPhases(load));
+  return name.startsWith('latency') && new Set(steady.map(({ sweep }) => sweep)).size > 1 ? steady : swept;
+}
+
+function slugOf(name: string): string {
+  return `${name.replaceAll(/\W/g, '-')}-`;
+}
+
+/** Returns the last swept parameter, or `time` for a load with several rows. */
+function parameterOf({ writes }: RawLoad): string | undefined {
+  return / (\w+)=\S+$/.exec(writes[0]?.row ?? '')?.[1]?.replace('from', 'time');
+}
+
+function outcomeOf(writes: readonly Write[]): string {
+  const failed = failuresIn(writes);
+  if (failed === 0) return `All ${writes.length} writes succeeded`;
+  return failed === writes.length ? `All ${failed} writes failed` : `${failed} of ${writes.length} writes failed`;
+}
+
+/** NaN for a load with phases, whose mean no title may state. */
+function meanAt(loads: readonly RawLoad[], quorum: string | undefined): number {
+  return meanOf(loads.find((load) => load.quorum === Number(quorum) && !hasPhases(load))?.writes ?? []);
+}
+
+/** Returns, for each key on each follower that acknowledged all writes, whether an older write arrived after the newest one. */
+function endsWrong({ writes, traced }: RawLoad): boolean[] {
+  return Object.keys([...traced.values()][0]?.followers ?? {}).flatMap((id) => {
+    const messages = writes.flatMap(({ key, version }) => {
+      const { admittedAtMs = 0, followers = {} } = traced.get(version ?? '') ?? {};
+      const { sentMs, ackedMs } = followers[id] ?? {};
+      if (sentMs == null || ackedMs == null) return [];
+      return { key, number: Number(version?.split('.')[1]), sent: admittedAtMs + sentMs, acked: admittedAtMs + ackedMs };
+    });
+    if (messages.length < writes.length) return [];
+    const micros = (ms: number): number => Math.round(1000 * ms);
+    messages.sort((a, b) => micros(a.acked - b.acked) || micros(a.sent - b.sent) || a.number - b.number);
+    return [...Map.groupBy(messages, ({ key }) => key).values()].map((own) => own.some(({ number }) => number > (own.at(-1)?.number ?? 0)));
+  });
+}
