@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { packageRoot } from '#entry';
 import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
 import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf, withHeadline } from '../../../src/bench/report/report.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
@@ -27,6 +28,10 @@ function printed(result: RunResult, format: Format, columns?: number, { hasColor
     showRun(out, { result, folder: '/runs/x', hasReport, plot: result.kind === 'bench' ? '/runs/x/charts/latency-vs-quorum.png' : null }),
   );
   return told.text;
+}
+
+function concluded(run: RunResult): RunResult {
+  return { ...run, ...conclude(run, { isInterrupted: false, error: null }, { failures: run.kind === 'run', inconclusive: false }) };
 }
 
 const SMALL = { writes: 20, delay: '0-200' };
@@ -87,11 +92,7 @@ test('a name that would drive the terminal is shown instead of obeyed', () => {
 test('a threshold that is met is listed once for all its rows, and one that is missed once with its value', () => {
   const met = Array.from({ length: 9 }, (_, i) => ({ step: `quorum=${i}`, threshold: 'failed==0', got: 0, is_met: true }));
   const expectations = [...met, { step: 'quorum=3', threshold: 'p(95)<900', got: 1010.2, is_met: false }];
-  const text = printed(
-    { ...makeRun({ sweeps, expectations }).result, verdict: 'threshold', reason: 'quorum=3: expected p(95)<900' },
-    'table',
-    80,
-  );
+  const text = printed(concluded(makeRun({ sweeps, expectations }).result), 'table', 80);
   expect(text).toContain('Expectations\n✓ failed==0 (9 rows)\n✗ p(95)<900 (quorum=3: got 1010.2)\n');
   expect(text).toContain('\nExpectation not met: p(95)<900 at quorum=3, which got 1010.2.\n');
   expect(text).toContain('threshold: 1 of 10 expectations is not met\n');
@@ -99,8 +100,7 @@ test('a threshold that is met is listed once for all its rows, and one that is m
 
 test('a benchmark fits 80 columns with all columns of both tables, and gives the reason why it is inconclusive once', () => {
   const { result } = makeBenchRun({ delay: '0-10', overheadMs: 4 });
-  const [why] = result.sweeps[0]!.results[0]!.reasons;
-  const text = printed({ ...result, verdict: 'inconclusive', reason: `quorum=1: ${why}, and 4 more` }, 'table', 80);
+  const text = printed(concluded(result), 'table', 80);
   expect(text).toMatch(/^ +5 +[\d.]+\?( +[\d.]+){4} +6 +0$/m);
   expect(text).toMatch(/^ +5( +✓){5} +5 of 5 /m);
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
@@ -132,7 +132,7 @@ test('the parity of 31 followers is one table at 80 columns, and --wide shows ea
 
 /** Returns a sweep of five quorums with these changes of its rows, by their index. */
 function benchWith(results: object): RunResult {
-  return changed(makeBenchRun({ delay: '0-400' }).result, { verdict: 'inconclusive', sweeps: { 0: { results } } });
+  return concluded(changed(makeBenchRun({ delay: '0-400' }).result, { sweeps: { 0: { results } } }));
 }
 
 test('both tables stay in view with an unreliable row, and with a row that has fewer than k followers in sync', () => {
