@@ -68,7 +68,9 @@ function outageTimes({ outage }: OutageLine): string | null {
 }
 
 function outageEvents({ outage }: OutageLine): string | null {
-  return outage?.events?.map(({ text }) => text).join('; ') || null;
+  if (outage === undefined) return null;
+  if (outage.events === undefined) return 'not stored';
+  return outage.events.map(({ text }) => text).join('; ') || null;
 }
 
 interface PhaseLine extends Phase {
