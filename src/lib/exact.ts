@@ -15,15 +15,22 @@ export class Inexact {
 }
 
 export function parseExactly(text: string): unknown {
-  // Looking for long numbers outside of texts is fast, and few bodies have one.
-  if (!/[[:,\s]-?\d{16}/.test(text)) return JSON.parse(text);
+  if (!mayHaveInexact(text)) return JSON.parse(text);
   const keep = (_name: string, value: unknown, context?: { readonly source?: string }): unknown => {
     const source = context?.source ?? '';
-    return typeof value === 'number' && /^-?\d{16,}$/.test(source) && digitsOf(source) !== digitsOf(`${value}`)
-      ? new Inexact(source)
-      : value;
+    return typeof value === 'number' && /^-?\d{16,}$/.test(source) && isInexact(source) ? new Inexact(source) : value;
   };
   return JSON.parse(text, keep);
+}
+
+/** A reviver is slow, and manages only half the depth of nesting. Looking for long numbers is fast, and few texts have one. */
+function mayHaveInexact(text: string): boolean {
+  if (!/[[:,\s]-?\d{16}/.test(text)) return false;
+  return text.matchAll(/[[:,\s]-?(\d{16,})/g).some(([, digits = '']) => isInexact(digits));
+}
+
+function isInexact(integer: string): boolean {
+  return digitsOf(integer) !== digitsOf(`${Number(integer)}`);
 }
 
 /** A replacer for JSON.stringify that writes an inexact number as it was written. */

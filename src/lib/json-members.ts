@@ -30,7 +30,8 @@ export function repeatedMembers(text: string, maxDepth: number): string[] {
   return [...repeated];
 }
 
-function closingQuote(text: string, opening: number): number {
+/** Returns the index of the quote that ends a string of JSON, or the length of the text. */
+export function closingQuote(text: string, opening: number): number {
   let at = text.indexOf('"', opening + 1);
   while (isEscaped(text, at)) at = text.indexOf('"', at + 1);
   return at === -1 ? text.length : at;

@@ -25,6 +25,7 @@ const MAX_DEPTH = 1_000;
 
 export class RecordSplitter {
   readonly #syntax: RecordSyntax;
+  readonly #maxDepth: number;
   /** The closing brackets that the current record still needs. */
   readonly #open: string[] = [];
   /** The earlier lines of the current record. */
@@ -37,7 +38,8 @@ export class RecordSplitter {
   /** The list around the records, until it is closed. */
   #list: { readonly closing: string; readonly line: number } | null = null;
 
-  constructor(syntax: RecordSyntax) {
+  constructor(syntax: RecordSyntax, maxDepth: number = MAX_DEPTH) {
+    this.#maxDepth = maxDepth;
     this.#syntax = syntax;
   }
 
@@ -121,7 +123,7 @@ export class RecordSplitter {
   #matchBracket(character: string): string | null {
     if (character === '{' || character === '[' || character === '(') {
       this.#open.push(CLOSING[character] as string);
-      return this.#open.length > MAX_DEPTH ? `a value is nested more than ${MAX_DEPTH} levels deep` : null;
+      return this.#open.length > this.#maxDepth ? `a value is nested more than ${this.#maxDepth} levels deep` : null;
     }
     if (character !== '}' && character !== ']' && character !== ')') return null;
     const expected = this.#open.pop();

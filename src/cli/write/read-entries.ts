@@ -11,7 +11,6 @@ import { CsvError, parse } from 'csv-parse';
 import { KvctlError } from '../../lib/errors.ts';
 import { Inexact } from '../../lib/exact.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
-import { storedText } from '../../store/api/value.ts';
 import { usage } from '../options/parsers.ts';
 import {
   type CsvHeader,
@@ -23,6 +22,7 @@ import {
   parseHeader,
   refuseEntriesAbove,
 } from './csv-header.ts';
+import { hasOddQuotes, rowTexts } from './csv-rows.ts';
 import { type EtcdRange, emptyListOf, etcdRange, isCertainExport, type ListName, listNameOf } from './exports.ts';
 import {
   adviseFields,
@@ -34,8 +34,10 @@ import {
   mayBeRecord,
   requiredNames,
 } from './fields.ts';
-import { MAX_CHARACTERS, readLines } from './read-lines.ts';
+import { requireRoomForJson } from './memory.ts';
+import { Lines, MAX_CHARACTERS } from './read-lines.ts';
 import { isObject, type Members, readObjects, recordListOf } from './read-objects.ts';
+import { valueTextOf } from './value-text.ts';
 
 export interface Entry {
   /** Its number in the file, from 1. */
@@ -132,7 +134,7 @@ export class EntryReader {
 
   /** Throws `usage` with a message that names the line or the entry. */
   async *read(input: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
-    const lines = readLines(input);
+    const lines = new Lines(input);
     // The first line that is not blank shows the format. The lines up to it are read ahead, and then put back.
     const readAhead: string[] = [];
     while (!/\S/.test(readAhead.at(-1) ?? '')) {
@@ -142,7 +144,7 @@ export class EntryReader {
     }
     const first = (readAhead.at(-1) as string).trimStart();
     // A title may begin with a bracket, too.
-    if (/^[{[]/.test(first) && !/^\[[^\]{"]{1,100}\] *\p{L}/u.test(first)) return yield* this.#readJson(concat(readAhead, lines));
+    if (/^[{[]/.test(first) && !/^\[[^\]{"]{1,100}\] *\p{L}/u.test(first)) return yield* this.#readJson(lines.after(readAhead));
     const header = await this.#findHeader(readAhead, lines);
     // Python on Windows can end each row with \r\r\n, which reads as a further, empty row.
     refuseEntriesAbove(header, this.#fields, { isDoubleSpaced: readAhead.some((line) => line.endsWith('\r\r')) });
@@ -150,11 +152,11 @@ export class EntryReader {
     // The preamble becomes blank lines, because it need not be valid CSV, and errors name their line.
     const preamble = new RegExp(`^(?:[^\r\n]*(?:\r\n?|\n)){${header.preamble.length}}`);
     const beginning = readAhead.join('\n').replace(preamble, '\n'.repeat(header.preamble.length));
-    yield* this.#readCsv(concat([beginning], lines), header);
+    yield* this.#readCsv(lines.after(beginning.split('\n')), header);
   }
 
   /** Adds the lines that it reads to `readAhead`. */
-  async #findHeader(readAhead: string[], lines: AsyncIterator<string>): Promise<CsvHeader> {
+  async #findHeader(readAhead: string[], lines: Lines): Promise<CsvHeader> {
     // A carriage return alone ends a line, too.
     const split = (line = ''): string[] => line.replace(/\r$/, '').split('\r', MAX_HEADER_LINE);
     const searched = readAhead.slice(0, -1).flatMap((line) => split(line));
@@ -172,13 +174,14 @@ export class EntryReader {
       readAhead.push(next.value);
     }
     if (candidate !== null) return candidate;
+    refuseTextAboveJson(searched);
     const columns = guessColumns(searched.slice(start));
     if (columns === null)
       throw usage(`expected JSON like {"a": 1}, or CSV with a header like key,value, got ${jsonStart(searched[start], 60)}`);
     throw usage(`the header: ${this.#missingFields(columns)}`);
   }
 
-  async *#readJson(lines: AsyncIterable<string>): AsyncGenerator<Entry> {
+  async *#readJson(lines: AsyncIterable<readonly string[]>): AsyncGenerator<Entry> {
     if (this.#keepsCellsAsStrings) throw usage('--string is only for CSV, because JSON has its own types');
     // An object contains the entries only if it is the whole file, so it waits for the end.
     let only: Members | null = null;
@@ -267,13 +270,13 @@ export class EntryReader {
     }
   }
 
-  async *#readCsv(lines: AsyncIterable<string>, { text: header, delimiter }: CsvHeader): AsyncGenerator<Entry> {
+  async *#readCsv(lines: AsyncIterable<readonly string[]>, { text: header, delimiter }: CsvHeader): AsyncGenerator<Entry> {
     // Spaces belong to a cell, unless the header shows that they follow each delimiter.
     const ltrim = header.replace(/"[^"]*"/g, '').includes(`${delimiter} `);
     const options = { delimiter, ltrim, record_delimiter: LINE_ENDS, max_record_size: MAX_CHARACTERS };
     const parser = parse({ ...options, skip_empty_lines: true, relax_column_count: true });
     // An error of the input reaches the loop below, because it destroys the parser.
-    const rows: AsyncIterable<string[]> = pipeline(withLineFeeds(lines), parser, () => {});
+    const rows: AsyncIterable<string[]> = pipeline(rowTexts(lines), parser, () => {});
     let columns: readonly string[] | null = null;
     try {
       for await (const cells of rows) {
@@ -317,8 +320,10 @@ export class EntryReader {
 
   /** A cell is JSON only if `list -o csv` would print that JSON in this way, so 007 and 1.10 stay strings. */
   #parseCell(cell: string): unknown {
-    if (cell === '' && !this.#keepsCellsAsStrings) this.#emptyCells += 1;
-    const value = this.#keepsCellsAsStrings ? undefined : parseJson(cell);
+    if (this.#keepsCellsAsStrings) return cell;
+    if (cell === '') this.#emptyCells += 1;
+    if (/^\s*[[{]/.test(cell)) requireRoomForJson(cell);
+    const value = parseJson(cell);
     if (value === undefined || value === null || typeof value === 'string' || jsonStart(value, cell.length) !== cell) return cell;
     this.#typedCells += 1;
     return value;
@@ -358,13 +363,14 @@ export class EntryReader {
     const number = this.#entryCount + 1;
     try {
       const { key, value } = parseRecord();
-      const valueText = storedText(value, Number.POSITIVE_INFINITY);
+      const valueText = valueTextOf(value);
       if (this.#keys.has(key)) this.#repeatedKey ??= key;
       if (this.#fields.areNamed && this.#keys.size < MAX_REMEMBERED_KEYS) this.#keys.add(key);
       this.#entryCount = number;
       return { number, key, valueText };
     } catch (error) {
-      throw new KvctlError('usage', `entry ${number}: ${(error as Error).message}`, {}, error);
+      const code = error instanceof KvctlError && error.code === 'too_large' ? error.code : 'usage';
+      throw new KvctlError(code, `entry ${number}: ${(error as Error).message}`, {}, error);
     }
   }
 
@@ -373,13 +379,14 @@ export class EntryReader {
   }
 }
 
-async function* concat(first: readonly string[], rest: AsyncIterable<string>): AsyncGenerator<string> {
-  yield* first;
-  yield* rest;
-}
-
-async function* withLineFeeds(lines: AsyncIterable<string>): AsyncGenerator<string> {
-  for await (const line of lines) yield `${line}\n`;
+/** Throws `usage` if JSON begins below other text. After a quote, such a line may belong to a cell of CSV. */
+function refuseTextAboveJson(lines: readonly string[]): void {
+  const start = lines.findIndex((line) => /^(?:\[ ?)?\{ ?(?:"|$)|^\[$/.test(line.trim()));
+  if (start === -1 || lines.slice(0, start).some(hasOddQuotes)) return;
+  const first = lines.findIndex((line) => line.trim() !== '');
+  throw usage(
+    `line ${first + 1} is not JSON: ${jsonStart(lines[first], 60)}; remove the text around the JSON that begins in line ${start + 1}`,
+  );
 }
 
 /** Keys are text and values are JSON, so only text can be stored. */

@@ -8,6 +8,7 @@ import { encodingOf } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
 import { usage } from '../options/parsers.ts';
+import { requireRoomForText } from './memory.ts';
 
 /** The longest line or JSON object. `etcdctl` prints a whole export as one line. */
 export const MAX_CHARACTERS = 256 * 2 ** 20;
@@ -15,14 +16,41 @@ export const MAX_CHARACTERS = 256 * 2 ** 20;
 const MAX_BUFFERED_BYTES = 8 * 2 ** 20;
 const LINE_FEED = 10;
 
-export async function* readLines(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+/** The first lines are read one by one, to detect the format. The others come in batches, because awaiting each line is slow. */
+export class Lines {
+  readonly #batches: AsyncGenerator<readonly string[]>;
+  #batch: IterableIterator<string> = [].values();
+
+  constructor(input: AsyncIterable<Uint8Array>) {
+    this.#batches = readBatches(input);
+  }
+
+  async next(): Promise<IteratorResult<string>> {
+    for (;;) {
+      const line = this.#batch.next();
+      if (!line.done) return line;
+      const batch = await this.#batches.next();
+      if (batch.done) return line;
+      this.#batch = batch.value.values();
+    }
+  }
+
+  /** Yields these lines, and then all that were not read yet. */
+  async *after(first: readonly string[]): AsyncGenerator<readonly string[]> {
+    yield [...first, ...this.#batch];
+    yield* this.#batches;
+  }
+}
+
+async function* readBatches(input: AsyncIterable<Uint8Array>): AsyncGenerator<readonly string[]> {
   const lines = new LineSplitter({ isStrict: true });
   try {
     for await (const piece of spoolLongLines(input)) {
-      yield* lines.push(piece);
+      yield lines.push(piece);
       if (lines.pending > MAX_CHARACTERS) throw tooLongError();
+      requireRoomForText(lines.pending);
     }
-    yield lines.end();
+    yield [lines.end()];
   } catch (error) {
     if (error instanceof KvctlError) throw error;
     if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA')

@@ -2,21 +2,31 @@
 import { Inexact, parseExactly } from '../../lib/exact.ts';
 import { RecordSplitter } from '../../lib/records.ts';
 import { usage } from '../options/parsers.ts';
+import { requireRoomForJson, requireRoomForText } from './memory.ts';
 import { MAX_CHARACTERS, tooLongError } from './read-lines.ts';
 
 export type Members = Readonly<Record<string, unknown>>;
 
+/** Far more than a value may have, so that only the limit of values decides, whatever surrounds them. */
+const MAX_DEPTH = 100_000;
+
 /** Throws `usage` with a message that names the line. */
-export async function* readObjects(lines: AsyncIterable<string>): AsyncGenerator<{ members: Members; isInList: boolean }> {
-  const splitter = new RecordSplitter('json');
+export async function* readObjects(batches: AsyncIterable<readonly string[]>): AsyncGenerator<{ members: Members; isInList: boolean }> {
+  const splitter = new RecordSplitter('json', MAX_DEPTH);
   let characters = 0;
-  for await (const line of lines) {
-    characters += line.length + 1;
-    if (characters > MAX_CHARACTERS) throw tooLongError();
-    for (const record of splitter.read(line)) {
-      if (!record.ok) throw usage(record.message);
-      characters = 0;
-      yield { members: parseObject(record.value.text, record.value.line), isInList: splitter.isInList };
+  let lineCount = 0;
+  for await (const lines of batches) {
+    for (const line of lines) {
+      lineCount += 1;
+      characters += line.length + 1;
+      if (characters > MAX_CHARACTERS) throw tooLongError();
+      requireRoomForText(characters, lineCount);
+      for (const record of splitter.read(line)) {
+        if (!record.ok) throw usage(record.message);
+        characters = 0;
+        lineCount = 0;
+        yield { members: parseObject(record.value.text, record.value.line), isInList: splitter.isInList };
+      }
     }
   }
   const endError = splitter.end();
@@ -24,6 +34,7 @@ export async function* readObjects(lines: AsyncIterable<string>): AsyncGenerator
 }
 
 function parseObject(text: string, line: number): Members {
+  requireRoomForJson(text);
   try {
     return parseExactly(text) as Members;
   } catch (error) {

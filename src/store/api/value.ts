@@ -3,9 +3,13 @@
  * the text that JSON.stringify makes of it is stored, replicated, compared and returned.
  */
 
+import { isContainer, stringifyDeep } from '../../lib/deep-json.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { Inexact } from '../../lib/exact.ts';
 import { jsonStart } from '../../lib/text.ts';
+
+/** The nesting that is accepted whatever the stack allows. Releases relied on the stack, and accepted nearly as many levels. */
+const MAX_DEPTH = 4_400;
 
 /** Parses a body that must be a JSON object with these members. `like` is an example for the error message. */
 export function parseBody(
@@ -46,7 +50,9 @@ function stringify(value: unknown): string {
     return JSON.stringify(value, mayHoldNumbers ? refuseChanged : undefined);
   } catch (cause) {
     if (cause instanceof KvctlError) throw cause;
-    throw tooDeep(cause);
+    const text = isContainer(value) ? stringifyDeep(value, MAX_DEPTH, stringify) : null;
+    if (text === null) throw tooDeep(cause);
+    return text;
   }
 }
 

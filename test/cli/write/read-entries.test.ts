@@ -192,6 +192,19 @@ test('an endless line is refused with a heap of 64 MB', async () => {
   expect((await execa(process.execPath, ['--max-old-space-size=64', '-e', program])).stdout).toContain('larger than 256 MiB');
 });
 
+test('a value with the deepest nesting that a node accepts is read', async () => {
+  const value = `${'[1,{"a\\"":'.repeat(2_199)}[[],{},null,100000000000000000000]${',"b":"c"}]'.repeat(2_199)}`;
+  const entries = new EntryReader('in').read(Readable.from([Buffer.from(`{"key":"a","value":${value}}`)]));
+  expect((await entries.next()).value).toEqual({ number: 1, key: 'a', valueText: value });
+});
+
+test.each([
+  ['# test data', LINES],
+  ['```json', JSON.stringify(TWO, null, 2)],
+])('the line %j above JSON is named in the error', async (line, json) => {
+  await expect(read(`${line}\n${json}`)).rejects.toThrow(`line 1 is not JSON: "${line}"`);
+});
+
 test('an import of shuffled CSV lines yields every entry, or fails', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a1,;"#\n '), maxLength: 5 });
   const key = fc.tuple(fc.constantFrom('k', ' k', 'New York'), text).map((parts) => parts.join(''));

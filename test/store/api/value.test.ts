@@ -51,7 +51,7 @@ test('a value must stay what it is. Other members of the body need not (failure 
     `"bad_request: expected whole numbers that a double can hold, got 12345678901234567890, which would become 12345678901234567000: write it as a text, "12345678901234567890""`,
   );
   expect(textOf('{"value":1,"other":[1e400,12345678901234567890]}')).toBe('1');
-  expect(textOf(`{"value":${'['.repeat(500)}${']'.repeat(500)}}`)).toBe(`${'['.repeat(500)}${']'.repeat(500)}`);
+  expect(textOf(`{"value":${'['.repeat(4_400)}${']'.repeat(4_400)}}`)).toBe(`${'['.repeat(4_400)}${']'.repeat(4_400)}`);
   expect(refusalOf(() => textOf(`{"value":${'['.repeat(100000)}${']'.repeat(100000)}}`))).toMatchInlineSnapshot(
     `"bad_request: expected a value nested less deeply, got one that is too deep to be written as text"`,
   );
