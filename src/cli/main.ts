@@ -15,6 +15,7 @@ import { COMMAND_LIST, type CommandTraits } from './command-list.ts';
 import type { Context } from './context.ts';
 import { describeFailure, stackOf } from './errors.ts';
 import { selectRemote } from './options/remote.ts';
+import { watchRepeatedLists } from './options/repeated-lists.ts';
 import { printText, sanitize } from './output/terminal.ts';
 import { commandOptions, createProgram, type GlobalOptions, overview } from './program.ts';
 import { shortenHelp } from './short-help.ts';
@@ -38,9 +39,11 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     const { describe, run } = await entry.load();
     command = chosen;
     describe(chosen);
+    const repetitions = watchRepeatedLists(chosen);
     if (args.find((arg) => arg === '-h' || arg === '--help') === '-h') shortenHelp(chosen);
     chosen.action(async () => {
       context = await createContext(program, entry, interrupts);
+      for (const warning of repetitions) context.out.warn(warning);
       if (entry.feature !== undefined) requireFeature(entry.feature, chosen.name());
       interrupts.isGraceful = entry.cleansUp ?? false;
       if (entry.cleansUp) keepModules(import.meta.dirname);

@@ -68,7 +68,7 @@ export function readYaml(text: string, change: (document: Document) => Result<nu
   };
   const placeOf = (path: Path): string => (Number.isFinite(offsetOf(path)) ? `line ${lines.linePos(offsetOf(path)).line}` : '--set');
   const respelledNumbers = (): RespelledNumber[] => respelledIn(resolveAliases(document), document.contents, []);
-  return ok({ data: document.toJS({ maxAliasCount: MAX_ALIASES }), placeOf, offsetOf, respelledNumbers });
+  return ok({ data: document.toJS({ maxAliasCount: MAX_OCCURRENCES }), placeOf, offsetOf, respelledNumbers });
 }
 
 function respelledIn(targets: AliasTargets, node: unknown, path: Path): RespelledNumber[] {
@@ -91,9 +91,10 @@ export function formatPath(path: Path): string {
   return path.length === 0 ? 'the file' : path.join('.');
 }
 
-const MAX_ALIASES = 100;
 /** The parser may search the whole document for each alias. */
 const MAX_WRITTEN_ALIASES = 1_000;
+/** How often one value may occur. The parser counts its anchor, too. */
+const MAX_OCCURRENCES = MAX_WRITTEN_ALIASES + 1;
 /** The parser's own limit does not count aliases of empty collections. */
 const MAX_EXPANDED_NODES = 1_000_000;
 
@@ -133,7 +134,7 @@ export function parseYaml(text: string, lines = new LineCounter()): Result<Docum
     return failAt(range?.[0] ?? 0, `expected whole numbers that a double can hold, got ${source}: write it as a text, "${source}"`);
   }
   try {
-    const isEndless = containsItself(document.toJS({ maxAliasCount: MAX_ALIASES }));
+    const isEndless = containsItself(document.toJS({ maxAliasCount: MAX_OCCURRENCES }));
     return isEndless ? fail('expected YAML without an alias inside of what it stands for') : ok(document);
   } catch (thrown) {
     return fail(`expected YAML with few and known aliases, got: ${thrown instanceof Error ? thrown.message : String(thrown)}`);

@@ -52,6 +52,14 @@ export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
+/** Like `shellWord`, for a command that is shown in a terminal. Control characters become escapes that bash and zsh read. */
+export function shownShellWord(word: string): string {
+  if (visible(word) === word) return shellWord(word);
+  const asBytes = (character: string): string => encodeURIComponent(character).replaceAll('%', '\\x');
+  const escapes = word.replaceAll('\\', '\\\\').replaceAll("'", '\\x27').replace(CONTROL, asBytes);
+  return `$'${escapes}'`;
+}
+
 /**
  * Returns the items of a typed list like `n5,n6`. A space between two words also separates them, because PowerShell passes that list
  * through npm's scripts as `n5 n6`.

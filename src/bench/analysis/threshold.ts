@@ -68,14 +68,16 @@ const ARITHMETIC: Readonly<Record<string, (a: Range, b: Range) => Range>> = {
 };
 const NOTHING: Range = [Number.NaN, Number.NaN];
 /** The longest text, in characters, so that no nesting can exhaust the stack. */
-const MAX_LENGTH = 500;
+export const MAX_THRESHOLD_LENGTH = 500;
 
 /** Returns the threshold, or a sentence that says what is wrong with the text. */
 export function parseThreshold(text: string, vocabulary: Vocabulary): Result<Threshold> {
-  const comparison = text.length > MAX_LENGTH ? null : comparisonIn(text);
+  if (text.length > MAX_THRESHOLD_LENGTH)
+    return fail(`expected a threshold of at most ${MAX_THRESHOLD_LENGTH} characters, got ${text.length}`);
+  const comparison = comparisonIn(text);
   const expected = comparison === null ? 'a threshold like p(95)<900 or parity==match' : mistakeIn(comparison, vocabulary);
   if (comparison !== null && expected === null) return ok({ text: text.trim(), comparison });
-  return fail(`expected ${expected}, got ${JSON.stringify(text.slice(0, MAX_LENGTH))}`);
+  return fail(`expected ${expected}, got ${JSON.stringify(text)}`);
 }
 
 function comparisonIn(text: string): Comparison | null {

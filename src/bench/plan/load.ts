@@ -69,6 +69,8 @@ export function isOpenLoop({ executor }: Pick<LoadOptions, 'executor'>): boolean
   return executor === 'constant-arrival-rate' || executor === 'ramping-arrival-rate';
 }
 
+export const WHY_NO_CONCURRENCY = 'because an open loop sends its requests without waiting for responses';
+
 /** The largest number of requests in flight in a closed loop. Each needs a connection of this process. */
 export const MAX_CLOSED_LOOP_REQUESTS = 5_000;
 /** The largest number of requests per second. */

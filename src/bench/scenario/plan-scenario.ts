@@ -19,11 +19,12 @@ import { parseThreshold } from '../analysis/threshold.ts';
 import { WAIT_METRICS } from '../analysis/threshold-metrics.ts';
 import { withoutUnits } from '../analysis/threshold-units.ts';
 import { type Condition, kindsBetween } from '../plan/condition.ts';
+import { isOpenLoop, type LoadOptions, WHY_NO_CONCURRENCY } from '../plan/load.ts';
 import { type ClusterExperiment, changesSettings, type MeasureStep, partName, type SweptValues, type TimedAction } from '../plan/plan.ts';
 import { Planner } from '../plan/planner.ts';
 import type { LoadedScenario } from './loader.ts';
 import { freeName, stepNames } from './overrides.ts';
-import { ACTION_KINDS, type ActionKind, MAX_STEPS, type Scenario, type SweepParameter } from './schema.ts';
+import { ACTION_KINDS, type ActionKind, MAX_STEPS, type Scenario, type ScenarioLoad, type SweepParameter } from './schema.ts';
 import {
   ALL_ROWS,
   actionOf,
@@ -32,6 +33,7 @@ import {
   expectationOf,
   loadOf,
   msOf,
+  networkOf,
   ScenarioMistake,
   type SpecOptions,
   specOf,
@@ -164,7 +166,7 @@ class ScenarioPlanner {
     if (wanted !== undefined)
       this.#requireOk([...path, 'quorum'], this.#planner.act(freeName('quorum', this.#usedNames), { kind: 'quorum', quorum: wanted }));
     const { quorum } = this.#planner;
-    const row = { step: name, value: `${quorum}`, label: `${name}, quorum ${quorum}`, load: loadOf(step.load, [...path, 'load']) };
+    const row = { step: name, value: `${quorum}`, label: `${name}, quorum ${quorum}`, load: this.#loadOf(step.load, path) };
     const during = this.#timedActions(step.during, path);
     const changes = during.filter(({ action }) => changesSettings(action));
     // If settings change during the load, its table has a row for each period between two changes. The swept parameter is then `from`,
@@ -202,21 +204,38 @@ class ScenarioPlanner {
       const rows = (lists.at(-1) ?? []).map((value) => {
         const values = { ...fixed, [parameter]: value };
         const label = Object.entries(values).map(([each, text]) => `${each.replace('_', ' ')} ${text}`);
-        const load = loadOf(withParameters(step.load, values), [...path, 'load']);
+        const load = this.#loadOf(withParameters(step.load, values), path);
         const subject = `${table} ${parameter}=${value}`;
         this.#expectationTargets.push({ subject, step: name, kind: 'row', valueSelectors: selectorsOf(values) });
         return { step: subject, value, ...(keepsQuorum && this.#inherited), label: label.join(', '), load };
       });
       const prepare = (row: (typeof rows)[number]) => {
         const values: SweptValues = { ...fixed, [parameter]: row.value };
-        if (CLUSTER_PARAMETERS.some((each) => values[each] !== previous?.[each]))
-          this.#replaceCluster(`${row.step} cluster`, values, memberPath);
+        const changed = CLUSTER_PARAMETERS.find((each) => values[each] !== previous?.[each]);
+        if (changed !== undefined) this.#replaceCluster(`${row.step} cluster`, values, [...sweepPath, changed]);
         else if (previous !== null && step.during !== undefined) this.#requireOk(path, this.#planner.undo(`${row.step} undo`));
         previous = values;
+        this.#checkSettings(values, sweepPath);
         return ok(this.#timedActions(step.during, path));
       };
       this.#requireOk(memberPath, this.#planner.sweep({ name: table, parameter, ...(parameters.length > 1 && { fixed }), rows, prepare }));
     }
+  }
+
+  #loadOf(config: ScenarioLoad, stepPath: Path): LoadOptions {
+    const path = [...stepPath, 'load'];
+    const load = loadOf(config, path);
+    if (config.concurrency !== undefined && isOpenLoop(load))
+      this.#warn(path, `concurrency does not limit a load with a rate, ${WHY_NO_CONCURRENCY}`);
+    return load;
+  }
+
+  /** Checks each swept setting against the cluster of its row, so that a mistake names its own parameter. */
+  #checkSettings({ quorum, delay, loss }: SweptValues, sweepPath: Path): void {
+    const change = networkOf({ delay, loss: Number(loss ?? 0) });
+    if (change.delay !== null) this.#requireOk([...sweepPath, 'delay'], this.#planner.checkDelays(change.delay));
+    if (loss !== undefined) this.#requireOk([...sweepPath, 'loss'], this.#planner.check({ kind: 'network', change }));
+    if (quorum !== undefined) this.#requireOk([...sweepPath, 'quorum'], this.#planner.checkQuorum(Number(quorum)));
   }
 
   #valuesOf(parameter: SweepParameter, given: Parameters<typeof sweepValues>[1], path: Path): string[] {
@@ -261,7 +280,8 @@ class ScenarioPlanner {
   }
 
   #warn(path: Path, text: string): void {
-    this.#warnings.push(`${this.#file.where(path)}: ${text}`);
+    const warning = `${this.#file.where(path)}: ${text}`;
+    if (!this.#warnings.includes(warning)) this.#warnings.push(warning);
   }
 
   /** A single quorum is not part of the names of its results. */

@@ -100,7 +100,10 @@ const load = z
       .optional()
       .describe('When requests are sent; see the table of executors. By default, kvctl chooses it from the other fields.'),
     writes: count.optional().describe('The number of measured writes.'),
-    concurrency: count.max(MAX_CLOSED_LOOP_REQUESTS).optional().describe('The number of clients (default 10).'),
+    concurrency: count
+      .max(MAX_CLOSED_LOOP_REQUESTS)
+      .optional()
+      .describe('The number of clients (default 10). It does not limit a load with a rate.'),
     keys: count.optional().describe('The number of keys (default 10).'),
     value_bytes: z.int().min(0).max(MAX_VALUE_BYTES).optional().describe('The size of each value (default 16).'),
     read_share: share

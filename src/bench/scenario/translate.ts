@@ -10,12 +10,12 @@ import { parseDelays } from '../../lib/delay-plan.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { listItems, plainTyped } from '../../lib/text.ts';
 import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { parseThreshold, type Vocabulary } from '../analysis/threshold.ts';
 import { PARITY_METRICS, ROW_METRICS, STALE_METRICS } from '../analysis/threshold-metrics.ts';
 import { withoutUnits } from '../analysis/threshold-units.ts';
-import { parseQuorums } from '../plan/command-plans.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts';
 import { storeNamed } from './normalize.ts';
@@ -25,6 +25,7 @@ import {
   type ActionKind,
   type DataExpectationText,
   MAX_REQUESTS,
+  MAX_STEPS,
   type Scenario,
   type ScenarioLoad,
   type ScenarioNetwork,
@@ -201,6 +202,7 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
   const single = (text: string) => (isText ? [text] : expandValues(text));
   const values = Array.isArray(given) ? given.map(String) : single(`${given}`);
   if (values === null) return fail(`expected values like 1-5 or [1, 3, 5], got ${JSON.stringify(given)}`);
+  if (values.length > MAX_STEPS) return fail(`expected at most ${MAX_STEPS} values, got more`);
   const normalized: string[] = [];
   for (const value of values) {
     const parsed = SWEPT_VALUES[parameter].safeParse(numberOrText(parameter === 'store' ? storeNamed(value) : value));
@@ -219,9 +221,18 @@ export function withParameters(load: ScenarioLoad, values: SweptValues): Scenari
 
 /** Expands numbers and ranges like `1,3-5`, or splits another comma list; null if the text is neither. */
 function expandValues(text: string): string[] | null {
-  const range = parseQuorums(text);
-  if (range.ok) return range.value.map(String);
+  const ranges = listItems(plainTyped(text))
+    .slice(0, MAX_STEPS + 1)
+    .map(expandRange);
+  if (ranges.every((range) => range !== null)) return ranges.flat();
   return /^[\d.,%\s]+$|^[a-z,\s]+$/i.test(text) ? text.split(',').map((part) => part.trim()) : null;
+}
+
+/** Expands `3` or `3-5`; null for another text. A range that is too long for a sweep is cut just after the limit. */
+function expandRange(text: string): string[] | null {
+  const [, first, last = first] = /^(0\d?|[1-9]\d{0,8})(?:\s*-\s*(\d{1,9}))?$/.exec(text) ?? [];
+  const length = Math.min(Number(last) - Number(first) + 1, MAX_STEPS + 1);
+  return length > 0 ? Array.from({ length }, (_, index) => `${Number(first) + index}`) : null;
 }
 
 /** Returns a number if the text is one, as YAML does. */

@@ -1,4 +1,6 @@
 /** Chooses the mode of `kvctl bench`, and rejects the options that it does not take. */
+
+import { WHY_NO_CONCURRENCY } from '../../bench/plan/load.ts';
 import type { Context } from '../context.ts';
 import { flagOf, usage } from '../options/parsers.ts';
 import { programOf } from '../options/program.ts';
@@ -20,6 +22,8 @@ export function chooseMode(context: Context, options: BenchOptions, directory: s
     // The parser fills in the other defaults, so only this one is known to be typed.
     if (options.concurrency !== undefined && !mode.options.includes('concurrency'))
       context.out.warn(`--concurrency is ignored with ${mode.selectedBy}`);
+    else if (options.concurrency !== undefined && options.rate !== undefined)
+      context.out.warn(`--concurrency does not limit a load with --rate, ${WHY_NO_CONCURRENCY}`);
     return mode;
   }
   // `failOn` also has the limits of --expect.

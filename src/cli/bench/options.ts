@@ -139,7 +139,7 @@ export function addBenchOptions(command: Command): void {
   command
     .optionsGroup('A cluster of kvctl (the default):')
     .option(
-      '--followers <n>',
+      '--followers <counts>',
       `followers of the temporary cluster (default: ${DEFAULT_FOLLOWERS}); with --engine etcd also a list, 2,4,6`,
       parsedBy(parseFollowerCounts),
     )

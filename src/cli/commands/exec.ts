@@ -18,7 +18,7 @@ import { stateHome } from '../../cluster/state/paths.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
-import { addClusterOptions, type ClusterOptions, specInputOf } from '../options/cluster.ts';
+import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { runUserCommand } from '../user-command.ts';
 
@@ -102,7 +102,7 @@ function requireHoldable({ store, quorum, followers }: ClusterSpec, { delay }: E
 
 async function warningsFor({ store, quorum, followers }: ClusterSpec, options: ExecOptions, command: readonly string[]): Promise<string[]> {
   const access = accessOf(store);
-  const warnings = [...((await access?.warnings(command)) ?? [])];
+  const warnings = [...overriddenSettingWarnings(options), ...((await access?.warnings(command)) ?? [])];
   if (options.engine === undefined && options.store === undefined)
     warnings.push("without --engine, DATABASE_URL is the http:// address of kvctl's own store");
   if (quorum > 0 && store === 'redis')

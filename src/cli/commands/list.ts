@@ -3,7 +3,6 @@
 import { type Command, Option } from 'commander';
 import { host } from '../../io/host/host.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
-import { shellWord } from '../../lib/text.ts';
 import type { ListResponse, RolledBackItem } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, usage } from '../options/parsers.ts';
@@ -73,7 +72,7 @@ function nextPage({ node, limit }: ListFlags, prefix: string | undefined, after:
     after,
     ...(prefix?.startsWith('-') ? ['--', prefix] : []),
   ];
-  return words.map(shellWord).join(' ');
+  return words.map((word) => host.quoteForShell(word)).join(' ');
 }
 
 async function listRolledBack(context: Context, { client, node }: TargetNode, options: ListFlags, prefix = ''): Promise<void> {

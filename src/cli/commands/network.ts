@@ -23,7 +23,7 @@ interface NetworkOptions {
 export function describe(command: Command): void {
   command
     .option(
-      '--delay <delay>',
+      '--delay <delays>',
       'delay of replication in ms, for all and then exceptions: 0-1000,n2=5,n3=lognormal:20,0.5; n2=5 alone leaves the others as they are',
       parsedBy(parseDelays),
     )

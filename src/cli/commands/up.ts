@@ -22,7 +22,7 @@ import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import { noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
-import { addClusterOptions, type ClusterOptions, specInputOf } from '../options/cluster.ts';
+import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { warnOfIgnoredVariables } from '../options/ignored-variables.ts';
 import { examples } from '../options/parsers.ts';
 import { describeTemporary } from '../views/temporary.ts';
@@ -55,6 +55,7 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   if (options.adopt) await adopt(context.clusterName, { port: options.port, signal: context.signal });
   else if (!options.dryRun) await restore(context);
   const spec = resolveSpec({ ...specInputOf(options), name: context.clusterName });
+  for (const warning of overriddenSettingWarnings(options)) context.out.warn(warning);
   warnOfIgnoredVariables(context.out, '--quorum');
   if (options.dryRun) {
     const plan = await planUp(spec);

@@ -62,3 +62,9 @@ function collect(text: string, before: Readonly<Record<string, string>> = {}): R
 export function specInputOf(options: ClusterOptions): ClusterSpecInput {
   return { ...options, ...storeOption(options), settings: { ...options.set, ...failoverSetting(options.failover) } };
 }
+
+export function overriddenSettingWarnings({ set, failover }: ClusterOptions): string[] {
+  const setting = set?.['FAILOVER_MS'];
+  if (setting === undefined || failover === undefined || Number(setting) === failover) return [];
+  return [`--set FAILOVER_MS=${setting} is ignored, because --failover sets the same variable`];
+}

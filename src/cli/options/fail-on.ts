@@ -4,7 +4,14 @@
  */
 
 import type { Option } from 'commander';
-import { describeVocabulary, judge, type Lookup, parseThreshold, type Threshold } from '../../bench/analysis/threshold.ts';
+import {
+  describeVocabulary,
+  judge,
+  type Lookup,
+  MAX_THRESHOLD_LENGTH,
+  parseThreshold,
+  type Threshold,
+} from '../../bench/analysis/threshold.ts';
 import { ROW_METRICS } from '../../bench/analysis/threshold-metrics.ts';
 import { withoutUnits } from '../../bench/analysis/threshold-units.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
@@ -49,6 +56,7 @@ export function parseRowLimit(text: string, option: LimitOption = '--fail-on'): 
   const required = option === '--expect' ? condition : condition.replace(/[<>]=?|[=!]=/, (operator) => OPPOSITES[operator] ?? operator);
   const threshold = parseThreshold(required, ROW_METRICS);
   if (threshold.ok) return ok({ option, text, row, threshold: threshold.value });
+  if (required.length > MAX_THRESHOLD_LENGTH) return threshold;
   return fail(`expected a limit like ${EXAMPLES[option]}, of ${describeVocabulary(ROW_METRICS)}, got ${jsonStart(text)}`);
 }
 

@@ -58,7 +58,10 @@ export async function timedWrite(
   const { cluster } = chosen;
   const caveat = 'the write may or may not happen, so read the key before you write again\n';
   const option = optionOf(cluster);
-  const read = commandLine(`get ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`, option);
+  const keyWords = `${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`;
+  const read = commandLine(`get ${keyWords}`, option);
+  // An option cannot follow `--`.
+  const readJson = suggest(key.startsWith('-') ? `get -o json ${keyWords}` : `get ${keyWords} -o json`, option);
   const look = `${suggest('status', option)} shows who is away, \`${read}\` what the key holds`;
   context.setInterruptMessage(`interrupted: ${caveat}${look}`);
   let startMs = performance.now();
@@ -76,13 +79,13 @@ export async function timedWrite(
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
     if (error.code === 'version_differs')
-      throw new KvctlError(error.code, `${error.message}\n\`${read} -o json\` shows value and version`, error.detail, error);
+      throw new KvctlError(error.code, `${error.message}\n${readJson} shows value and version`, error.detail, error);
     if (lacksIfVersion(error)) throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
     if (error.code === 'not_open') throw await withAdviceOfCluster(error, cluster, quorum);
     if (error.definite || isRefusedConnection(error)) throw error;
     // The node's own message says this already.
     const isSaid = error.code === 'quorum_not_met';
-    const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum) : null;
+    const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).diagnoseWrite(cluster, quorum) : null;
     const advice = trouble === null ? look : `${trouble.finding}: ${trouble.advice}\n\`${read}\` shows what the key holds`;
     const message = `${error.message}\n${isSaid ? '' : caveat}${advice}`;
     throw new KvctlError(error.code, { message, finding: error.finding, next: trouble?.next ?? [] }, error.detail, error);
@@ -91,7 +94,7 @@ export async function timedWrite(
 
 /** Replaces the advice of a node, because only the diagnosis of the whole cluster shows whether a promotion needs --force. */
 async function withAdviceOfCluster(error: KvctlError, cluster: Cluster, quorum: number | undefined): Promise<KvctlError> {
-  const trouble = await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum);
+  const trouble = await (await import('../../cluster/inspect/advice.ts')).diagnoseWrite(cluster, quorum);
   return trouble?.advice ? error.shownAt(commandsFor(cluster), trouble.next) : error;
 }
 

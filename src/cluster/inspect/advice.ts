@@ -16,6 +16,7 @@ import {
   diagnose,
   diagnoseConnecting,
   formatDiagnosis,
+  formatForOwnQuorum,
   isOverdue,
   refinePlans,
   type SeenCluster,
@@ -45,8 +46,19 @@ export async function diagnoseNodes(cluster: Cluster, quorum?: number): Promise<
   return diagnoseStatus(cluster, await clusterStatus(cluster), quorum);
 }
 
+/** The same for one write. `ownQuorum` is the value of its option `--quorum`. */
+export async function diagnoseWrite(cluster: Cluster, ownQuorum: number | undefined): Promise<DiagnosisText | null> {
+  if (ownQuorum === undefined) return diagnoseNodes(cluster);
+  return diagnoseStatus(cluster, await clusterStatus(cluster), ownQuorum, formatForOwnQuorum);
+}
+
 /** The same for a status that was just asked for. */
-export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, quorum?: number): Promise<DiagnosisText | null> {
+export async function diagnoseStatus(
+  cluster: Cluster,
+  status: ClusterStatus,
+  quorum?: number,
+  format: typeof formatDiagnosis = formatDiagnosis,
+): Promise<DiagnosisText | null> {
   const { nodes } = status;
   // `kvctl up`, or kvctl on another machine, helps here, and nothing else.
   if (nodes.some(({ state }) => state === 'elsewhere') || nodes.every(({ state }) => state === 'stopped')) return null;
@@ -60,7 +72,7 @@ export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, qu
   const seen = await seenCluster(cluster, status);
   const asked = await confirmOverdue(cluster, { ...seen, quorum: quorum ?? seen.quorum });
   const trouble = diagnose(asked) ?? diagnoseConnecting(asked);
-  if (trouble !== null) return formatDiagnosis(asked, trouble, commandsFor(cluster));
+  if (trouble !== null) return format(asked, trouble, commandsFor(cluster));
   return status.is_full ? { finding: `every put fails: ${FULL}`, next: [], advice: adviceWhenFull(commandsFor(cluster).option) } : null;
 }
 

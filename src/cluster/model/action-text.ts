@@ -35,12 +35,28 @@ export function formatAction(action: PageAction, option = ''): string {
   }
 }
 
-/** Reads what `formatAction` writes, with or without `kvctl` before it. */
-export function parseAction(text: string): Result<PageAction> {
-  const [kind = '', first = '', ...more] = text
+function wordsOf(text: string): string[] {
+  return text
     .trim()
     .replace(/^kvctl +/, '')
     .split(/ +/);
+}
+
+/** The longest forms of the actions after which `parseAction` accepts further words, because releases did. */
+const OPEN_FORMS = ['put', 'network --delay DELAY --node NODE'];
+
+/** Returns a warning if the last words of a valid action have no effect; otherwise null. */
+export function leftoverWarning(text: string): string | null {
+  const words = wordsOf(text);
+  const form = OPEN_FORMS.map(wordsOf).find(([kind]) => kind === words[0]);
+  if (form === undefined || words.length <= form.length) return null;
+  const leftover = JSON.stringify(words.slice(form.length).join(' '));
+  return `${leftover} is ignored, because this action takes nothing after \`${words.slice(0, form.length).join(' ')}\``;
+}
+
+/** Reads what `formatAction` writes, with or without `kvctl` before it. */
+export function parseAction(text: string): Result<PageAction> {
+  const [kind = '', first = '', ...more] = wordsOf(text);
   const wrong = fail(`${EXAMPLE}, got ${JSON.stringify(text.slice(0, 100))}`);
   switch (kind) {
     case 'put':

@@ -440,3 +440,13 @@ export function formatDiagnosis(
       : `the last leader, ${unresponsiveLeader}, does not respond`;
   return { finding, next: plans, advice };
 }
+
+/** The same for a write with the option `--quorum`. Other writes may succeed, and lowering the cluster's quorum would not help it. */
+export function formatForOwnQuorum(cluster: Pick<SeenCluster, 'quorum'>, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
+  const { kind, available, plans } = diagnosis;
+  if (kind !== 'too few') return formatDiagnosis(cluster, diagnosis, target);
+  const next = plans.filter((steps) => steps.every((step) => step.kind !== 'quorum'));
+  const finding = `--quorum ${cluster.quorum} needs more followers than the ${available} that can store the write`;
+  const lowering = next.length < plans.length ? `lower the option to --quorum ${available}` : '';
+  return { finding, next, advice: [formatPlans(next, target), lowering].filter((text) => text !== '').join(', or ') };
+}

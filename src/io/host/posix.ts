@@ -2,14 +2,14 @@
 import { closeSync, fsyncSync, openSync, promises, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { shellWord } from '../../lib/text.ts';
+import { shellWord, shownShellWord } from '../../lib/text.ts';
 import type { Host } from './types.ts';
 
 export const posix = {
   missingFeatures: [],
   timerTickMs: 0,
-  quoteForShell: shellWord,
-  withInputFile: (command, file) => `${command} < ${shellWord(file)}`,
+  quoteForShell: shownShellWord,
+  withInputFile: (command, file) => `${command} < ${shownShellWord(file)}`,
   exportLine: (name: string, value: string) => `export ${name}=${shellWord(value)}`,
   endOfInputKey: 'Ctrl-D',
 

@@ -9,13 +9,14 @@ import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
 import { nodesOf, type PageAction } from '../../cluster/model/action.ts';
-import { delayAction, formatAction, parseAction } from '../../cluster/model/action-text.ts';
+import { delayAction, formatAction, leftoverWarning, parseAction } from '../../cluster/model/action-text.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail } from '../../lib/result.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { jsonStart } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { type Load, MAX_RATE } from './load.ts';
@@ -57,14 +58,17 @@ const older = z
     };
     return parseAction(kind in words ? words[kind as keyof typeof words] : `${kind} ${node ?? ''}`);
   });
-const request = z.union([z.strictObject({ command: z.string() }).transform(({ command }) => parseAction(command)), older]);
+const typed = z.strictObject({ command: z.string() });
+const request = z.union([typed.transform(({ command }) => parseAction(command)), older]);
 
 /** Does what `body` asks for. Never throws what a person can do something about. */
 export async function perform(body: unknown, options: ActionsOptions): Promise<ActionResponse> {
   const parsed = request.safeParse(body);
-  const asked = parsed.success ? parsed.data : fail(`expected {"command": "kill n6"}, got ${JSON.stringify(body).slice(0, 200)}`);
+  const asked = parsed.success ? parsed.data : fail(`expected {"command": "kill n6"}, got ${jsonStart(body, 200)}`);
   if (!asked.ok) return { ok: false, command: null, error: 'bad_request', message: asked.message };
   const action = asked.value;
+  const warning = leftoverWarning(typed.safeParse(body).data?.command ?? '');
+  if (warning !== null) options.warn(warning);
   if (action.kind === 'write') return writeOnce(options);
   const command = commandOf(action, options);
   try {

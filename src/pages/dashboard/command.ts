@@ -80,7 +80,7 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: DashboardOptions): Promise<void> {
   const recording = options.save === undefined ? null : await startRecording(options.save);
   const { out, signal } = context;
-  const lesson = options.lesson === undefined ? null : await prepareLesson(options.lesson, signal);
+  const lesson = options.lesson === undefined ? null : await prepareLesson(options.lesson, context);
   const token = loadOrCreateToken();
   const { name, remove, find } = await chooseCluster(context, options, lesson);
   const isOwn = remove !== undefined;
@@ -176,9 +176,10 @@ interface PreparedLesson {
 }
 
 /** Throws `usage` for a lesson with mistakes. */
-async function prepareLesson(nameOrFile: string, signal: AbortSignal): Promise<PreparedLesson> {
-  const { clusterOf, readLesson } = await import('../lesson-files.ts');
+async function prepareLesson(nameOrFile: string, { out, signal }: Context): Promise<PreparedLesson> {
+  const { clusterOf, lessonWarnings, readLesson } = await import('../lesson-files.ts');
   const lesson = await readLesson(nameOrFile, signal);
+  for (const warning of lessonWarnings(lesson)) out.warn(warning);
   const { followers, quorum, delays, seed, failoverMs, rate } = clusterOf(lesson);
   return { lesson, spec: { followers, quorum, delay: formatDelays(delays), seed }, failoverMs, rate };
 }

@@ -2,6 +2,8 @@
  * Defaults and ranges of a node's simple settings, by the name of their environment variable. The node reads them when it starts, and the
  * command line checks settings with them before it starts or describes a node.
  */
+import { NATIVE } from './dialect-header.ts';
+import { DIALECTS } from './labs/all.ts';
 
 export interface NumberSetting {
   readonly kind: 'integer' | 'number';
@@ -56,6 +58,8 @@ export const NUMBER_SETTINGS = {
 
 export const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const;
 
+const DIALECT_NAMES = [NATIVE, ...DIALECTS.keys()];
+
 const HOSTS = /^ *[\w.-]+ *(, *[\w.-]+ *)*$/;
 
 const SHAPES = { integer: /^\d{1,16}$/, number: /^\d+(\.\d+)?(e[+-]?\d+)?$/i } as const;
@@ -72,12 +76,13 @@ export function describeNumberSetting({ kind, min, max, hasOff }: NumberSetting)
 }
 
 /**
- * Returns what was expected of this setting if the text is invalid. Returns null if it is valid or empty, or if only the node can check it.
+ * Returns what was expected of this setting if the text is invalid. Returns null if it is valid or empty.
  */
 export function expectedOfSetting(name: string, text: string): string | null {
   if (text === '') return null;
   if (name === 'FAULT_INJECTION') return text === 'on' || text === 'off' ? null : 'on or off';
   if (name === 'LOG_LEVEL') return LOG_LEVELS.some((level) => level === text) ? null : `one of ${LOG_LEVELS.join(', ')}`;
+  if (name === 'DIALECT') return DIALECT_NAMES.includes(text) ? null : `one of ${DIALECT_NAMES.join(', ')}`;
   if (name === 'ALLOWED_HOSTS') return HOSTS.test(text) ? null : 'names of hosts like kv.example,kv2.example, without ports';
   const range = Object.hasOwn(NUMBER_SETTINGS, name) ? NUMBER_SETTINGS[name as keyof typeof NUMBER_SETTINGS] : null;
   return range === null || parseNumberSetting(text, range) !== null ? null : describeNumberSetting(range);

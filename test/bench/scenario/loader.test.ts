@@ -102,6 +102,10 @@ test('a damaged file ends with a plan or with a message', async () => {
   );
 });
 
+test('a scenario may use one anchor 1,000 times', () => {
+  expect(loadScenario(`${SMALLEST}x-a: &a { writes: 1 }\nx-b: [${'*a,'.repeat(1_000)}]\n`)).toMatchObject({ ok: true });
+});
+
 test('a scenario with very many aliases is refused before they are expanded', () => {
   const loaded = loadScenario(`a: &a []\nb: [${'*a,'.repeat(40_000)}]\n`);
   expect(loaded).toMatchObject({ ok: false, message: expect.stringContaining('more than 1000 aliases') });

@@ -7,6 +7,8 @@ import { imageName } from '../../../src/cluster/drivers/compose/image.ts';
 import { kill, pause, resume } from '../../../src/cluster/faults/process-faults.ts';
 import { type ClusterStatus, clusterStatus } from '../../../src/cluster/inspect/status.ts';
 import { restart } from '../../../src/cluster/lifecycle/restart.ts';
+import { up } from '../../../src/cluster/lifecycle/up.ts';
+import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { runHere } from '../../cli/here.ts';
@@ -205,12 +207,11 @@ describe('a cluster of containers', () => {
 });
 
 test('an `up` whose node ends says why at once, with its last words, and leaves nothing but the log that it names', async () => {
-  const port = `${await freePorts(1)}`;
-  const { stderr } = await kvctl(
-    ['up', '-n', 'cut', '--target', 'compose', '--followers', '0', '--port', port, '--set', 'DIALECT=klingon'],
-    4,
-  );
-  expect(stderr).toMatch(/node n1 ended with exit code 2 before it was ready.*n1[.]log:\n.*DIALECT: expected native or one of/s);
+  const spec = parseSpec({ name: 'cut', target: 'compose', followers: 0, port: await freePorts(1) });
+  // The command line would refuse this setting before it starts a node.
+  const { message, exitCode } = await up({ ...spec, settings: { DIALECT: 'klingon' } }, options).catch((error) => error);
+  expect(exitCode).toBe(4);
+  expect(message).toMatch(/node n1 ended with exit code 2 before it was ready.*n1[.]log:\n.*DIALECT: expected native or one of/s);
   expect(belongingsOf(`kvctl-cut${hash}`)).toEqual([]);
-  expect(readFileSync(/the end of its log, (.*):\n/.exec(stderr)?.[1] ?? '', 'utf8')).toContain('DIALECT: expected native or one of');
+  expect(readFileSync(/the end of its log, (.*):\n/.exec(message)?.[1] ?? '', 'utf8')).toContain('DIALECT: expected native or one of');
 });

@@ -87,6 +87,8 @@ test('the stream shows what each action has done, and the saved page has it, too
     })().catch(() => {});
     await until('all nodes are equal', () => cluster()?.nodes.every(({ isEqual }) => isEqual) ?? false);
     let shown = '';
+    const nested = await fetch(`${origin}/actions`, { method: 'POST', headers, body: `${'['.repeat(5_000)}${']'.repeat(5_000)}` });
+    expect(await nested.json()).toMatchObject({ error: 'bad_request' });
     for (const [body, answer, after = shown] of ACTIONS.slice(SKIPPED)) {
       const response = await fetch(`${origin}/actions`, { method: 'POST', headers, body: JSON.stringify(body) });
       const { command, ...rest } = (await response.json()) as ActionResponse;

@@ -60,6 +60,13 @@ describe('the dashboard', () => {
     expect(acted).toEqual([]);
   });
 
+  test('refuses a condition in the query, and names other parameters', async () => {
+    expect((await post(BEARER, { path: '/actions?dry_run=true' })).status).toBe(400);
+    expect(acted).toEqual([]);
+    const { text } = await post({ authorization: `bearer ${TOKEN}` }, { path: '/actions?node=n2' });
+    expect(JSON.parse(text)).toMatchObject({ ok: true, ignored: ['node'] });
+  });
+
   test.each(['/actions/', '/ACTIONS', '/actions//', '/%61ctions'])('kills nothing without the token by the path %s', async (path) => {
     expect((await post({}, { path })).status).not.toBe(200);
     expect(acted).toEqual([]);

@@ -148,6 +148,7 @@ test('the token is in no file, but reaches the nodes by the environment of the o
 
 test('a value arrives as it was planned, whatever is special in it to Compose or to YAML', () => {
   const odd = `\${HOME} $$ "quoted" #: - {x}`;
-  const { services } = read(clusterFile({ settings: { DIALECT: odd } }));
+  const spec = { ...parseSpec({ target: 'compose' }), settings: { DIALECT: odd } };
+  const { services } = read(renderClusterFile(planCluster(spec, 8000, paths, TOKEN), 'kvctl-node:test'));
   expect(services['n1']?.environment['DIALECT']).toBe(odd);
 });
