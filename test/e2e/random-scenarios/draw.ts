@@ -1,5 +1,6 @@
 /** Draws a random scenario, and says which loads its file describes. It shares no code with kvctl. */
 import * as fc from 'fast-check';
+import { type KnownThreshold, SOME_FAIL, THRESHOLDS } from './thresholds.ts';
 
 export type TimedEntry = { readonly at: string } & Readonly<Record<string, unknown>>;
 
@@ -24,8 +25,13 @@ export interface DrawnScenario {
   readonly followers: number;
   readonly loads: readonly WrittenLoad[];
   readonly staleQuorums: readonly number[];
-  /** The steps whose failed writes the file expects. */
-  readonly expected: readonly string[];
+  readonly thresholds: readonly WrittenThreshold[];
+  readonly acceptsInconclusive: boolean;
+}
+
+export interface WrittenThreshold extends KnownThreshold {
+  /** Its key in `expect`. */
+  readonly selector: string;
 }
 
 const DELAYS = ['0-40', '60-120', '150-200'];
@@ -101,9 +107,22 @@ export async function drawScenario(seed: number): Promise<DrawnScenario> {
     ...(story.cluster === undefined ? [{ quorum: [1, 3] }, { delay: DELAYS.slice(0, 2) }] : []),
   ];
   addStep('last', pick(...(isPlain ? plainSweeps : sweeps)), story);
-  const expected = story.fails && pick(true, false) ? ['last'] : [];
-  const expect = Object.fromEntries(expected.map((name) => [name, ['failed>0']]));
-  return { file: { name: `random-${seed}`, seed, cluster, steps, expect }, followers: cluster.followers, loads, staleQuorums, expected };
+  const thresholds = drawThresholds(pick, loads, story);
+  const bySelector = [...Map.groupBy(thresholds, ({ selector }) => selector)];
+  const expect = Object.fromEntries(bySelector.map(([selector, own]) => [selector, own.map(({ text }) => text)]));
+  const acceptsInconclusive = pick(true, false, false, false);
+  const file = { name: `random-${seed}`, seed, cluster, steps, expect, accept_inconclusive: acceptsInconclusive };
+  return { file, followers: cluster.followers, loads, staleQuorums, thresholds, acceptsInconclusive };
+}
+
+/** Draws up to three, for all loads, a step, one row of a sweep, or the first part of a load whose settings change. */
+function drawThresholds(pick: Pick, loads: readonly WrittenLoad[], { fails, during }: Story): WrittenThreshold[] {
+  const isSplit = loads.at(-1)?.name === 'last' && during.some((entry) => 'quorum' in entry || 'network' in entry);
+  const drawn = Array.from({ length: pick(0, 1, 1, 2) }, () => {
+    const selector = isSplit ? pick('last', 'last from=0s') : pick('all', 'last', pick(...loads).name);
+    return { selector, ...pick(...THRESHOLDS) };
+  });
+  return fails && pick(true, false, false) ? [...drawn, { selector: 'last', ...SOME_FAIL }] : drawn;
 }
 
 type Pick = <T>(...choices: readonly T[]) => T;

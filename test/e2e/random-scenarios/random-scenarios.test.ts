@@ -13,8 +13,9 @@ import { checkCharts } from './check-charts.ts';
 import { checkExperiment, checkRequestsCsv, checkSummaryCsv } from './check-run.ts';
 import { checkSentences } from './check-sentences.ts';
 import { checkTables, type PrintedTable, tablesOf } from './check-tables.ts';
+import { checkVerdict } from './check-verdict.ts';
 import { drawScenario } from './draw.ts';
-import { failuresIn, type RawRun, readRawRun } from './raw-run.ts';
+import { readRawRun } from './raw-run.ts';
 
 /** Among these are two parameters, the default delays, a forced promotion, stale reads, and a load that is cut 10 ms after a fault. */
 const SEEDS = selectedSeeds([12, 13, 18, 35]);
@@ -33,22 +34,6 @@ function checkTerminal(stdout: string, tables: readonly PrintedTable[]): string[
   });
 }
 
-/** Exit code 5 is also that of a busy machine, so the output must give the reason. */
-function checkVerdict({ loads, expected }: RawRun, exitCode: number | null, stdout: string): string[] {
-  const unexpected = loads.filter(({ step, writes }) => !expected.includes(step) && failuresIn(writes) > 0.01 * writes.length);
-  const advice = /^ {2}expect: \{ (.*) \}$/m.exec(stdout)?.[1] ?? '';
-  const isAdvised = ({ name, sweep }: (typeof loads)[number]): boolean =>
-    [name, sweep].some((each) => `, ${advice}`.includes(`, ${each}: [failed>0]`));
-  const isOnlyExpected = loads.every(({ step }) => expected.includes(step));
-  return [
-    ...unexpected.filter((load) => exitCode !== 5 || !isAdvised(load)).map(({ name }) => `no advice to expect the failures of ${name}`),
-    ...loads
-      .filter((load) => isAdvised(load) && (failuresIn(load.writes) === 0 || expected.includes(load.step)))
-      .map(({ name }) => `wrong advice for ${name}`),
-    ...(isOnlyExpected && exitCode !== 0 ? [`expected failures gave exit code ${exitCode}`] : []),
-  ];
-}
-
 test.for(SEEDS)('random scenario %d runs as written, and its report agrees with the raw data', { timeout: 300_000 }, async (seed) => {
   const home = homeOfTest();
   const scenario = await drawScenario(seed);
@@ -56,7 +41,7 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
   writeFileSync(file, stringify(scenario.file));
   const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--out', folder]);
   const account = `${stringify(scenario.file, { collectionStyle: 'flow' })}\n${stderr}\n${stdout}`;
-  expect([0, 5], account).toContain(exitCode);
+  expect([0, 5, 99], account).toContain(exitCode);
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
   const run = readRawRun(folder, scenario);
   const markdown = read('summary.md');
@@ -67,11 +52,12 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
     ...checkExperiment(run),
     ...checkSummaryCsv(run, read('summary.csv')),
     ...checkRequestsCsv(run, read('requests.csv')),
-    ...checkSentences(run, conclusion, tables),
+    // A missed threshold is the headline.
+    ...(exitCode === 99 ? [] : checkSentences(run, conclusion, tables)),
     ...checkCharts(run, folder, markdown),
     ...checkTables(run, [...tables, ...phases]),
     ...checkTerminal(stdout, tables),
-    ...checkVerdict(run, exitCode, stdout),
+    ...checkVerdict(run, JSON.parse(read('summary.json')), exitCode, [stdout, markdown, read('report.html')]),
   ];
   expect(problems, account).toEqual([]);
   expect(stdout.replaceAll('\n', ' ')).toContain(conclusion);

@@ -1,0 +1,55 @@
+/** Computes the exit code of a run by the table of docs/verdicts.md. Only whether the machine disturbed a mean is taken from kvctl. */
+import type { WrittenThreshold } from './draw.ts';
+import { failuresIn, type RawLoad, type RawRun, type Write } from './raw-run.ts';
+
+export interface StoredVerdict {
+  readonly verdict: string;
+  readonly sweeps: readonly { readonly results: readonly StoredRow[] }[];
+}
+
+interface StoredRow {
+  readonly row: string;
+  readonly caveats: readonly { readonly code: string }[];
+}
+
+const VERDICTS: Readonly<Record<number, string>> = { 0: 'ok', 5: 'inconclusive', 99: 'threshold' };
+
+/** `outputs` are the terminal, which comes first, and the pages. */
+export function checkVerdict(run: RawRun, stored: StoredVerdict, exitCode: number | null, outputs: readonly string[]): string[] {
+  const rows = stored.sweeps.flatMap(({ results }) => results);
+  const judged = run.loads.map((load) => judgeLoad(load, rows, run.thresholds));
+  const isInconclusive = !run.acceptsInconclusive && judged.some(({ isFailing, isUnreliable }) => isFailing || isUnreliable);
+  const code = Math.max(judged.some(({ isMissed }) => isMissed) ? 99 : 0, isInconclusive ? 5 : 0);
+  if (exitCode !== code) return [`the exit code is ${exitCode}, but the raw data give ${code}: ${JSON.stringify(judged)}`];
+
+  const problems: string[] = [];
+  const line = new RegExp(`(?:^|>)${VERDICTS[code]}: `, 'm');
+  if (stored.verdict !== VERDICTS[code] || !outputs.every((text) => line.test(text))) problems.push('an output has another verdict');
+  const advice = /^ {2}expect: \{ (.*) \}$/m.exec(outputs[0] ?? '')?.[1] ?? '';
+  for (const [index, { name, sweep }] of run.loads.entries()) {
+    const isAdvised = [name, sweep].some((each) => `, ${advice}`.includes(`, ${each}: [failed>0]`));
+    if (isAdvised !== (code === 5 && judged[index]?.isFailing)) problems.push(`wrong or missing advice for the failures of ${name}`);
+  }
+  return problems;
+}
+
+function judgeLoad(load: RawLoad, allRows: readonly StoredRow[], all: readonly WrittenThreshold[]) {
+  const rows = allRows.filter(({ row }) => row.replace(/ from=.*/, '') === load.name);
+  const writesOf = (row: string): Write[] => load.writes.filter((write) => write.row === row);
+  const ofLoad = all.filter(({ selector }) => ['all', load.step, load.name].includes(selector));
+  const ofParts = all.filter(({ selector }) => selector.startsWith(`${load.name} from=`));
+  const thresholdsOf = (row: string): WrittenThreshold[] => [...ofLoad, ...ofParts.filter(({ selector }) => selector === row)];
+
+  const holdsForLoad = ({ about, holds }: WrittenThreshold): boolean =>
+    about === 'latency' ? rows.every(({ row }) => holds(writesOf(row))) : holds(load.writes);
+  const isMissed = !ofLoad.every(holdsForLoad) || !ofParts.every(({ selector, holds }) => holds(writesOf(selector)));
+
+  const limitsLatency = [...ofLoad, ...ofParts].some(({ about }) => about === 'latency');
+  const isCovered = (row: string): boolean => thresholdsOf(row).some(({ about }) => about === 'failures');
+  const isPlanned = (row: string): boolean => load.during.length > 0 && thresholdsOf(row).length > 0 && !limitsLatency;
+  const isFailing = rows.some(({ row }) => failuresIn(writesOf(row)) > writesOf(row).length / 100 && !isCovered(row) && !isPlanned(row));
+
+  const hasExpectedFailures = rows.some(({ row }) => failuresIn(writesOf(row)) > 0 && isCovered(row));
+  const isDisturbed = rows.some(({ caveats }) => caveats.some(({ code }) => code !== 'failed_writes'));
+  return { isMissed, isFailing, isUnreliable: isDisturbed && (limitsLatency || !hasExpectedFailures) };
+}
