@@ -131,7 +131,7 @@ function meansChart(loads: readonly LabelledLoad[]): Chart {
         layer: [
           {
             mark: { type: 'bar', color: COLORS.measured, height: 18, yOffset: 9 },
-            encoding: { x: { ...encoding, axis: { title: axis } } },
+            encoding: { x: { ...encoding, axis: { title: axis, tickCount: 5 } } },
           },
           { mark: { ...textMark, baseline: 'bottom', dx: 4, dy: -4 }, encoding: { ...TEXT, x: { value: 0 } } },
         ],
