@@ -1,5 +1,5 @@
 /**
- * Writes rows as CSV. The columns are the members of the rows, in the order in which they first appear. A member that is an object becomes
+ * Writes rows as CSV. By default, the columns are the members of the rows, in the order in which they first appear. A member that is an object becomes
  * JSON text; null and undefined become an empty cell.
  */
 
@@ -8,14 +8,18 @@ const FORMULA = /^(?:[=@\t\r]|[+-](?![\d.]*$))/;
 
 export type CsvRow = Readonly<Record<string, unknown>>;
 
+interface CsvOptions {
+  readonly isForSpreadsheets?: boolean;
+  readonly columns?: readonly string[] | undefined;
+}
+
 /**
  * Returns CSV as in RFC 4180, but with line feeds only. The first line names the columns.
  *
  * A spreadsheet computes a text like `=1+1`. With `isForSpreadsheets`, such a text begins with an apostrophe, which other
  * programs would take for a part of it.
  */
-export function toCsv(rows: readonly CsvRow[], { isForSpreadsheets = false }: { readonly isForSpreadsheets?: boolean } = {}): string {
-  const columns = columnsOf(rows);
+export function toCsv(rows: readonly CsvRow[], { isForSpreadsheets = false, columns = columnsOf(rows) }: CsvOptions = {}): string {
   const textOf = (value: unknown) =>
     isForSpreadsheets && typeof value === 'string' && FORMULA.test(value) ? `'${value}` : cellText(value);
   const lines = [columns, ...rows.map((row) => columns.map((column) => textOf(row[column])))];

@@ -100,7 +100,7 @@ export async function run(context: Context, options: ChaosCommandOptions): Promi
     return out.table(['>at', '>for', 'fault'], cells);
   };
   if (options.dryRun) {
-    out.result({ table, json: { seed: options.seed, for_ms: options.for, schedule: rows }, rows });
+    out.result({ table, json: { seed: options.seed, for_ms: options.for, schedule: rows }, rows, columns: ['at_ms', 'for_ms', 'fault'] });
     return EXIT.ok;
   }
   const { waitTimeout, out: folder } = options;

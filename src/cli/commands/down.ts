@@ -57,7 +57,12 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
   }
   const rows = stopped.map(({ name, outcome }) => rowOf(name, outcome));
   const lines = stopped.map(({ name, outcome }) => sentence(name, outcome));
-  out.result({ table: () => (lines.length === 0 ? 'no cluster was stopped' : lines.join('\n')), json: { clusters: rows }, rows });
+  out.result({
+    table: () => (lines.length === 0 ? 'no cluster was stopped' : lines.join('\n')),
+    json: { clusters: rows },
+    rows,
+    columns: ['name', 'was_known', 'ended', 'is_purged'],
+  });
   await noteUnusedContainers(context);
   const [error, ...others] = errors;
   for (const other of others) out.warn(other.message);

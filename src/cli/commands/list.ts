@@ -103,6 +103,7 @@ async function listRolledBack(context: Context, { client, node }: TargetNode, op
           ),
     json: { node: node.id, items },
     rows: items,
+    columns: ['key', 'value', 'version', 'timestamp_ms', 'instead', 'may_lose_acknowledged'],
     content: 'data',
   });
   if (isAll && unseen > 0) await client.markRollbacksSeen(node.url, unseen);

@@ -26,5 +26,10 @@ export async function run(context: Context): Promise<void> {
     ]);
     return context.out.table(['name', ...(isMixed ? ['target'] : []), 'state', 'running', 'ports', 'store', 'created (UTC)'], cells);
   };
-  context.out.result({ table, json: { clusters: rows }, rows });
+  context.out.result({
+    table,
+    json: { clusters: rows },
+    rows,
+    columns: ['name', 'target', 'state', 'nodes', 'running', 'paused', 'first_port', 'last_port', 'store', 'created_at'],
+  });
 }

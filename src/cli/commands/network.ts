@@ -20,6 +20,8 @@ interface NetworkOptions {
   readonly node?: string;
 }
 
+const COLUMNS = ['node', 'delay', 'loss', 'is_partitioned', 'one_way', 'blocked'];
+
 export function describe(command: Command): void {
   command
     .option(
@@ -52,7 +54,12 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
   noteRunningBenchmark(context, target.cluster);
   if (change === null) {
     await warnOfKilledRun(context, target.cluster);
-    return context.out.result({ table: () => show(context, before, selected), json: { leader: node.id, ...before }, rows: rowsOf(before) });
+    return context.out.result({
+      table: () => show(context, before, selected),
+      json: { leader: node.id, ...before },
+      rows: rowsOf(before),
+      columns: COLUMNS,
+    });
   }
   const { answer: after, warning } = await changeNetwork({ ...target, signal: context.signal }, change);
   if (warning !== null) context.out.warn(warning);
@@ -60,6 +67,7 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
     table: () => differences(before, after).join('\n') || 'nothing changed: the network is like that already',
     json: { leader: node.id, ...after, previous: { seed: before.seed, nodes: before.nodes } },
     rows: rowsOf(after),
+    columns: COLUMNS,
   });
 }
 

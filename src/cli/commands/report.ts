@@ -67,5 +67,5 @@ async function printRuns({ out }: Context, options: ReportOptions, named: string
     const cells = runs.map(({ run, ending, exit_code: code, command }) => [run, code === null ? ending : `${ending}, ${code}`, command]);
     return out.table(['run', 'ending, exit code', 'command'], cells);
   };
-  out.result({ table, json: { runs }, rows: runs });
+  out.result({ table, json: { runs }, rows: runs, columns: ['run', 'started_at', 'ending', 'exit_code', 'command'] });
 }

@@ -53,6 +53,11 @@ export async function run(context: Context, options: RestartFlags, selectors: re
     return removed === null ? line : `${line}; its data was removed, ${removed}, and a leader will fill it again`;
   });
   const nothing = `no node is stopped or has failed; to restart one that runs, name it: ${suggest('restart n2', nameOption(name))}`;
-  context.out.result({ table: () => lines.join('\n') || nothing, json: { name, nodes: rows }, rows });
+  context.out.result({
+    table: () => lines.join('\n') || nothing,
+    json: { name, nodes: rows },
+    rows,
+    columns: ['node', 'url', 'pid', 'removed'],
+  });
   for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
 }

@@ -30,6 +30,8 @@ export interface CommandResult {
   readonly json: object;
   /** The rows of ndjson, csv and md: flat objects with names in snake_case. By default the document is the only row. */
   readonly rows?: readonly object[];
+  /** The header of csv and md if there are no rows. Every result that can be empty needs it. */
+  readonly columns?: readonly string[];
   /** Returns the Markdown; by default a table of `rows`. */
   readonly md?: () => string;
   /**
@@ -44,7 +46,8 @@ export interface CommandResult {
 /** A result whose items arrive page by page. */
 export interface PagedResult<Item extends object> {
   readonly pages: AsyncIterable<readonly Item[]>;
-  readonly columns: readonly PrintedColumn[];
+  /** The members of an item, which are also the headings in every format. */
+  readonly columns: readonly (keyof Item & string)[];
   readonly cells: (item: Item) => readonly Cell[];
   /** Returns the members of the JSON document that follow `items`. It is called after the last page. */
   readonly rest: () => object;
@@ -144,9 +147,9 @@ export class Output {
           return toNdjson(rows);
         case 'csv':
           // Only the first page has the header: one line in CSV and tables, two in Markdown.
-          return dropLines(toCsv(rows), isFirst ? 0 : 1);
+          return dropLines(toCsv(rows, { columns }), isFirst ? 0 : 1);
         case 'md':
-          return dropLines(withLineFeed(toMarkdown(rows)), isFirst ? 0 : 2);
+          return dropLines(withLineFeed(toMarkdown(rows, columns)), isFirst ? 0 : 2);
         case 'table': {
           const table = padTable(columns, items.map(cells), this.paint, widths);
           widths = table.widths;
@@ -184,10 +187,10 @@ export class Output {
     this.result({ ...result, table: () => shown.join('\n') });
   }
 
-  /** Prints one line of a result without end, as of `logs --follow`. */
-  line(text: string): void {
+  /** Prints one line of a result without end, as of `logs --follow`. On a terminal, a long line continues below `indentation` characters. */
+  line(text: string, indentation?: number): void {
     this.#hasResult = true;
-    if (this.format === 'table') printText(this.#stdout, `${text}\n`);
+    if (this.format === 'table') printText(this.#stdout, `${text}\n`, { indentation });
     else this.#stdout.write(sanitize(`${text}\n`));
   }
 
@@ -279,6 +282,7 @@ export class Output {
   #render(result: CommandResult): string {
     const document: CsvRow = { schema_version: SCHEMA_VERSION, ...result.json };
     const rows = (result.rows ?? [document]) as readonly CsvRow[];
+    const columns = rows.length === 0 ? result.columns : undefined;
     switch (this.format) {
       case 'table':
         return withLineFeed(result.table());
@@ -287,9 +291,9 @@ export class Output {
       case 'ndjson':
         return toNdjson(rows);
       case 'csv':
-        return toCsv(rows, { isForSpreadsheets: result.isForSpreadsheets ?? false });
+        return toCsv(rows, { columns, isForSpreadsheets: result.isForSpreadsheets ?? false });
       case 'md':
-        return withLineFeed(result.md?.() ?? toMarkdown(rows));
+        return withLineFeed(result.md?.() ?? toMarkdown(rows, columns));
     }
   }
 }
@@ -313,8 +317,7 @@ function indented(text: string, by: number): string {
  * Returns a Markdown table, with numbers aligned to the right. Its columns are the members of the rows, in the order in which they first
  * appear. Stored values stay text.
  */
-export function toMarkdown(rows: readonly CsvRow[]): string {
-  const columns = columnsOf(rows);
+export function toMarkdown(rows: readonly CsvRow[], columns: readonly string[] = columnsOf(rows)): string {
   const isNumber = (column: number) => rows.length > 0 && rows.every((row) => typeof row[columns[column] ?? ''] === 'number');
   const cells = rows.map((row) => columns.map((column) => markdownCell(cellText(row[column]))));
   return markdownRows(columns.map(markdownCell), cells, isNumber);

@@ -78,12 +78,19 @@ const help = Object.assign(new Help(), { displayWidth });
 interface TextOptions {
   /** Number of columns; by default that of the terminal. If stdout is not a terminal, lines are not wrapped. */
   readonly width?: number;
+  /** The column at which the first line continues if it is too long; by default see `wrap`. */
+  readonly indentation?: number | undefined;
 }
 
 /** Writes a text for people. All messages pass through here, and lines break between words. */
-export function printText(stream: NodeJS.WriteStream, text: string, { width = stream.isTTY ? stream.columns : 0 }: TextOptions = {}): void {
+export function printText(
+  stream: NodeJS.WriteStream,
+  text: string,
+  { width = stream.isTTY ? stream.columns : 0, indentation }: TextOptions = {},
+): void {
   const lines = sanitize(text).split('\n');
-  stream.write((width > 0 ? lines.map((line) => wrap(line, width)) : lines).join('\n'));
+  const wrapLine = (line: string, index: number): string => wrap(line, width, index === 0 ? indentation : undefined);
+  stream.write((width > 0 ? lines.map(wrapLine) : lines).join('\n'));
 }
 
 /** Returns how many lines `printText` makes of the text. */
@@ -95,9 +102,10 @@ export function heightOf(text: string, width: number): number {
  * Breaks a line between words. The next lines are indented to the second column of the text, which begins after two spaces, or else like
  * the first line.
  */
-function wrap(line: string, width: number): string {
+function wrap(line: string, width: number, column?: number): string {
   if (displayWidth(line) <= width || COMMAND_LINE.test(stripVTControlCharacters(line))) return line;
   const starts = [/^\s*\S.*?\s{2,}/, /^\s*/].flatMap((start) => start.exec(line) ?? []);
+  if (column !== undefined) starts.unshift(line.slice(0, column));
   const start = starts.find((start) => displayWidth(start) <= width / 2) ?? '';
   const indentation = displayWidth(start);
   const text = line.slice(start.length).replace(QUOTED_COMMAND, (command) => command.replaceAll(' ', NO_BREAK));

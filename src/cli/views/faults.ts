@@ -8,7 +8,12 @@ import type { CommandResult } from '../output/output.ts';
 /** @param more what follows from it, and how to undo it */
 export function faultResult(name: string, outcomes: readonly FaultOutcome<string>[], ...more: readonly (string | null)[]): CommandResult {
   const lines = outcomes.map(({ node, before, after }) => `${node}: ${before === after ? `already ${after}` : `${before} → ${after}`}`);
-  return { table: () => [...lines, ...more.filter((line) => line !== null)].join('\n'), json: { name, nodes: outcomes }, rows: outcomes };
+  return {
+    table: () => [...lines, ...more.filter((line) => line !== null)].join('\n'),
+    json: { name, nodes: outcomes },
+    rows: outcomes,
+    columns: ['node', 'before', 'after'],
+  };
 }
 
 /** `↛` means that the second node receives nothing from the first. */
@@ -35,5 +40,5 @@ function linksResult(
   const rows = pairs.map(([a, b]) => ({ a, b, is_partitioned: change === 'cut', is_one_way: change === 'one-way' }));
   const lines = rows.map(({ a, b }) => `${a} ${ARROWS[change]} ${b}`);
   const table = () => textOf(lines.join(', ') || 'nothing').join('\n');
-  return { table, json: { name, pairs: rows, unreached, reconnected }, rows };
+  return { table, json: { name, pairs: rows, unreached, reconnected }, rows, columns: ['a', 'b', 'is_partitioned', 'is_one_way'] };
 }
