@@ -1,5 +1,5 @@
 /** One byte of a stopped node's data file changes. No command serves the wrong value, and those that kvctl prints bring the node back. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
@@ -102,4 +102,17 @@ test('a node that is alone goes on with what is left, if that is asked for (fail
   expect(await kvctl('get money')).toMatchObject({ stdout: 'balance-9000\n' });
   // It has become the node's own data.
   expect(await kvctl('restart n1')).toMatchObject({ exitCode: 0 });
+});
+
+test('`up` does not wait for a leader that has lost its data, and advises a promotion that keeps the key', async () => {
+  const home = homeOfTest();
+  const kvctl = (words: string) => runHere(home, words.split(' '));
+  for (const words of [`up --followers 2 --quorum 2 --delay 0 --port ${await freePorts(3)}`, 'put money 1000', 'down'])
+    expect(await kvctl(words)).toMatchObject({ exitCode: 0 });
+  rmSync(join(clusterPaths('default', home.path).dataRoot, 'n1'), { recursive: true });
+  const refused = await kvctl('up');
+  expect(refused).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('there is no leader, because n1 lost its data') });
+  expect(commandsIn(refused.stderr)).toEqual(['promote n2']);
+  expect(await kvctl('promote n2')).toMatchObject({ exitCode: 0 });
+  expect(await kvctl('get money')).toMatchObject({ stdout: '1000\n' });
 });

@@ -29,6 +29,8 @@ export interface StartOptions extends DriverOptions {
   readonly nodes: readonly NodePlan[];
   /** The program that each node runs. Defaults to the node of this package. Only for clusters of processes. */
   readonly entry?: string | undefined;
+  /** How long to wait for other nodes that must take these in, in ms. By default, the driver decides. */
+  readonly timeoutMs?: number | undefined;
   /** Called with each process before it does anything. If this throws, the process ends. */
   readonly onStarted: (id: string, identity: ProcessIdentity) => void;
 }
@@ -90,10 +92,10 @@ export interface Driver {
    * Throws `node_failed` if no other node could send these nodes their data after `removeData`. Without this method, the protocol
    * of the nodes decides.
    */
-  requireRefill?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
+  requireRefill?(state: ClusterState, paths: ClusterPaths, ids: readonly string[], timeoutMs?: number): Promise<void>;
 
   /** Returns the replicas that are stuck, and that a restart of these nodes can repair with a new copy of the leader's data. */
-  findStuck?(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[]): Promise<readonly string[]>;
+  findStuck?(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[], timeoutMs?: number): Promise<readonly string[]>;
 
   /** Moves the copies that these nodes have made themselves to the cluster's directory. */
   exportCopies?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;

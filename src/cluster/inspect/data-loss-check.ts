@@ -37,9 +37,13 @@ export interface Risk {
 }
 
 /** Returns null if a leader can fill the nodes again, and a majority keeps its data meanwhile. */
-export async function dataLossRisk(state: ClusterState, ids: readonly string[]): Promise<Risk | null> {
+export async function dataLossRisk(
+  state: ClusterState,
+  ids: readonly string[],
+  timeoutMs = responseTimeoutOf(state),
+): Promise<Risk | null> {
   const risk = (expected: string, loss = `loses writes that only ${ids.join(', ')} had`): Risk => ({ expected, loss });
-  const leader = await openLeader(state);
+  const leader = await openLeader(state, timeoutMs);
   if (leader === null) {
     const advice = formatPlans(await plansForLeader(state), commandsFor(state));
     return risk(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${advice}`);
@@ -49,7 +53,7 @@ export async function dataLossRisk(state: ClusterState, ids: readonly string[]):
       `followers, but ${leader.node} leads: make another node lead first, with ${suggest('promote NODE', nameOption(state.name))}`,
     );
   }
-  const { holders, silent } = await lookAtOthers(state, ids, leader);
+  const { holders, silent } = await lookAtOthers(state, ids, leader, timeoutMs);
   const majority = majorityOf(state.nodes.length);
   // With a single follower there is never a majority, and no other way to fill it.
   if (holders.length < majority && state.nodes.length > 2) {
@@ -69,7 +73,7 @@ export async function dataLossRisk(state: ClusterState, ids: readonly string[]):
   );
 }
 
-async function lookAtOthers(state: ClusterState, ids: readonly string[], leader: NodeStatus): Promise<Others> {
+async function lookAtOthers(state: ClusterState, ids: readonly string[], leader: NodeStatus, timeoutMs: number): Promise<Others> {
   // One process answers for all nodes of a database, and knows which of them have data.
   if (traitsOf(state.spec.store).hasGateway) {
     const replicas = leader.replicas.filter((replica) => !replica.is_blank).map(({ node }) => node);
@@ -77,7 +81,7 @@ async function lookAtOthers(state: ClusterState, ids: readonly string[], leader:
   }
   const others = (await observeNodes(state)).filter(({ node }) => !ids.includes(node.id));
   const running = others.filter((each) => each.state === 'running' && each.container?.isConnected !== false).map(({ node }) => node);
-  const answers = await askNodes(running, { timeoutMs: responseTimeoutOf(state) });
+  const answers = await askNodes(running, { timeoutMs });
   const kept = await Promise.all(others.map(async (each) => ((await keepsData(each)) ? each.node.id : [])));
   const answering = answers.filter(({ is_blank: isBlank }) => !isBlank).map(({ node }) => node);
   return {

@@ -149,10 +149,20 @@ async function isLeaderExpected(cluster: Cluster, { leader, answers }: Leadershi
 /** Returns why a node that tries to lead will not without an operator; null if it may, or if other nodes may take over. */
 export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]): string | null {
   const { node, phase, members, failover } = candidate;
+  if (!failover && findsOtherData(candidate, answers))
+    return candidate.lineage === null ? `${node} lost its data` : 'the nodes have data of different clusters';
   if (phase !== 'looking' || candidate.is_blank) return null;
   const lost = answers.filter((answer) => answer.is_blank || answer.is_outdated).map((answer) => answer.node);
   if (members.length - lost.length < majorityOf(members.length)) return `${lost.sort().join(', ')} lost stored writes`;
   return candidate.is_outdated && !failover ? `${node} lost stored writes` : null;
+}
+
+/**
+ * Returns true if a node tries to lead, but some node has data of which it has no record, so that it never will. Only two looks in a row
+ * are certain: in a first start, the leader may respond before it creates the cluster, and a follower afterwards.
+ */
+export function findsOtherData({ phase, lineage }: NodeStatus, answers: readonly NodeStatus[]): boolean {
+  return phase === 'looking' && answers.some((other) => other.lineage !== null && other.lineage !== lineage);
 }
 
 export interface WatchOptions {

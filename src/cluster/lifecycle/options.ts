@@ -25,3 +25,14 @@ export interface LaunchOptions extends LifecycleOptions, Pick<StartOptions, 'ent
 export type NodeEnvironments = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 export const DEFAULT_WAIT_MS = 30_000;
+
+/** A healthy node may need this long for a response on a busy machine. */
+const MIN_STEP_MS = 5_000;
+
+/**
+ * Returns the timeout of each step before the start that waits for other nodes; undefined if each has its default. A very short
+ * --wait-timeout only means not to wait for readiness, so it must not fail these steps.
+ */
+export function stepTimeoutOf({ waitTimeoutMs }: LaunchOptions): number | undefined {
+  return waitTimeoutMs === undefined ? undefined : Math.max(waitTimeoutMs, MIN_STEP_MS);
+}

@@ -16,7 +16,7 @@ import { renderLogLine } from '../drivers/log-lines.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { noLeaderError } from '../inspect/advice.ts';
 import { accessTo, commandsFor } from '../inspect/cluster-ref.ts';
-import { whyStuck } from '../inspect/leader.ts';
+import { findsOtherData, whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
@@ -67,6 +67,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     // Another command may have restarted the leader meanwhile, so read its new pid.
     options = withCurrentState(options);
     const askedMs = performance.now();
+    const wasStuck = snapshot.leader !== null && whyStuck(snapshot.leader, snapshot.statuses) !== null;
     snapshot = await pollNodes(client, options, snapshot.leader);
     if (snapshot.leader === null && performance.now() - askedMs >= 0.9 * STATUS_TIMEOUT_MS)
       client = new KvClient({ timeoutMs: SLOW_STATUS_TIMEOUT_MS });
@@ -84,7 +85,8 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
       // Other commands may have worked until after the deadline, so look once more in any case.
       continue;
     }
-    await throwIfStuck(options, snapshot);
+    // See `findsOtherData` for why one look is not enough.
+    if (wasStuck) await throwIfStuck(options, snapshot);
     throwIfOnlyStuckAreMissing(options, snapshot);
     const leftMs = deadlineMs - performance.now();
     if (leftMs <= 0) throw await timeoutError(options, snapshot, catchUps);
@@ -182,10 +184,14 @@ async function isLeaderless(options: ReadinessOptions, statuses: readonly NodeSt
 
 /** Throws `not_ready` if the node that tries to lead needs an operator. The advice depends on all running nodes, so it waits for them. */
 async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, statuses }: Snapshot): Promise<void> {
-  const why = leader === null || state.born_at === null ? null : whyStuck(leader, statuses);
+  if (leader === null || state.born_at === null) return;
+  const why = whyStuck(leader, statuses);
   if (why === null || !(await haveAllResponded(state, statuses))) return;
   const finding = `${wanted.join(', ')} started, but there is no leader, because ${why}`;
-  throw await noLeaderError(state, 'not_ready', finding, { missing: wanted, is_leaderless: true });
+  const { id: node, log } = state.nodes.find(({ id }) => id === leader.node) as NodeState;
+  // Programs rely on exit code 4 for an emptied leader, and `is_leaderless` would let a forced purge succeed.
+  const cause = findsOtherData(leader, statuses) ? { node, log, exit_code: null } : { is_leaderless: true };
+  throw await noLeaderError(state, 'not_ready', finding, { missing: wanted, ...cause });
 }
 
 /** Throws `not_ready`, with the repair, once all nodes are ready except replicas that will never catch up. */

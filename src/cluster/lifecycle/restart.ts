@@ -11,7 +11,7 @@ import { withLock } from '../state/lock.ts';
 import { idsIn, lacksGateway } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
 import { loadState } from '../state/state-file.ts';
-import { DEFAULT_WAIT_MS, type LaunchOptions } from './options.ts';
+import { DEFAULT_WAIT_MS, type LaunchOptions, stepTimeoutOf } from './options.ts';
 import {
   deadlineOf,
   exportNewCopies,
@@ -63,9 +63,9 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     if (emptied.length > 0) await checkDataLoss(state, emptied, options);
     const driver = await driverOf(state);
     driver.requireStartable?.(state, paths);
-    if (options.purge) await driver.requireRefill?.(state, paths, wanted);
+    if (options.purge) await driver.requireRefill?.(state, paths, wanted, stepTimeoutOf(options));
     const restarted = observed.filter(({ node }) => wanted.includes(node.id));
-    const stuck = options.purge ? [] : ((await driver.findStuck?.(state, paths, restarted)) ?? []);
+    const stuck = options.purge ? [] : ((await driver.findStuck?.(state, paths, restarted, stepTimeoutOf(options))) ?? []);
     if (!options.purge && stuck.length < wanted.length) warnOfNoCopy(state, options);
     await driver.exportCopies?.(state, paths, options.purge ? wanted : stuck);
     await stopNodes(state, wanted, options);
@@ -102,10 +102,11 @@ export async function restart(name: string, ids: readonly string[] | null, optio
 }
 
 /** Throws `node_failed` if the cluster cannot do without the data of these nodes, unless that is forced. */
-async function checkDataLoss(state: ClusterState, ids: readonly string[], { purge, force, onLoss }: RestartOptions): Promise<void> {
+async function checkDataLoss(state: ClusterState, ids: readonly string[], options: RestartOptions): Promise<void> {
+  const { purge, force, onLoss } = options;
   if (force && onLoss === undefined) return;
   const { dataLossRisk } = await import('../inspect/data-loss-check.ts');
-  const risk = await dataLossRisk(state, ids);
+  const risk = await dataLossRisk(state, ids, stepTimeoutOf(options));
   if (risk === null) return;
   if (force) return onLoss?.(`--force continues, and ${risk.loss}`);
   const message = `${purge ? '--purge' : 'the data is in memory'}: expected ${risk.expected}; --force continues anyway, and ${risk.loss}`;

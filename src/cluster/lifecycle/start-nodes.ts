@@ -14,7 +14,7 @@ import { type ClusterState, nodeIdsOf, withLeader, withProcess } from '../state/
 import { idsIn, lacksGateway, type ObservedNode } from '../state/observe.ts';
 import type { ClusterPaths } from '../state/paths.ts';
 import { writeState } from '../state/state-file.ts';
-import { DEFAULT_WAIT_MS, type LaunchOptions } from './options.ts';
+import { DEFAULT_WAIT_MS, type LaunchOptions, stepTimeoutOf } from './options.ts';
 import { type ReadinessOptions, waitUntilReady } from './readiness.ts';
 
 export const LEADER_POLL_MS = 100;
@@ -45,7 +45,8 @@ export async function startNodes(
   };
   // The last moment at which the nodes were still stopped. What the leader heard from them earlier came from their old processes.
   const stoppedAt = performance.now();
-  const started = await (await driverOf(planned)).start({ state: planned, paths, nodes, entry, signal, onStep, onStarted });
+  const timeoutMs = stepTimeoutOf(options);
+  const started = await (await driverOf(planned)).start({ state: planned, paths, nodes, entry, timeoutMs, signal, onStep, onStarted });
   return { state, wanted, started, stoppedAt };
 }
 

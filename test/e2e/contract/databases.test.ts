@@ -240,9 +240,10 @@ describe('mariadb', () => {
     onTestFinished(() => session.close());
     // The gateway keeps its connection, and `restart` gets none.
     for (const statement of ['set sql_log_bin = 0', 'alter user current_user() account lock']) await session.run(statement);
-    const { marked } = await cluster.run('restart', first, '--purge');
+    const { marked } = await cluster.run('restart', first, '--purge', '--wait-timeout', '7s');
     await session.run('alter user current_user() account unlock');
     expect(marked).toContain(`nothing was deleted, because the log of ${leader} could not be checked`);
+    expect(marked).toContain('--wait-timeout above 7s');
   });
 
   test('after PURGE BINARY LOGS no node is emptied, and a stuck one gets the files of the primary', async () => {

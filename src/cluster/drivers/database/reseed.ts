@@ -30,7 +30,7 @@ import type { StartedNode, StartOptions } from '../driver.ts';
 const ANSWER_MS = 5_000;
 /** How long members that have just been started may take to elect a leader, in ms. */
 const ELECTION_MS = 25_000;
-/** How long a primary may take to read its whole log. */
+/** How long a primary may take to read its whole log, unless --wait-timeout is given. */
 const READ_LOG_MS = 120_000;
 const POLL_MS = 100;
 
@@ -63,18 +63,23 @@ export function primaryOf(state: ClusterState, paths: ClusterPaths): NodePlan {
 }
 
 /** Throws `node_failed`, with what to type, unless these nodes can be filled again once their data are removed. Changes nothing. */
-export async function requireRefill(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void> {
+export async function requireRefill(state: ClusterState, paths: ClusterPaths, ids: readonly string[], timeoutMs?: number): Promise<void> {
   // Without any data the cluster begins again.
   if (ids.length === state.nodes.length) return;
   if (traitsOf(state.spec.store).successor === 'elected') await findMajority(state, paths, ids, 0);
   else {
     requireOtherPrimary(state, paths, ids);
-    await requireWholeLog(state, paths, ids);
+    await requireWholeLog(state, paths, ids, timeoutMs);
   }
 }
 
 /** See `Driver.findStuck`. */
-export async function findStuck(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[]): Promise<string[]> {
+export async function findStuck(
+  state: ClusterState,
+  paths: ClusterPaths,
+  restarted: readonly ObservedNode[],
+  timeoutMs?: number,
+): Promise<string[]> {
   const [primary, client] = [primaryOf(state, paths), new KvClient({ timeoutMs: ANSWER_MS })];
   const isRestarted = (id: string): boolean => restarted.some(({ node }) => node.id === id);
   const replicas = restarted.filter((each) => each.state === 'running' && each.node.id !== primary.id);
@@ -83,20 +88,24 @@ export async function findStuck(state: ClusterState, paths: ClusterPaths, restar
     status?.stuck?.next.flat().some(({ action, nodes }) => action === 'reseed' && nodes.every(isRestarted)) ? status.node : [],
   );
   if (ids.length === 0 || (await client.status(primary.url).catch(() => null))?.phase !== 'open') return [];
-  if (!isRestarted(primary.id)) await requireWholeLog(state, paths, ids);
+  if (!isRestarted(primary.id)) await requireWholeLog(state, paths, ids, timeoutMs);
   return ids;
 }
 
 /** Accepts an unknown result only from a primary that is not open, because only a forced purge gets here without a leader. */
-async function requireWholeLog(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void> {
+async function requireWholeLog(state: ClusterState, paths: ClusterPaths, ids: readonly string[], timeoutMs = READ_LOG_MS): Promise<void> {
   const engine = new (await DATABASES[state.spec.store as EngineName].engine())(engineOptions(state, paths));
   const asked = engine.control?.canRefill?.(requireTerm(state, paths).primary).catch(() => null);
   const { id, url } = primaryOf(state, paths);
   const isOpen = asked !== undefined && (await new KvClient().status(url).catch(() => null))?.phase === 'open';
-  const canRefill = asked && (await tryWithin(isOpen ? READ_LOG_MS : ANSWER_MS, asked));
+  const canRefill = asked && (await tryWithin(isOpen ? timeoutMs : ANSWER_MS, asked));
   engine.close();
   if (canRefill === null && isOpen)
-    throw new KvctlError('node_failed', `nothing was deleted, because the log of ${id} could not be checked: try again`, { nodes: ids });
+    throw new KvctlError(
+      'node_failed',
+      `nothing was deleted, because the log of ${id} could not be checked: try again, with a --wait-timeout above ${timeoutMs / 1000}s if the log is long`,
+      { nodes: ids },
+    );
   if (canRefill !== false) return;
   const names = ids.join(', ');
   const restart = suggest(`restart ${[id, ...ids].join()}`, nameOption(state.name));
@@ -128,7 +137,7 @@ export async function startRefilled(
   filled: readonly string[],
   start: (options: StartOptions) => Promise<readonly StartedNode[]>,
 ): Promise<readonly StartedNode[]> {
-  const { state, paths, nodes } = options;
+  const { state, paths, nodes, timeoutMs = ELECTION_MS } = options;
   // The first start needs all nodes at once, and one that was interrupted is continued.
   if (state.born_at === null || filled.length === 0) return start({ ...options, state: { ...state, born_at: null } });
   const emptied = nodes.filter(({ id }) => !filled.includes(id));
@@ -139,8 +148,8 @@ export async function startRefilled(
   }
   const others = nodes.filter((node) => !emptied.includes(node));
   const started = others.length === 0 ? [] : await start({ ...options, nodes: others });
-  const { etcd, asked } = await findMajority(state, paths, ids, ELECTION_MS);
-  await renew(state, ids, () => etcd.readdMembers(indexesOf(state, ids), asked));
+  const { etcd, asked } = await findMajority(state, paths, ids, timeoutMs);
+  await renew(state, ids, timeoutMs, () => etcd.readdMembers(indexesOf(state, ids), asked));
   return [...started, ...(await start({ ...options, nodes: emptied }))];
 }
 
@@ -148,8 +157,8 @@ export async function startRefilled(
  * Members may refuse changes while they elect a leader. Those that an older kvctl has started refuse until all have been
  * connected for 5 s.
  */
-async function renew({ name }: ClusterState, ids: readonly string[], work: () => Promise<void>): Promise<void> {
-  await retryUntilSuccess(work, { withinMs: ELECTION_MS, everyMs: POLL_MS }).catch((cause: Error) => {
+async function renew({ name }: ClusterState, ids: readonly string[], timeoutMs: number, work: () => Promise<void>): Promise<void> {
+  await retryUntilSuccess(work, { withinMs: timeoutMs, everyMs: POLL_MS }).catch((cause: Error) => {
     const message =
       `expected the members of etcd to take ${ids.join(', ')} in again, but they answer: ` +
       `${cause.message}; ${suggest(`restart ${ids.join(',')}`, nameOption(name))} tries again`;
