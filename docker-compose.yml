@@ -30,6 +30,8 @@ x-node: &node
 
 x-environment: &environment
   PORT: "8000"
+  # The first start fixes the members. To add or remove a follower, export the keys before you edit this file:
+  # `kvctl list -o ndjson > keys.ndjson`. Then run `docker compose down --volumes`, edit, start, and run `kvctl put --from keys.ndjson`.
   NODES: "n1=http://n1:8000,n2=http://n2:8000,n3=http://n3:8000,n4=http://n4:8000,n5=http://n5:8000,n6=http://n6:8000"
   PUBLIC_URLS: "n1=http://127.0.0.1:${PORT_PREFIX:-800}0,n2=http://127.0.0.1:${PORT_PREFIX:-800}1,n3=http://127.0.0.1:${PORT_PREFIX:-800}2,n4=http://127.0.0.1:${PORT_PREFIX:-800}3,n5=http://127.0.0.1:${PORT_PREFIX:-800}4,n6=http://127.0.0.1:${PORT_PREFIX:-800}5"
   WRITE_QUORUM: "${WRITE_QUORUM:-3}"
@@ -47,6 +49,7 @@ x-environment: &environment
   FAIL_EARLY_MS: "${FAIL_EARLY_MS:-}"
   FAILOVER_MS: "${FAILOVER_MS:-}"
   RETRANSMIT_MS: "${RETRANSMIT_MS:-}"
+  # With `debug`, `kvctl logs` shows the steps of each write.
   LOG_LEVEL: "${LOG_LEVEL:-}"
   BATCH_MAX: "${BATCH_MAX:-}"
   WINDOW: "${WINDOW:-}"

@@ -41,7 +41,7 @@ export const COMMAND_LIST = {
   restart: { group: LIFE, summary: 'restart stopped nodes; they keep their data', ...ON_PROCESSES, ...CLEANS_UP, ...DESTRUCTIVE },
   ls: { group: LIFE, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
   status: { group: LIFE, summary: 'show roles, versions and lag of every node' },
-  logs: { group: LIFE, summary: 'show the logs of the nodes', ...ON_PROCESSES },
+  logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },
   token: { group: LIFE, summary: 'print the token for requests to /admin', ...ON_PROCESSES },
   exec: { group: LIFE, summary: 'run a command against a temporary cluster', feature: 'programs', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
   env: { group: LIFE, summary: 'print the variables that connect an application', ...LOCAL },

@@ -1,6 +1,8 @@
 /** Finds the containers of the Compose file for a command, and says on stderr whether it uses them, or why Docker does not list them. */
+
 import type { RemoteCluster } from '../cluster/inspect/cluster-ref.ts';
 import { type ComposeQuery, findComposeCluster, findComposeProjects, runningIn } from '../cluster/inspect/compose-cluster.ts';
+import { workingDirectory } from '../io/working-directory.ts';
 import type { KvctlError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
 
@@ -11,24 +13,29 @@ export async function composeClusterOf(
 ): Promise<RemoteCluster | null> {
   const { isClusterNamed, out, signal } = context;
   if (isClusterNamed) return null;
-  const cluster = await findComposeCluster(process.cwd(), {
+  const cluster = await findComposeCluster(workingDirectory(), {
     ...query,
     signal,
     onRefusal: (error) => warnOfRefusal(context, error),
     onWait: (progress) => out.once('note', `waiting for the containers to start: ${progress}`),
   });
-  if (cluster !== null) out.once('note', `using the containers of Compose project "${cluster.name}"`);
+  if (cluster !== null) noteUsedContainers(context, cluster.name);
   return cluster;
+}
+
+export function noteUsedContainers({ out }: Context, project: string): void {
+  out.once('note', `using the containers of Compose project "${project}"`);
 }
 
 /** Returns the projects of the Compose file; none if the user has named another cluster. */
 export async function composeProjectsOf(context: Context): ReturnType<typeof findComposeProjects> {
-  return context.isClusterNamed ? [] : findComposeProjects(process.cwd(), (error) => warnOfRefusal(context, error));
+  return context.isClusterNamed ? [] : findComposeProjects(workingDirectory(), (error) => warnOfRefusal(context, error));
 }
 
-/** Names the running containers, for a command that works on another cluster. */
+/** Names the running containers, for a command that works on another cluster. Never throws, because that command does not need them. */
 export async function noteUnusedContainers(context: Context, lead = 'not using'): Promise<void> {
-  for (const project of await composeProjectsOf(context)) {
+  const projects = await composeProjectsOf(context).catch(() => []);
+  for (const project of projects) {
     const [first] = runningIn(project);
     if (first === undefined) continue;
     const ways = `\`${project.command}\` controls them, and \`--leader ${first.url}\` selects them`;

@@ -10,7 +10,6 @@ import type { Context } from './context.ts';
 interface LocalOptions {
   readonly purge?: boolean;
   readonly signal?: string;
-  readonly follow?: boolean;
 }
 
 /** @param isLocal true if the command needs the processes of the nodes */
@@ -24,7 +23,7 @@ export async function explainNoCluster(error: KvctlError, context: Context, comm
 export async function composeAdvice(
   context: Context,
   command: string,
-  { purge, signal, follow }: LocalOptions,
+  { purge, signal }: LocalOptions,
   selectors: readonly string[] = [],
 ): Promise<string | null> {
   const projects = await composeProjectsOf(context);
@@ -39,7 +38,7 @@ export async function composeAdvice(
   const cluster = await findComposeCluster(process.cwd(), { signal: context.signal });
   if (cluster === null) {
     const start = line(idsIn('paused').length > 0 ? 'unpause' : 'start');
-    return `${finding}, but no node runs: see ${line('logs')}, or continue with ${start}`;
+    return `${finding}, but no node runs: see ${suggest('logs')}, or continue with ${start}`;
   }
   if (command === 'token') return `${finding}: use ${line('exec', cluster.entry, 'printenv CLUSTER_TOKEN')}`;
   const equivalents: Readonly<Record<string, string>> = {
@@ -47,7 +46,6 @@ export async function composeAdvice(
     pause: 'pause',
     resume: 'unpause',
     restart: selectors.length === 0 ? 'start' : 'restart',
-    logs: follow ? 'logs --follow' : 'logs',
   };
   const words = equivalents[command];
   if (words === undefined || purge) return `${finding}, and this command needs one of ${suggest('up --target compose')}`;

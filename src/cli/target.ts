@@ -4,7 +4,7 @@
  */
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
-import { accessTo, type Cluster, discover, failoverMsOf, reach } from '../cluster/inspect/cluster-ref.ts';
+import { accessTo, type Cluster, discover, failoverMsOf, memberWarnings, reach } from '../cluster/inspect/cluster-ref.ts';
 import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
@@ -66,7 +66,7 @@ export async function stoppedClusterOf(context: Context): Promise<ClusterState |
   return state;
 }
 
-async function isStopped(cluster: ClusterState): Promise<boolean> {
+export async function isStopped(cluster: ClusterState): Promise<boolean> {
   const observed = await observeNodes(cluster);
   return observed.every(({ state }) => state === 'stopped');
 }
@@ -78,6 +78,7 @@ async function isStopped(cluster: ClusterState): Promise<boolean> {
 export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promise<TargetNode> {
   const { selector = 'leader', timeoutMs, readFrom, needs = neededFor(selector) } = wanted;
   const cluster = wanted.cluster ?? (await clusterOf(context, timeoutMs, needs));
+  warnOfMemberChange(context, cluster);
   let node: TargetNode['node'];
   try {
     node = selector === 'leader' ? await leaderNode(context, cluster, wanted) : await selectedNode(cluster, selector);
@@ -88,6 +89,10 @@ export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promi
   // The leader has just responded.
   if (selector !== 'leader') await requireReachable(cluster, node.id);
   return { cluster, node, client: clientOf(cluster, timeoutMs) };
+}
+
+export function warnOfMemberChange({ out }: Context, cluster: Cluster): void {
+  for (const warning of memberWarnings(cluster)) out.once('warn', warning);
 }
 
 export function neededFor(selector: string): NeededNodes {

@@ -4,6 +4,7 @@ import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'no
 import { createRequire } from 'node:module';
 import { delimiter, dirname, join } from 'node:path';
 import { execaSync } from 'execa';
+import { workingDirectory } from '../io/working-directory.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { isAtLeast } from '../lib/program-version.ts';
 import type { EngineName } from '../store/api/store.ts';
@@ -101,7 +102,9 @@ function askVersion(file: string, user: ExecCommand['user']): VersionOutput {
  * a script of the package makes, which npm may not have run; then this throws `no_engine` with the command.
  */
 function findPackaged(): string | null {
-  const root = [join(process.cwd(), 'package.json'), import.meta.url].flatMap((from) => {
+  const directory = workingDirectory();
+  const ofUser = directory === null ? [] : [join(directory, 'package.json')];
+  const root = [...ofUser, import.meta.url].flatMap((from) => {
     try {
       return dirname(dirname(createRequire(from).resolve(POSTGRES_PACKAGE)));
     } catch {

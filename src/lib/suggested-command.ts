@@ -13,6 +13,8 @@ export interface CommandsFor {
   readonly hasProcesses: boolean;
   /** The command of Compose, if the user has started the nodes with it. */
   readonly compose?: string | undefined;
+  /** The members that the configuration no longer names, so that no command can start them. */
+  readonly removedNodes?: readonly string[] | undefined;
 }
 
 export interface Invocation {

@@ -31,6 +31,7 @@ test('in a directory that was removed it says so, and names no bug', async () =>
   const prefix = ['sh', '-c', 'mkdir gone && cd gone && rmdir ../gone && exec "$@"', 'sh'];
   const ran = await home.kvctl(['bench', '--quorums', '1'], { prefix });
   expect(ran).toMatchObject({ exitCode: 1, stderr: 'kvctl: expected a current directory, but it was removed: change to another one\n' });
+  expect(await home.kvctl(['down'], { prefix }), 'down needs the directory only for a note').toMatchObject({ exitCode: 0, stderr: '' });
 });
 
 test('the warning of Node before 24.15 that SQLite is experimental is hidden, and other warnings are not', async () => {

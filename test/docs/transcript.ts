@@ -49,6 +49,13 @@ function masked(text: string): string {
   return VARYING.reduce((words, varying) => words.replace(varying, '#'), lines.join(' ').replace(/\s+/g, ' ').trim());
 }
 
+const LOG_TIME = /^\d\d:\d\d:\d\d\.\d{3} /;
+
+/** On a busy machine, other followers may be the first to store a write. So the lines of a log may have any numbers, and any order. */
+function maskedLogLine(line: string): string {
+  return line.trimEnd().replace(/\d+/g, '#');
+}
+
 /**
  * Returns the first line of a page that does not follow the earlier ones in the output, or undefined if all do. The output may have more
  * lines, because a busy machine adds notes, and may be wrapped at other words.
@@ -62,5 +69,8 @@ export function firstMissing(lines: readonly string[], output: string): string |
     return found >= 0;
   };
   const expected = /\b\d+ rows? (?:is|are) not reliable/.test(printed) ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line)) : lines;
-  return expected.find((line) => !masked(line).split(OMITTED).every(isNext));
+  const logged = output.split('\n').map(maskedLogLine);
+  const isShown = (line: string): boolean =>
+    LOG_TIME.test(line) ? logged.includes(maskedLogLine(line)) : masked(line).split(OMITTED).every(isNext);
+  return expected.find((line) => !isShown(line));
 }

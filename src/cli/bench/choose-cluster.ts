@@ -16,11 +16,10 @@ import { clusterPaths } from '../../cluster/state/paths.ts';
 import { readState } from '../../cluster/state/state-file.ts';
 import type { DelayPlan } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { composeClusterOf, noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
-import { clusterOf, interactiveQuery } from '../target.ts';
+import { clusterOf, interactiveQuery, warnOfMemberChange } from '../target.ts';
 
 export type ClusterChoiceOptions = Pick<ClusterSpecInput, 'followers' | 'delay' | 'store' | 'port' | 'seed' | 'target'>;
 
@@ -33,12 +32,18 @@ interface ChosenCluster extends Pick<Experiment, 'openTestbed'> {
 }
 
 /**
- * Chooses the cluster: the selected one if it runs, else one that is made for the run. Options that describe a cluster must fit the running
- * one. Throws `usage`, `cluster_differs` and `not_ready`. Does not start anything, and changes only what a killed run has left.
+ * Chooses the cluster: the selected one if it runs, else one that is made for the run. Options that describe a cluster must fit one that the
+ * user has named. Throws `usage`, `cluster_differs` and `not_ready`. Does not start anything, and changes only what a killed run has left.
  */
 export async function chooseCluster(context: Context, options: ClusterChoiceOptions, isForecast = false): Promise<ChosenCluster> {
   const cluster = await runningCluster(context, options);
   if (cluster === null) return temporaryCluster(context, options);
+  const differences = differencesOf(shapeOf(cluster), options);
+  warnOfMemberChange(context, cluster);
+  if (differences.length > 0 && !context.isClusterNamed) {
+    context.out.note(`using a temporary cluster: cluster "${cluster.name}" runs, but ${differences.join('; ')}`);
+    return temporaryCluster(context, options);
+  }
   if (!isForecast) {
     requireFit(cluster, options);
     // The plan must begin with the user's settings, and the cluster may have changed after a wait.
@@ -128,15 +133,17 @@ function differencesOf(cluster: ClusterShape, { followers, store, port, target: 
   return found;
 }
 
-function requireFit(cluster: Cluster, options: ClusterChoiceOptions): void {
-  const { name, target, nodes } = cluster;
+function shapeOf(cluster: Cluster): ClusterShape {
+  const { target, nodes } = cluster;
   const firstPort = target === 'remote' ? undefined : nodes[0]?.port;
-  const found = differencesOf({ target, followers: nodes.length - 1, store: storeOf(cluster), firstPort }, options);
+  return { target, followers: nodes.length - 1, store: storeOf(cluster), firstPort };
+}
+
+function requireFit(cluster: Cluster, options: ClusterChoiceOptions): void {
+  const { name, target } = cluster;
+  const found = differencesOf(shapeOf(cluster), options);
   if (found.length === 0) return;
-  const leave = 'leave these options out to measure it as it is';
-  const advice =
-    target === 'remote'
-      ? `${leave}, or omit --leader to use a temporary cluster`
-      : `${leave}, stop it with ${suggest('down')}, or choose another name with -n to use a temporary cluster`;
+  const selection = target === 'remote' ? '--leader' : 'its name';
+  const advice = `leave these options out to measure it as it is, or omit ${selection} to use a temporary cluster`;
   throw new KvctlError('cluster_differs', `cluster "${name}" runs, but ${found.join('; ')}: ${advice}`, { name, differences: found });
 }

@@ -6,6 +6,7 @@ import { composeFileOfKvctl } from '../../cluster/inspect/compose-cluster.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
+import { workingDirectory } from '../../io/working-directory.ts';
 import { hasComposeFile } from '../../labs/source-files.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -41,7 +42,8 @@ export const CLUSTER_MODE: BenchMode<ClusterRequest> = {
 };
 
 async function prepare(context: Context, given: BenchOptions): Promise<ClusterRequest> {
-  if (hasComposeFile(process.cwd()) && composeFileOfKvctl(process.cwd()) === null) {
+  const directory = workingDirectory();
+  if (directory !== null && hasComposeFile(directory) && composeFileOfKvctl(directory) === null) {
     context.out.note(`this directory has a Compose file: ${suggest('bench .')} measures its program, and this run measures nodes of kvctl`);
   }
   const options = await withImpliedOptions(context, given);

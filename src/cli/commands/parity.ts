@@ -4,7 +4,7 @@
  */
 
 import { type Command, Option } from 'commander';
-import { areProcessesKnown } from '../../cluster/inspect/cluster-ref.ts';
+import { areProcessesKnown, memberWarnings } from '../../cluster/inspect/cluster-ref.ts';
 import { inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import { clusterStatus, conditionOfRow } from '../../cluster/inspect/status.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
@@ -30,6 +30,20 @@ interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 't
   readonly full?: boolean;
 }
 
+const COLUMNS = [
+  'url',
+  'node',
+  'status',
+  'missing',
+  'stale',
+  'extra',
+  'corrupt',
+  'keys',
+  'altered',
+  'compared_by',
+  'compared_keys',
+  'unverified_keys',
+];
 const DEFAULT_WAIT = '30s';
 /** Reading fewer rows takes less than about a second. */
 const MANY_ROWS = 10_000;
@@ -73,10 +87,12 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   context.signal.throwIfAborted();
   const { rows, version, hasNewerWrites } = parity;
   const cutOff = await findCutOffFollowers(target, rows);
+  const warnings = memberWarnings(target.cluster);
   printRemarks(context, target.cluster, parity);
   context.out.result({
     table: () => renderParity(context, rows, cutOff),
-    json: { parity: rows, cut_off: cutOff, version, has_newer_writes: hasNewerWrites },
+    json: { parity: rows, cut_off: cutOff, version, has_newer_writes: hasNewerWrites, ...(warnings.length > 0 && { warnings }) },
+    columns: COLUMNS,
     rows: context.out.format === 'ndjson' ? rows : tableRows(rows),
   });
   return exitCodeOf(rows, options.wait !== undefined);

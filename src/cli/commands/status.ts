@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
-import { adviceFor, commandsFor } from '../../cluster/inspect/cluster-ref.ts';
+import { adviceFor, commandsFor, memberWarnings } from '../../cluster/inspect/cluster-ref.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
@@ -97,7 +97,7 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   );
   const copies = await findCopies(cluster);
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
-  const warnings = tablespaceWarnings(cluster);
+  const warnings = [...memberWarnings(cluster), ...tablespaceWarnings(cluster)];
   const warningLines = warnings.map((warning) => context.out.paint('red', `warning: ${warning}`));
   const view = { isWide, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
   return {

@@ -12,6 +12,7 @@ import { uncheckedLines } from '../../bench/report/verdict.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import { host } from '../../io/host/host.ts';
+import { workingDirectory } from '../../io/working-directory.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 import { documentText } from './document.ts';
@@ -86,6 +87,8 @@ function fileLines({ result, folder: absolute, hasReport, plot }: RunView): stri
 
 /** Returns a path below the current directory as a relative one, so that it fits a line. */
 function shortPath(path: string): string {
-  const short = relative(process.cwd(), path);
+  const directory = workingDirectory();
+  if (directory === null) return path;
+  const short = relative(directory, path);
   return short === '' || /^[.-]/.test(short) || isAbsolute(short) ? path : short;
 }

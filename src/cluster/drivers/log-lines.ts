@@ -1,7 +1,9 @@
 /**
  * Parses and prints lines of the nodes' logs. A line is JSON as pino writes it, or whatever Node.js prints when it crashes.
  */
+
 import { parseJson } from '../../lib/text.ts';
+import { WRITE_STEPS } from '../../store/api/write-steps.ts';
 
 /** A log line, and when it was written, in ms since 1970; null if the line does not say. */
 export interface LogLine {
@@ -37,6 +39,11 @@ export function renderLogLine(line: LogLine): string {
   return [`${time} ${line.node} ${level.padEnd(5)}`, `${fields['msg'] ?? ''}`, ...pairs].filter((part) => part !== '').join(' ');
 }
 
+/** Returns the width of the time and the node in a rendered line. */
+export function prefixWidthOf({ node }: LogLine): number {
+  return `00:00:00.000 ${node} `.length;
+}
+
 /** Returns the line as one JSON document. A line that is not JSON becomes the `msg` of a new document. */
 export function ndjsonLogLine(line: LogLine): string {
   const fields = parseFields(line.text);
@@ -52,12 +59,18 @@ export function mergeLogLines(byNode: readonly (readonly LogLine[])[]): LogLine[
   const dated = byNode.flatMap((lines) => {
     let last = 0;
     return lines.map((line, index) => {
-      last = Math.max(last, line.timeMs ?? last);
+      last = Math.max(last, (line.timeMs ?? 0) + fractionOf(line));
       return { line, at: last, index };
     });
   });
   // The sort is stable, so equal times keep the order of the nodes and of each node's lines.
   return dated.sort((a, b) => a.at - b.at || (a.line.node === b.line.node ? a.index - b.index : 0)).map(({ line }) => line);
+}
+
+/** Returns a fraction of a millisecond that puts the steps of a write in their order, because several can have the same time. */
+function fractionOf({ text }: LogLine): number {
+  const steps: readonly unknown[] = WRITE_STEPS;
+  return Math.max(0, steps.indexOf(parseFields(text)?.['msg'])) / steps.length;
 }
 
 function parseFields(text: string): Fields | null {

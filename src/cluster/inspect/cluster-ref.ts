@@ -12,6 +12,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { CommandsFor } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
+import { describeMemberChange, type MemberChange } from '../../store/api/members.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
@@ -49,6 +50,8 @@ export interface RemoteCluster {
   readonly failoverMs: number;
   /** See `optionOf`. */
   readonly option: string;
+  /** Set if the configuration names other nodes than `nodes`. */
+  readonly memberChange?: MemberChange | undefined;
   /** Set for the containers of the Compose file in the current directory (compose-cluster.ts). */
   readonly compose?: {
     readonly command: string;
@@ -107,6 +110,7 @@ export async function discover(
     option,
     entry: answer.node,
     lineage: answer.lineage,
+    memberChange: answer.member_change,
     failoverMs: answer.failover?.timeout_ms ?? 0,
   };
 }
@@ -153,8 +157,15 @@ export function optionOf(cluster: Cluster): string {
 }
 
 export function commandsFor(cluster: Cluster): CommandsFor {
-  const isRemote = cluster.target === 'remote';
-  return { option: optionOf(cluster), hasProcesses: !isRemote, compose: isRemote ? cluster.compose?.command : undefined };
+  const option = optionOf(cluster);
+  if (cluster.target !== 'remote') return { option, hasProcesses: true };
+  return { option, hasProcesses: false, compose: cluster.compose?.command, removedNodes: cluster.memberChange?.removed };
+}
+
+/** Returns a warning if the configured members differ from the stored ones. kvctl itself never changes those of a cluster. */
+export function memberWarnings(cluster: Cluster): string[] {
+  if (cluster.target !== 'remote' || cluster.memberChange === undefined) return [];
+  return [describeMemberChange(cluster.memberChange, cluster.compose?.command)];
 }
 
 /** Returns what a client needs to recognise the nodes of the cluster. */

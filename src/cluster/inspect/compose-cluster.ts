@@ -12,11 +12,13 @@ import { pollFor } from '../../io/wait.ts';
 import { decodeLeniently } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
+import { compareMembers, type MemberChange } from '../../store/api/members.ts';
 import { DEFAULT_TIMEOUT_MS } from '../../store/client/kv-client.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
-import { whyStuck } from './leader.ts';
+import { findsOtherData, whyStuck } from './leader.ts';
 import { askNodes, newestOf } from './leader-rules.ts';
 
 /** The names that Compose looks for. */
@@ -29,7 +31,8 @@ const PARTIAL_START_MS = 20_000;
 const POLLING = { everyMs: 200, slowingToMs: 1_000 };
 
 /** Returns the Compose file that Compose finds in this directory or above it, if it is kvctl's or a copy; otherwise null. */
-export function composeFileOfKvctl(directory: string): string | null {
+export function composeFileOfKvctl(directory: string | null): string | null {
+  if (directory === null) return null;
   const isOfKvctl = (file: string): boolean => {
     try {
       return statSync(file).isFile() && /\bPUBLIC_URLS: "?n1=/.test(decodeLeniently(readFileSync(file)));
@@ -46,7 +49,7 @@ export function composeFileOfKvctl(directory: string): string | null {
  * Returns the projects that run, or else one that is stopped; none without that file, without containers of it, or without Docker.
  * @param onRefusal called if containers may run, but Docker does not list them
  */
-export async function findComposeProjects(directory: string, onRefusal?: (error: KvctlError) => void): Promise<UserProject[]> {
+export async function findComposeProjects(directory: string | null, onRefusal?: (error: KvctlError) => void): Promise<UserProject[]> {
   const file = composeFileOfKvctl(directory);
   if (file === null || findInPath('docker') === null) return [];
   const { projectsOf } = await import('../drivers/compose/user-project.ts');
@@ -102,7 +105,7 @@ interface Observation {
   readonly answers: readonly NodeStatus[];
 }
 
-async function observeProject(directory: string, query: ComposeQuery): Promise<Observation | null> {
+async function observeProject(directory: string | null, query: ComposeQuery): Promise<Observation | null> {
   const { signal, fits = () => true, timeoutMs = DEFAULT_TIMEOUT_MS, onRefusal } = query;
   const projects = (await findComposeProjects(directory, onRefusal)).filter((each) => fits(shapeOf(each)));
   if (projects.length > 1) {
@@ -114,18 +117,50 @@ async function observeProject(directory: string, query: ComposeQuery): Promise<O
   const areEnough = (answers: readonly NodeStatus[]): boolean => hasNeededNodes({ project, answers }, query);
   const ask = (withinMs: number): Promise<NodeStatus[]> => askNodes(runningIn(project), { timeoutMs: withinMs, signal }, areEnough);
   const answers = await ask(Math.min(timeoutMs, REMOTE_RESPONSE_TIMEOUT_MS));
-  if (answers.length > 0 || timeoutMs <= REMOTE_RESPONSE_TIMEOUT_MS || signal.aborted) return { project, answers };
-  return { project, answers: await ask(timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS) };
+  if (answers.length > 0 || timeoutMs <= REMOTE_RESPONSE_TIMEOUT_MS || signal.aborted) return onlyMembers({ project, answers });
+  return onlyMembers({ project, answers: await ask(timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS) });
+}
+
+/** Returns the stored members; undefined if no node that responds has any. A node without data reports the configured ones. */
+function storedMembersIn({ project, answers }: Observation): NodeStatus['members'] | undefined {
+  const inOrder = project.containers.flatMap((container) => answers.filter((answer) => isFrom(container, answer)));
+  return inOrder.find(({ lineage }) => lineage !== null)?.members;
+}
+
+/** Leaves out the containers that were added after the first start. No leader connects to them, so no command may wait for that. */
+function onlyMembers(observed: Observation): Observation {
+  const members = storedMembersIn(observed);
+  if (members === undefined) return observed;
+  const { project, answers } = observed;
+  const added = compareMembers(project.containers, members)?.added ?? [];
+  const containers = project.containers.filter(({ id }) => !added.includes(id));
+  return { project: { ...project, containers }, answers: answers.filter(({ node }) => !added.includes(node)) };
+}
+
+/** Reads the configuration from Docker, because the nodes of an older image do not report a difference. */
+function memberChangeIn(project: UserProject, stored: NodeStatus['members']): MemberChange | undefined {
+  const lists = runningIn(project).map(configuredMembersOf);
+  return lists.filter((list) => list.length > 0).flatMap((list) => compareMembers(list, stored) ?? [])[0];
+}
+
+function configuredMembersOf({ environment }: NodeContainer): { readonly id: string }[] {
+  const entries = (environment.get('NODES') ?? '').split(',').filter((entry) => entry.includes('='));
+  return entries.map((entry) => ({ id: entry.slice(0, entry.indexOf('=')).trim() }));
 }
 
 /**
  * Waits for nodes that are starting, because `docker compose up -d` returns before they listen. Returns null if no project runs that
  * fits. Throws `usage` if several do, and `unreachable` if the containers do not respond at their ports.
  */
-export async function findComposeCluster(directory: string, query: ComposeQuery): Promise<RemoteCluster | null> {
+export async function findComposeCluster(directory: string | null, query: ComposeQuery): Promise<RemoteCluster | null> {
   const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
+  let wasRefused = false;
   const isFinal = (observed: Observation | null): boolean => {
-    if (observed === null || hasNeededNodes(observed, query) || !isStarting(observed)) return true;
+    if (observed === null || hasNeededNodes(observed, query)) return true;
+    const isRefused = observed.answers.some((answer) => findsOtherData(answer, observed.answers));
+    const isCertain = !isRefused || wasRefused;
+    wasRefused = isRefused;
+    if (!isStarting(observed)) return isCertain;
     onWait?.(describeProgress(observed));
     return false;
   };
@@ -137,13 +172,14 @@ export async function findComposeCluster(directory: string, query: ComposeQuery)
   const running = runningIn(project);
   if (!hasNeededNodes(observed, query) && isStarting(observed) && !answers.some(({ phase }) => phase === 'open')) {
     const finding = `the containers of Compose project "${name}" are still starting`;
-    throw new KvctlError('unreachable', `${finding}: try again, or see \`${command} logs\``);
+    throw new KvctlError('unreachable', `${finding}: try again, or see ${suggest('logs')}`);
   }
   const [entry] = answers;
   if (entry === undefined || !answers.every((answer) => running.some((container) => isFrom(container, answer)))) {
     const finding = `the containers of Compose project "${name}" run, but ${entry ? 'other nodes' : 'they do not'} respond at their ports on 127.0.0.1`;
-    throw new KvctlError('unreachable', `${finding}: see \`${command} logs\`, or give --leader URL if Docker runs on another machine`);
+    throw new KvctlError('unreachable', `${finding}: see ${suggest('logs')}, or give --leader URL if Docker runs on another machine`);
   }
+  const members = storedMembersIn(observed) ?? entry.members;
   const urlOf = (id: string): string | null | undefined => containers.find((container) => container.id === id)?.url;
   return {
     name,
@@ -151,7 +187,8 @@ export async function findComposeCluster(directory: string, query: ComposeQuery)
     option: '',
     token: running[0]?.environment.get('CLUSTER_TOKEN')?.trim() || null,
     store: entry.store,
-    nodes: entry.members.map(({ id, url, public_url: publicUrl }) => ({ id, url: urlOf(id) ?? publicUrl ?? url, log: null })),
+    memberChange: memberChangeIn(project, members),
+    nodes: members.map(({ id, url, public_url: publicUrl }) => ({ id, url: urlOf(id) ?? publicUrl ?? url, log: null })),
     entry: entry.node,
     lineage: answers.find(({ lineage }) => lineage !== null)?.lineage ?? null,
     failoverMs: entry.failover?.timeout_ms ?? 0,
@@ -178,6 +215,8 @@ function describeProgress(observed: Observation): string {
   const { project, answers } = observed;
   const silent = silentIn(observed).map(({ id }) => id);
   const progress = `${answers.length} of ${runningIn(project).length} nodes respond`;
+  const candidate = answers.find(({ role, waiting_finding: finding }) => role === 'leader' && finding !== undefined);
+  if (silent.length === 0 && candidate !== undefined) return `${progress}, and ${candidate.node} waits: ${candidate.waiting_finding}`;
   return silent.length === 0 || answers.length === 0 ? progress : `${progress}, but not ${silent.join(', ')}`;
 }
 
@@ -195,9 +234,7 @@ function isStarting({ project, answers }: Observation): boolean {
   const isConnecting = (leader: NodeStatus): boolean => {
     const { phase, members, replicas } = leader;
     if (running.length < majorityOf(members.length) || whyStuck(leader, answers) !== null) return false;
-    // An empty leader of the memory store needs a promotion.
-    if (leader.store === 'memory' && phase === 'looking' && leader.is_blank && answers.some(({ is_blank: isBlank }) => !isBlank))
-      return false;
+    if (findsOtherData(leader, answers)) return false;
     if (phase === 'open' && replicas.filter(({ is_up: isUp }) => isUp).length >= running.length - 1) return false;
     return ageMs < (running.length === members.length ? START_MS : PARTIAL_START_MS);
   };
@@ -209,8 +246,11 @@ function acceptsWrites({ phase, replicas, write_quorum }: NodeStatus, quorum = w
 }
 
 /** The ports are not those of this machine if Docker runs on another one. A node of an older image does not report its container. */
-function isFrom({ id, hostname, environment }: NodeContainer, answer: NodeStatus): boolean {
+function isFrom(container: NodeContainer, answer: NodeStatus): boolean {
+  const { id, hostname, environment } = container;
   if (answer.node !== id) return false;
   if (answer.hostname !== undefined) return answer.hostname === hostname;
-  return answer.members.every((member) => environment.get('NODES')?.includes(`${member.id}=${member.url}`));
+  const removed = compareMembers(configuredMembersOf(container), answer.members)?.removed ?? [];
+  const kept = answer.members.filter((member) => member.id === id || !removed.includes(member.id));
+  return kept.every((member) => environment.get('NODES')?.includes(`${member.id}=${member.url}`));
 }

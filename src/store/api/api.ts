@@ -196,6 +196,8 @@ export const nodeStatus = z.object({
   is_draining: z.boolean(),
   /** `url` is where the nodes reach each other; `public_url` where clients do, if that address differs. */
   members: z.array(z.object({ id: z.string(), url: z.string(), public_url: z.optional(z.string()) })),
+  /** Present if the configuration of this node names other members than it has stored. */
+  member_change: z.optional(z.object({ added: z.array(z.string()), removed: z.array(z.string()) })),
   leader: z.nullable(z.string()),
   /** Time since the last request of the leader; null if the node leads, or has had none since its start. Optional like `failure`. */
   leader_silent_ms: z.optional(z.nullable(z.number())),

@@ -3,6 +3,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Log } from '../../io/log.ts';
 import type { KvctlError } from '../../lib/errors.ts';
+import type { MemberChange } from '../api/members.ts';
 import type { CheckReceiver } from './addressed.ts';
 import type { Authorize } from './auth.ts';
 import type { Bodies } from './body.ts';
@@ -19,6 +20,7 @@ export interface NodeParts {
   readonly nodeName: () => string;
   readonly incarnation: string;
   readonly notices: readonly string[];
+  readonly memberChange: MemberChange | null;
   /** Returns true while a changed WRITE_QUORUM is not in force yet. */
   readonly isQuorumPending: () => boolean;
   readonly runtime: Runtime;

@@ -12,6 +12,7 @@ import { openLog } from '../../io/log.ts';
 import { NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';
 import { describeDialect } from '../api/labs/all.ts';
+import { compareMembers, describeMemberChange, type MemberChange } from '../api/members.ts';
 import type { NodeId } from '../core/message.ts';
 import type { HardState, Member } from '../core/record.ts';
 import { Replica } from '../core/replica.ts';
@@ -77,6 +78,7 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
   const clock = new Clock(() => runtime.turn());
   const metrics = new Metrics(replica, clock);
   const { members } = replica;
+  const memberChange = memberChangeOf(config, members);
   const warn = (message: string) => log.warn(message);
   const peers = new Peers({ ...config, members, nodeId: () => replica.nodeId, connections: config.limits.window + 1, warn });
   const failpoints = new Failpoints(config.failpoint);
@@ -99,16 +101,18 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
     log,
     failpoints,
     disk,
+    memberChange,
     fatal,
     afterTurn,
   });
   const logState = stateLogger(runtime, log);
-  const notices = [...configWarnings(config), ...nonMemberWarnings(config, members)];
+  const notices = configWarnings(config);
+  if (memberChange !== null) notices.push(describeMemberChange(memberChange));
   for (const notice of notices) log.warn(notice);
   const storedQuorum = hardState === null ? null : store.position().quorum;
   const configuredQuorum = isQuorumSetAtEachStart(config) ? null : await ConfiguredQuorum.open(config, storedQuorum, runtime, log);
   const isQuorumPending = () => configuredQuorum?.isPending ?? false;
-  const server = createApp({ config, nodeName, incarnation, notices, isQuorumPending, runtime, metrics, log });
+  const server = createApp({ config, nodeName, incarnation, notices, memberChange, isQuorumPending, runtime, metrics, log });
 
   const shutDown = async (signal: string): Promise<void> => {
     if (replica.isDraining) return;
@@ -216,14 +220,10 @@ async function openDiskStorage({ isInitialLeader, diskFault, nodeId, logLevel }:
   return { store, hardStateFile, hardState };
 }
 
-/** Returns a warning for each node that is in the environment but not in the stored member list. */
-function nonMemberWarnings({ members: configured, isUnnamed }: NodeConfig, members: readonly Member[]): string[] {
-  if (isUnnamed) return [];
-  const nonMembers = configured.filter(({ id }) => !members.some((member) => member.id === id));
-  return nonMembers.map(
-    ({ id, url }) =>
-      `${id} (${url}) is configured, but is not a member: the first start of a cluster fixes its members, so ${id} gets no data`,
-  );
+/** A node without NODES and FOLLOWER_URLS has no list to compare, because it learns the members from its leader. */
+function memberChangeOf({ members, knowsEveryNode, isUnnamed }: NodeConfig, stored: readonly Member[]): MemberChange | null {
+  const hasList = knowsEveryNode || members.length > 1;
+  return hasList && !isUnnamed ? compareMembers(members, stored) : null;
 }
 
 function configWarnings(config: NodeConfig): string[] {

@@ -7,6 +7,7 @@
  * This file decides nothing, and keeps no state of the replication. Invariant: if an input cannot be handled completely, the process ends.
  * The only exception is a store that cannot be read, which is reported to the core.
  */
+
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '../../io/clock.ts';
 import type { Log } from '../../io/log.ts';
@@ -14,6 +15,7 @@ import { unreachable } from '../../lib/assert.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { Numbered } from '../../lib/numbered.ts';
 import type { DamageReport } from '../api/damage.ts';
+import { type MemberChange, withMemberChange } from '../api/members.ts';
 import { Drive } from '../core/drive.ts';
 import type {
   Effect,
@@ -30,12 +32,14 @@ import type { KvRecord } from '../core/record.ts';
 import type { Replica } from '../core/replica.ts';
 import type { Version } from '../core/version.ts';
 import type { Failpoints } from './failpoints.ts';
+import { missedQuorumLogger } from './log-limits.ts';
 import type { Metrics } from './metrics.ts';
 import type { Peers } from './peers.ts';
 import type { SlowDisk } from './slow-disk.ts';
 import type { Store } from './store/store.ts';
 import { damageOf, StoreError } from './store/store-error.ts';
 import { WaitingReads } from './waiting-reads.ts';
+import { WriteLog } from './write-log.ts';
 
 export interface HardStates {
   save(state: Extract<Effect, { t: 'saveHard' }>['state']): Promise<void>;
@@ -51,6 +55,7 @@ export interface RuntimeParts {
   readonly log: Log;
   readonly failpoints: Failpoints;
   readonly disk: SlowDisk;
+  readonly memberChange: MemberChange | null;
   /** Called if the hard state cannot be saved or the core throws. It must end the process. */
   readonly fatal: (error: unknown) => void;
   /** Called after each turn of the core, when its state may have changed. */
@@ -68,6 +73,11 @@ export interface PutRequest {
 type WriteResult = WriteSuccess | WriteFailure;
 type ReadOutcome = Extract<Effect, { t: 'readReady' | 'readFailed' }>;
 
+interface WaitingWrite {
+  readonly key: string;
+  readonly done: (result: WriteResult) => void;
+}
+
 /** The response to requests that arrive after `stop`. */
 const STOPPED: WriteFailure = { ok: false, code: 'draining', message: 'this node is shutting down and takes no new requests', detail: {} };
 
@@ -82,12 +92,13 @@ export class Runtime {
   fastestCommitMs: number | null = null;
   readonly #parts: RuntimeParts;
   // The callbacks of the requests that wait for the core, by request id.
-  readonly #writes = new Numbered<(result: WriteResult) => void>();
+  readonly #writes = new Numbered<WaitingWrite>();
   readonly #quorumChanges = new Numbered<(result: QuorumOutcome) => void>();
   readonly #promotions = new Numbered<(result: PromoteResult) => void>();
   readonly #reads = new Numbered<(result: ReadOutcome) => void>();
   readonly #peerRequests = new Numbered<(result: PeerResponse) => void>();
   readonly #drive: Drive;
+  readonly #logMissedQuorum: (key: string, failure: WriteFailure) => void;
   #isTurnScheduled = false;
   readonly #stop = new AbortController();
   #lastRequestId = 0;
@@ -96,7 +107,9 @@ export class Runtime {
   constructor(parts: RuntimeParts) {
     this.#parts = parts;
     this.replica = parts.replica;
-    this.#drive = new Drive(parts.replica, (effect) => this.#apply(effect));
+    this.#logMissedQuorum = missedQuorumLogger(parts.log);
+    const core = parts.log.isLevelEnabled('debug') ? new WriteLog(parts.replica, parts.store, parts.log) : parts.replica;
+    this.#drive = new Drive(core, (effect) => this.#apply(effect));
     this.store = parts.store;
     this.clock = parts.clock;
     this.disk = parts.disk;
@@ -131,7 +144,7 @@ export class Runtime {
   put(request: PutRequest, response: ServerResponse, done: (result: WriteResult) => void): void {
     if (this.stopped.aborted) return done(STOPPED);
     const id = ++this.#lastRequestId;
-    this.#writes.set(id, done);
+    this.#writes.set(id, { key: request.key, done });
     response.once('close', () => {
       if (this.#writes.take(id) !== undefined) this.drive({ t: 'left', id });
     });
@@ -262,7 +275,7 @@ export class Runtime {
       case 'reply':
         if (effect.result.ok) this.#parts.failpoints.hit('before-reply');
         this.#parts.metrics.wrote(effect.result);
-        this.#writes.take(effect.id)?.(effect.result);
+        this.#reply(effect);
         // The response has been written at this point, and the kernel sends it even if the process is killed now.
         if (effect.result.ok) this.#parts.failpoints.hit('after-reply');
         return;
@@ -279,6 +292,14 @@ export class Runtime {
       default:
         return unreachable(effect);
     }
+  }
+
+  #reply({ id, result }: Extract<Effect, { t: 'reply' }>): void {
+    const write = this.#writes.take(id);
+    if (write === undefined) return;
+    if (result.ok) return write.done(result);
+    if (result.code === 'quorum_not_met') this.#logMissedQuorum(write.key, result);
+    write.done(withMemberChange(result, this.#parts.memberChange));
   }
 
   #saveHard({ token, state }: Extract<Effect, { t: 'saveHard' }>): void {

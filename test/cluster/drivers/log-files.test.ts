@@ -1,8 +1,10 @@
 import { appendFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import type { LogView } from '../../../src/cluster/drivers/driver.ts';
 import { followLogs, tailLog } from '../../../src/cluster/drivers/log-files.ts';
 import { type LogLine, mergeLogLines, ndjsonLogLine, parseLogLine, renderLogLine } from '../../../src/cluster/drivers/log-lines.ts';
+import { followInOrder } from '../../../src/cluster/drivers/log-order.ts';
 import { makeHome, until } from '../sandbox.ts';
 
 const at = (time: number, msg: string, more: object = {}) =>
@@ -23,6 +25,21 @@ test('logs are merged by time, and a stack trace stays with its error', () => {
   ]);
   const shown = merged.map(({ text }) => (text.startsWith('{') ? JSON.parse(text).msg : text));
   expect(shown.join('|')).toBe('first words|a|Error: x|    at y|b|c|d');
+});
+
+test('followed logs are shown by time, and the steps of a write within one millisecond in their order', async () => {
+  const home = makeHome();
+  const sources = ['n1', 'n2'].map((id) => ({ id, log: join(home, id) }));
+  writeFileSync(join(home, 'n1'), `${at(10, 'sent')}\n${at(10, 'confirmed')}\n${at(30, 'last')}\n`);
+  writeFileSync(join(home, 'n2'), `${at(5, 'first')}\n${at(10, 'stored')}\n`);
+  const view: LogView = { tails: [], follow: (onLines, signal) => followLogs(sources, new Map(), onLines, signal) };
+  const seen: LogLine[] = [];
+  const stop = new AbortController();
+  const following = followInOrder(view, (lines) => void seen.push(...lines), stop.signal);
+  await until('all lines are seen', () => seen.length === 5);
+  stop.abort();
+  await following;
+  expect(seen.map(({ text }) => JSON.parse(text).msg)).toEqual(['first', 'sent', 'stored', 'confirmed', 'last']);
 });
 
 describe('the end of a log', () => {

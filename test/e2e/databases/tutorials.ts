@@ -44,7 +44,9 @@ export async function followTutorial(engine: EngineName, page: (typeof TUTORIALS
 
 /** Returns the commands for the page's first cluster, without what docs/engine-limits.md lists as not supported. */
 function stepsOf(engine: EngineName, page: (typeof TUTORIALS)[number]): Step[] {
-  const [text = ''] = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8').split('## Automatic failover');
+  const [text = ''] = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8').split(
+    /## (?:Automatic failover|Follow a write)/,
+  );
   const shown = [...text.matchAll(/^\$ kvctl (.*)\n(kvctl: )?/gm)].map(([, line = '', error]) => ({
     line: line.replace(/ --min-version \S+/, ''),
     mayFail: error !== undefined,

@@ -1,8 +1,10 @@
 /** What nodes within this process answer to requests. requests.slow.test.ts has what a text cannot show: slow clients and large bodies. */
+
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
+import { parseLogLine, renderLogLine } from '../../../src/cluster/drivers/log-lines.ts';
 import { needs } from '../../support/capabilities.ts';
 import { assignmentsOf, command, flag, list, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -78,6 +80,15 @@ goldenTests(import.meta, (context, file): Fixture => {
       run: ({ id, part }) => {
         const lines = log.filter((line) => line.includes(`"node":"${id}"`) && line.includes(part));
         return lines.map((line) => JSON.parse(line).msg).join('\n');
+      },
+    }),
+    'log-of-key': command({
+      args: { id: text, key: text },
+      isRead: true,
+      run: ({ id, key }) => {
+        const lines = log.filter((line) => line.includes(`"node":"${id}"`) && line.includes(`"key":"${key}"`));
+        const rendered = lines.map((line) => renderLogLine(parseLogLine(id, line)).replace(/^\S+ /, ''));
+        return rendered.join('\n').replace(/after_ms=\d+/g, 'after_ms=<number>');
       },
     }),
     mkdir: command({ args: { path: text }, run: ({ path }) => fs.mkdirSync(join(nodes.cluster.directory, path)) }),

@@ -7,13 +7,13 @@
 
 import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { ClusterState, NodeState } from '../../state/cluster-state.ts';
-import type { ObservedNode } from '../../state/observe.ts';
+import type { ClusterState } from '../../state/cluster-state.ts';
 import type { LogView } from '../driver.ts';
 import { tailLog } from '../log-files.ts';
 import { type LogLine, parseLogLine } from '../log-lines.ts';
 import { observeContainers } from './containers.ts';
 import { docker } from './docker.ts';
+import { findContainerId, type UserProject } from './user-project.ts';
 
 interface Dated {
   /** RFC 3339 with nine digits for the fraction of a second. */
@@ -21,11 +21,14 @@ interface Dated {
   readonly line: LogLine;
 }
 
-/** How far the log of a node has been shown. */
-interface LogPosition {
-  readonly node: NodeState;
-  /** The time of the last line, as in `Dated`. */
-  readonly after: string;
+interface ContainerLog {
+  readonly node: string;
+  /** The last lines of the node's removed containers. */
+  readonly kept: readonly LogLine[];
+  /** Undefined if the node has no container now. */
+  readonly containerId: string | undefined;
+  /** Looks for the container again, because a start may replace it. */
+  readonly findContainerId: () => Promise<string | undefined>;
 }
 
 const LOGS_MS = 30_000;
@@ -34,46 +37,65 @@ const AGAIN_MS = 1_000;
 
 export async function viewLogs(state: ClusterState, ids: readonly string[], count: number): Promise<LogView> {
   const observed = (await observeContainers(state)).filter(({ node }) => ids.includes(node.id));
+  const logs = observed.map(({ node, container }) => ({
+    node: node.id,
+    kept: tailLog(node, count).lines,
+    containerId: container?.id,
+    findContainerId: async () => (await observeContainers(state)).find((item) => item.node.id === node.id)?.container?.id,
+  }));
+  return viewOf(logs, count);
+}
+
+/** The same for the containers of `docker compose up`. */
+export function viewProjectLogs({ name, containers }: UserProject, ids: readonly string[], count: number): Promise<LogView> {
+  const selected = containers.filter(({ id }) => ids.includes(id));
+  const logs = selected.map(({ id, containerId }) => ({
+    node: id,
+    kept: [],
+    containerId,
+    findContainerId: () => findContainerId(name, id),
+  }));
+  return viewOf(logs, count);
+}
+
+async function viewOf(logs: readonly ContainerLog[], count: number): Promise<LogView> {
   const now = new Date().toISOString();
-  const tails = await Promise.all(observed.map((item) => tailOf(item, count)));
+  const tails = await Promise.all(logs.map((log) => tailOf(log, count)));
   return {
     tails: tails.map(({ lines }) => lines),
     follow: async (onLines, signal) => {
-      await Promise.all(observed.map(({ node }, index) => follow(state, { node, after: tails[index]?.last ?? now }, onLines, signal)));
+      await Promise.all(logs.map((log, index) => follow(log, tails[index]?.last ?? now, onLines, signal)));
     },
   };
 }
 
-async function tailOf({ node, container }: ObservedNode, count: number): Promise<{ lines: LogLine[]; last: string | null }> {
-  const kept = tailLog(node, count).lines;
-  if (container === null) return { lines: kept, last: null };
+async function tailOf(
+  { node, kept, containerId }: ContainerLog,
+  count: number,
+): Promise<{ lines: readonly LogLine[]; last: string | null }> {
+  if (containerId === undefined) return { lines: kept, last: null };
   // At least one line is needed to know its time.
   const tail = `${Math.max(1, count)}`;
   const dated: Dated[] = [];
-  const onLine = (text: string) => dated.push(...parseDated(node.id, text));
-  await docker(['logs', '--timestamps', '--tail', tail, container.id], { timeoutMs: LOGS_MS, onLine });
+  const onLine = (text: string) => dated.push(...parseDated(node, text));
+  await docker(['logs', '--timestamps', '--tail', tail, containerId], { timeoutMs: LOGS_MS, onLine });
   dated.sort((a, b) => Number(a.at > b.at) - Number(a.at < b.at));
   const lines = [...kept, ...dated.map(({ line }) => line)];
   return { lines: count === 0 ? [] : lines.slice(-count), last: dated.at(-1)?.at ?? null };
 }
 
-/** Passes on new lines until aborted. */
-async function follow(
-  state: ClusterState,
-  { node, after }: LogPosition,
-  onLines: (lines: LogLine[]) => void,
-  signal: AbortSignal,
-): Promise<void> {
+/** Passes on the lines after this time (as in `Dated`) until aborted. */
+async function follow(log: ContainerLog, after: string, onLines: (lines: LogLine[]) => void, signal: AbortSignal): Promise<void> {
   let last = after;
   while (!signal.aborted) {
     const since = last;
     const onLine = (text: string) => {
       // Lines of stdout and stderr may arrive out of order.
-      const fresh = parseDated(node.id, text).filter(({ at }) => at > since);
+      const fresh = parseDated(log.node, text).filter(({ at }) => at > since);
       for (const { at } of fresh) if (at > last) last = at;
       if (fresh.length > 0) onLines(fresh.map(({ line }) => line));
     };
-    const id = (await observeContainers(state)).find((item) => item.node.id === node.id)?.container?.id;
+    const id = await log.findContainerId();
     try {
       const command = ['logs', '--follow', '--timestamps', '--since', since];
       if (id !== undefined) await docker([...command, id], { timeoutMs: 0, signal, onLine });

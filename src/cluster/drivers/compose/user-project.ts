@@ -17,6 +17,7 @@ export interface UserProject {
 export interface NodeContainer {
   /** The id of the node, which is also the name of its service. */
   readonly id: string;
+  readonly containerId: string;
   readonly process: ProcessState;
   readonly hostname: string;
   /** In ms since 1970. */
@@ -28,6 +29,7 @@ export interface NodeContainer {
 
 /** The members of `docker inspect` that are read. */
 interface Inspected {
+  readonly Id: string;
   readonly State: { readonly Status: string; readonly StartedAt: string };
   readonly Config: { readonly Hostname: string; readonly Env: readonly string[] | null; readonly Labels: Readonly<Record<string, string>> };
   readonly NetworkSettings: {
@@ -37,6 +39,14 @@ interface Inspected {
 
 const DIRECTORY_LABEL = `${PROJECT_LABEL}.working_dir`;
 const FILES_LABEL = `${PROJECT_LABEL}.config_files`;
+
+/** Returns the id of the present container of a service; undefined if it has none. */
+export async function findContainerId(project: string, service: string): Promise<string | undefined> {
+  const labels = [OF_SERVICE, `${PROJECT_LABEL}=${project}`, `${SERVICE_LABEL}=${service}`];
+  const filters = labels.flatMap((label) => ['--filter', `label=${label}`]);
+  const listed = await docker(['ps', '--all', ...filters, '--format', '{{.ID}}'], { timeoutMs: ASK_MS });
+  return listed.split('\n')[0] || undefined;
+}
 
 /** Returns the projects that have nodes of this file, running or not. Throws what `docker` throws. */
 export async function projectsOf(file: string): Promise<UserProject[]> {
@@ -58,13 +68,14 @@ export async function projectsOf(file: string): Promise<UserProject[]> {
   });
 }
 
-function containerOf({ State, Config, NetworkSettings }: Inspected): NodeContainer {
+function containerOf({ Id, State, Config, NetworkSettings }: Inspected): NodeContainer {
   const environment = new Map(Config.Env?.map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]));
   const published = NetworkSettings.Ports?.[`${environment.get('PORT')}/tcp`]?.find(({ HostIp }) =>
     ['127.0.0.1', '0.0.0.0'].includes(HostIp),
   );
   return {
     id: Config.Labels[SERVICE_LABEL] ?? '',
+    containerId: Id,
     process: STATES[State.Status] ?? 'stopped',
     startedAt: Date.parse(State.StartedAt),
     hostname: Config.Hostname,

@@ -110,7 +110,7 @@ function notInQuorum({ runtime: { replica }, nodeName, config }: NodeContext): K
   return isBehind ? new KvctlError('not_caught_up', `${node} has not caught up with its leader yet`, { phase }) : null;
 }
 
-function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeContext): NodeStatus {
+function statusOf({ runtime, config, nodeName, incarnation, notices, memberChange }: NodeContext): NodeStatus {
   const { replica, store } = runtime;
   const status = replica.status(performance.now());
   const loop = performance.eventLoopUtilization();
@@ -135,6 +135,7 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
       const publicUrl = config.publicUrls.get(id);
       return { id, url, ...(publicUrl !== undefined && { public_url: publicUrl }) };
     }),
+    ...(memberChange !== null && { member_change: memberChange }),
     leader: status.leaderId,
     leader_silent_ms: status.contact?.silentMs ?? null,
     head: formatVersion(status.head),

@@ -1,0 +1,59 @@
+/** Finds the logs of the cluster that `put` would use. They can also be read while no node runs or responds, so nothing waits for one. */
+
+import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
+import type { LogView } from '../cluster/drivers/driver.ts';
+import { driverOf } from '../cluster/drivers/select-driver.ts';
+import { runningIn } from '../cluster/inspect/compose-cluster.ts';
+import { resolveWithLastLeader } from '../cluster/inspect/resolve-nodes.ts';
+import { namesRole, selectNodes } from '../cluster/spec/selector.ts';
+import type { ClusterState } from '../cluster/state/cluster-state.ts';
+import { clusterPaths } from '../cluster/state/paths.ts';
+import { loadState, readState } from '../cluster/state/state-file.ts';
+import { KvctlError } from '../lib/errors.ts';
+import { composeProjectsOf, noteUsedContainers } from './compose-target.ts';
+import type { Context } from './context.ts';
+import { usage } from './options/parsers.ts';
+import { clusterOf, isStopped } from './target.ts';
+
+/** @param count the number of lines per node */
+export async function logsOf(context: Context, selector: string, count: number): Promise<LogView> {
+  const project = await projectOf(context);
+  if (project === undefined) {
+    const state = stateOf(context.clusterName);
+    const ids = await resolveWithLastLeader(state, selector);
+    return (await driverOf(state)).logs(state, ids, count);
+  }
+  noteUsedContainers(context, project.name);
+  const { viewProjectLogs } = await import('../cluster/drivers/compose/logs.ts');
+  return viewProjectLogs(project, await selectContainers(context, project, selector), count);
+}
+
+/** A cluster of `kvctl up` comes first, unless it is stopped and the containers of one project run. */
+async function projectOf(context: Context): Promise<UserProject | undefined> {
+  if (context.isClusterNamed) return undefined;
+  const state = readState(clusterPaths(context.clusterName));
+  if (state !== null && !(await isStopped(state))) return undefined;
+  const projects = await composeProjectsOf(context);
+  if (projects.length <= 1) return projects.find((project) => state === null || runningIn(project).length > 0);
+  if (state !== null) return undefined;
+  const commands = projects.map(({ command }) => `\`${command} logs\``);
+  throw usage(`${projects.length} projects of the Compose file run: use ${commands.join(', or ')}`);
+}
+
+async function selectContainers(context: Context, { containers }: UserProject, selector: string): Promise<string[]> {
+  if (namesRole(selector)) return resolveWithLastLeader(await clusterOf(context), selector);
+  const ids = containers.map(({ id }) => id);
+  const selected = selectNodes(selector, ids, null);
+  if (!selected.ok) throw usage(selected.message);
+  return selected.value;
+}
+
+/** In docker and tail -n is the number of lines. */
+function stateOf(name: string): ClusterState {
+  try {
+    return loadState(name);
+  } catch (error) {
+    if (!(error instanceof KvctlError) || error.code !== 'no_cluster' || !/^\d+$/.test(name)) throw error;
+    throw new KvctlError(error.code, `${error.message}; for the number of lines type --lines ${name}`, error.detail, error);
+  }
+}
