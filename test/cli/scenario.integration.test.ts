@@ -103,7 +103,7 @@ test('a sweep without a majority shows which quorums fail, and a later load name
   expect(stderr).toContain('warning: quorum 1 is set without a majority');
   expect(stdout).toContain('The number of failed writes ranges from 0 of 5 at quorum 1 in "sweep" to 5 of 5 in "after".');
   expect(stdout).toContain('Load "after" ran at quorum 2, which step "sweep" left in force.');
-  expect(stdout).toMatch(/\ninconclusive: .* 10 of 10 writes failed; to expect that/);
+  expect(stdout).toContain('\ninconclusive: sweep quorum=2: 5 of 5 writes failed, and 1 similar finding; to expect that');
   const [, advised] = /add\n +expect: (.*)/.exec(stdout) ?? [];
   expect((await runHere(home, ['run', file, '--dry-run', '--set', `expect=${advised}`])).stdout).toContain('sweep quorum=2: failed>0');
 });
@@ -111,7 +111,7 @@ test('a sweep without a majority shows which quorums fail, and a later load name
 test('a paused and a partitioned follower are no spares, and do not come back; an unmeasured `lost` names its remedy', async () => {
   const home = homeOfTest();
   const [file, out] = [join(home.path, 'away.yaml'), join(home.path, 'run')];
-  const steps = ['partition: n2', 'pause: n3', 'load: { writes: 3 }', 'resume: n3'];
+  const steps = ['partition: n2', 'pause: n3', 'load: { writes: 3 }', 'resume: n3', 'kill: n1'];
   const cluster = '{ followers: 3, quorum: 0, store: memory, delay: 1 }';
   writeFileSync(file, `{ name: away, cluster: ${cluster}, steps: [${steps}], expect: { all: [lost==0, median==med] } }`);
   const { stdout, exitCode } = await runHere(home, ['run', file, '--initial-warmup', '0', '--no-report', '--out', out]);
@@ -119,6 +119,6 @@ test('a paused and a partitioned follower are no spares, and do not come back; a
   expect.soft(sweeps[0]?.results[0]?.may_be_away).toBe(1);
   expect.soft(stdout).not.toContain('came back');
   expect.soft(stdout).toContain('✓ median==med');
-  expect.soft(stdout).toContain('move the fault into `during`');
+  expect.soft(stdout).toContain('move the fault and its repair into `during`');
   expect(exitCode).toBe(99);
 });

@@ -45,7 +45,7 @@ export function conclude(run: Measured, ending: Ending, accepted: Accepted, reco
   const { verdict, findings } = decide(found, policyOf(run, accepted));
   const [first, ...others] = decidingFindings(findings);
   if (first === undefined) return { verdict, reason: describeSuccess(run), findings };
-  const more = others.length === 0 ? '' : `, and ${others.length} more`;
+  const more = others.length === 0 ? '' : `, and ${count(others.length, 'similar finding')}`;
   return { verdict, reason: describeFinding(first) + more, findings };
 }
 

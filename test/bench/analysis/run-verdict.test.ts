@@ -56,7 +56,7 @@ test.each<[string, RunResult, Ending, string]>([
     'expectations are not met, which comes before failed writes',
     { ...failing, expectations: [unmet, unmet] },
     DONE,
-    `threshold: ${UNMET}, and 1 more`,
+    `threshold: ${UNMET}, and 1 similar finding`,
   ],
   [
     'an error ended the run, whatever it had not shown by then',

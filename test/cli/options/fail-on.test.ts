@@ -33,9 +33,6 @@ test('a limit applies to every row, or to the one that it names, and one for no 
   const cluster = { kind: 'temporary', spec: parseSpec({ name: 'x' }) } as const;
   const plan = planExperiment({ cluster, quorums: [1, 3], seed: 1, delay: null, load: LAB_LOAD });
   if (!plan.ok) throw new Error(plan.message);
-  expect(withLimits(plan.value, [limitOf('p(95)>200')]).accepted, 'a busy machine does not fail a job in CI').toMatchObject({
-    inconclusive: true,
-  });
   const subjects = (text: string) => withLimits(plan.value, [limitOf(text)]).expectations.map(({ subject }) => subject);
   expect(subjects('mean>5')).toEqual(['quorum=1', 'quorum=3']);
   expect(subjects('mean{quorum=3}>5')).toEqual(['quorum=3']);

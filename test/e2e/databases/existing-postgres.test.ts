@@ -225,7 +225,7 @@ test('commits that fail at another level than the present one fail the run', asy
     300,
   );
   const ran = await bench(urlOf(), '--writes', '1', '--initial-warmup', '0').finally(() => clearInterval(canceling));
-  expect([ran.exitCode, resultOf().reason]).toEqual([1, 'synchronous_commit=remote_write: 1 of 1 write failed, and 2 more']);
+  expect([ran.exitCode, resultOf().reason]).toEqual([1, 'synchronous_commit=remote_write: 1 of 1 write failed, and 2 similar findings']);
 });
 
 test('Ctrl-C cancels a commit of the run that hangs', async () => {
