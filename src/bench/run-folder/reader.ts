@@ -19,6 +19,7 @@ import type { ReportInput } from '../report/input.ts';
 import { withHeadline } from '../report/report.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
 import { withCodes } from './older-runs.ts';
+import { withPlannedTimes } from './planned-times.ts';
 
 /** The saved results and raw data of a run. */
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result'> {
@@ -97,8 +98,10 @@ export async function readRun(dir: string): Promise<SavedRun> {
     throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
   const checked = checkDocument(dir, RUN_FILES.summary, summary, runSchema);
   const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
+  // No report needs the plan, so a damaged one is no error.
+  const dated = withPlannedTimes(checked, await readJson(dir, RUN_FILES.spec).catch(() => null));
   // A run of an older version, or one that was killed, has no stored tradeoffs, timelines and headline, so they are computed here.
-  const result = withHeadline(addTimelines(addTradeoffs(withCodes(checked), samples), samples));
+  const result = withHeadline(addTimelines(addTradeoffs(withCodes(dated), samples), samples));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);
