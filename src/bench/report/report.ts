@@ -2,7 +2,7 @@
 import { capitalised } from '../../lib/text.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 import { classify } from './classify.ts';
-import { type Headline, type Line, type ReportDocument, type Section, titledBlocks } from './document.ts';
+import { type Headline, type ReportDocument, type Section, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
 import { benchReport } from './kinds/bench.ts';
@@ -40,16 +40,10 @@ export function documentOf(input: ReportInput): ReportDocument {
     headlineAt,
     parts,
     advice,
-    verdict: verdict === null || headlineAt === 'verdict' ? verdict : withoutLabelOf(headline, verdict),
+    verdict,
     circumstances: [...circumstances, startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC')],
     sections: [...details.filter(({ blocks }) => blocks.length > 0), ...common],
   };
-}
-
-/** The verdict follows the headline, so a label like `Inconclusive: ` that both begin with is shown once. */
-function withoutLabelOf(headline: Headline, verdict: Line): Line {
-  const [label = ''] = /^\w+: /.exec(verdict.text) ?? [];
-  return headline.text.startsWith(capitalised(label)) ? { ...verdict, text: verdict.text.slice(label.length) } : verdict;
 }
 
 export function headlineOf(result: RunResult): Headline {

@@ -59,7 +59,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     (_, experiment) => range(0, experiment.followers).every((quorum) => tolerated(experiment, quorum) === 0),
   ],
   conclusion: [
-    String.raw`(?:Inconclusive: t|T)he mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.?`,
+    String.raw`(?:Unreliable: t|T)he mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.?`,
     ([from, low, to, high], experiment) =>
       isTime(from, meanOf(loadAt(experiment, Number(low)))) && isTime(to, meanOf(loadAt(experiment, Number(high)))),
   ],

@@ -25,6 +25,6 @@ describe('a comparison of databases', () => {
     expect(table.rows.map((row) => row.map((cell) => cell.endsWith('?')))).toEqual(Array(5).fill([false, false, false, true, false]));
     expect(table.notes[0]).toMatch(/^\? Redis at quorums 1 to 5: the load generator was busy/);
     for (const text of [titleOf(storyOf(doubted)), headlineOf(makeRun(storyOf(doubted)).result).text])
-      expect(text).toMatch(/^Inconclusive: a write with quorum 5 takes/);
+      expect(text).toMatch(/^Unreliable: a write with quorum 5 takes/);
   });
 });

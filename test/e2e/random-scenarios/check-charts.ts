@@ -90,7 +90,7 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
 
 function isTrue(title: string, drawn: Drawn): boolean {
   return CLAIMS.some(([pattern, check]) => {
-    const found = new RegExp(`^(?:Inconclusive: )?(?:${pattern})$`, 'i').exec(title.replaceAll(' (?)', ''));
+    const found = new RegExp(`^(?:Unreliable: )?(?:${pattern})$`, 'i').exec(title.replaceAll(' (?)', ''));
     return found !== null && check(found.slice(1), drawn);
   });
 }

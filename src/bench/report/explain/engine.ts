@@ -44,5 +44,5 @@ export function engineFinding(sweeps: readonly BenchResult[]): string {
     const caveat = !isAll && isUnreliable(cost) ? ' (inconclusive)' : '';
     return `${ms(cost.row.avg_latency_ms ?? 0)} on ${cost.name}${caveat}`;
   });
-  return `${isAll ? 'Inconclusive: a' : 'A'} write with quorum ${quorum} takes ${list(texts)}`;
+  return `${isAll ? 'Unreliable: a' : 'A'} write with quorum ${quorum} takes ${list(texts)}`;
 }

@@ -18,7 +18,7 @@ export function explainConclusion(facts: Facts): readonly [string, ...string[]] 
 
 /** Returns the words that the headline of a benchmark and the title of its plot share. */
 export function describeTrend(facts: Facts): string {
-  return facts.isUnreliable ? `Inconclusive: ${conclusion(facts)}` : capitalised(conclusion(facts));
+  return facts.isUnreliable ? `Unreliable: ${conclusion(facts)}` : capitalised(conclusion(facts));
 }
 
 /** Returns a sentence about the rows that contradict what the first and the last row show; nothing if all rows agree. */
