@@ -23,7 +23,7 @@ export const ROW_MEANINGS: Meanings = {
   overhead_p99: "99th percentile of the writes' overheads",
   replication: 'mean replication time, from the moment when the leader accepts a write until a follower confirms it',
   replication_p95: '95th percentile of the replication times',
-  unacked: "number of followers' confirmations that the leader had not received when kvctl read its trace",
+  unacked: "number of followers' confirmations that the leader had not received when kvctl stopped waiting; one write can lack several",
   settle: 'time after the load until all followers were in sync',
   dropped: 'number of requests of the whole load that were never sent, because the cluster did not keep up with `rate`',
   lost: 'number of acknowledged writes of the whole load that are [known to be lost](verdicts.md#lost-writes) at its end',
