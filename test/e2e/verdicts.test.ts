@@ -96,3 +96,18 @@ expect: { l: [lost==0], compared: [mismatch==0, parity!=mismatch, parity==unreac
   const missed = result.expectations.filter((each) => !each.is_met).map(({ threshold }) => threshold);
   expect(missed).toEqual(['lost==0', 'mismatch==0', 'parity!=mismatch']);
 });
+
+test('the writes that are sent while the quorum changes do not fail the row that this change begins', async () => {
+  const { result } = await run(
+    0,
+    `cluster: { followers: 2, quorum: 2, delay: 0 }
+steps:
+  - kill: n3
+  - { name: l, load: { rate: 100, duration: 6s }, during: [{ at: 500ms, quorum: 1 }] }
+expect: { l from=0s: [failed>0], l from=500ms: [failed==0] }`,
+  );
+  const [before, after] = result.sweeps[0]?.results ?? [];
+  expect([before?.requests, after?.requests]).toEqual([50, 550]);
+  expect(result.findings?.filter(({ kind }) => kind === 'failed_writes').map(({ row }) => row)).toEqual(['l from=0s']);
+  expect(result.findings?.some(({ kind }) => kind === 'unchecked')).toBe(after?.fails !== 0);
+});

@@ -48,6 +48,8 @@ const row = reads.extend({
    * write succeeded at all; absent in runs of older versions.
    */
   gap: z.object({ ms: number, at_ms: number, is_over: z.boolean() }).nullable().optional(),
+  /** In a row named `from=`, the failed writes that were sent before its change had taken effect; absent if none. */
+  fails_before_change: count.optional(),
   /** The leaders during the load, in order. Absent if nothing was planned to happen meanwhile. */
   leaders: z.array(z.string()).optional(),
   /** Acknowledged writes that were missing at the end. Absent if they were not counted. */

@@ -40,9 +40,9 @@ import {
   rowMetrics,
   staleMetrics,
 } from '../analysis/threshold-metrics.ts';
-import { type Finding, failedRequests, wholeStep } from '../analysis/verdict/finding.ts';
+import { type Finding, failedRequests, findingAt, wholeStep } from '../analysis/verdict/finding.ts';
 import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
-import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
+import { type DurabilityStep, type Expectation, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
 import { Marks } from './marks.ts';
 
 /** The cluster as it was when a row was measured. */
@@ -56,6 +56,12 @@ export interface RowMeasurements extends RowEvidence {
   readonly trace: readonly WriteTrace[];
   /** When the replicas were compared: right after the last ack, and when the followers had caught up. */
   readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
+}
+
+/** A segment begins when its change of the settings does, so its first requests may still have the old settings. */
+export interface SegmentEvidence extends RowEvidence {
+  /** The same without the requests that were sent before the change had taken effect. */
+  readonly afterChange?: RowEvidence;
 }
 
 interface SweepData {
@@ -114,12 +120,12 @@ export class Recorder {
    * Records a load. If its settings changed, the table gets `segments` instead of the whole: one row for each segment.
    * Expectations about latencies are then judged for each segment, and all others for the whole load.
    */
-  recordRow(step: MeasureStep, measurements: RowMeasurements, segments: readonly RowEvidence[] = []): void {
+  recordRow(step: MeasureStep, measurements: RowMeasurements, segments: readonly SegmentEvidence[] = []): void {
     const sweep = this.#sweeps[sweepIndex(step)] as SweepData;
     const { row: rowResult, cluster } = measurements;
     const stepName = step.step;
     sweep.cluster ??= cluster;
-    const rows = segments.length === 0 ? [rowResult] : segments.map((segment) => segment.row);
+    const rows = segments.length === 0 ? [rowResult] : segments.map(rowOfSegment);
     const origin = step.quorumFrom === undefined ? {} : { quorum_from: step.quorumFrom };
     sweep.rows.push(...rows.map((row) => (row.quorum === step.quorum ? { ...row, ...origin } : row)));
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
@@ -134,14 +140,24 @@ export class Recorder {
       for (const { row } of segments) this.#ideals.set(row.row, idealMetrics(row, [], step.load.rate));
     }
     this.#judge(stepName, rowMetrics(measurements), ({ text }) => segments.length === 0 || !isAboutLatency(text));
-    for (const segment of segments) {
-      const { row: segmentResult } = segment;
-      const segmentName = segmentResult.row;
-      // Lost writes and dropped requests are counted only for the whole load.
-      const metrics = rowMetrics({ ...segment, row: { ...segmentResult, lost: rowResult.lost, dropped: rowResult.dropped } });
-      // The step's expectations about latency apply to each segment. A segment can also be the subject of expectations itself.
-      this.#judge(stepName, metrics, ({ text }) => isAboutLatency(text), segmentName);
-      this.#judge(segmentName, metrics);
+    for (const segment of segments) this.#judgeSegment(segment, rowResult);
+  }
+
+  /** The load's expectations about latency apply to each segment. A segment can also be the subject of expectations itself. */
+  #judgeSegment(segment: SegmentEvidence, { row: step, lost, dropped }: QuorumResult): void {
+    const name = segment.row.row;
+    // Lost writes and dropped requests are counted only for the whole load.
+    const metricsOf = (evidence: RowEvidence): Lookup => rowMetrics({ ...evidence, row: { ...evidence.row, lost, dropped } });
+    const ofAll = metricsOf(segment);
+    const afterChange = metricsOf(segment.afterChange ?? segment);
+    for (const expectation of this.#plan.expectations) {
+      const { subject, threshold } = expectation;
+      const applies = subject === name || (subject === step && isAboutLatency(threshold.text));
+      if (!applies) continue;
+      const needsChange = !judge(threshold, ofAll).isMet && judge(threshold, afterChange).isMet;
+      this.#judgeExpectation(expectation, needsChange ? afterChange : ofAll, name);
+      const remark = `${threshold.text} leaves out the requests that were sent before the change had taken effect`;
+      if (needsChange) this.recordFindings([findingAt({ step, row: name }, 'unchecked', remark)]);
     }
   }
 
@@ -281,17 +297,23 @@ export class Recorder {
     return isComplete ? row : { ...row, ...reliabilityOf([{ code: 'interrupted' }, ...row.caveats]) };
   }
 
-  /** Judges the expectations of a subject. They are reported under `name`. */
-  #judge(subject: string, lookup: Lookup, isSelected: (threshold: Threshold) => boolean = () => true, name = subject): void {
-    for (const expectation of this.#plan.expectations) {
-      const { threshold } = expectation;
-      if (expectation.subject !== subject || !isSelected(threshold)) continue;
-      const { got, isMet } = judge(threshold, lookup);
-      this.#judged.add(expectationKey(subject, threshold));
-      const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, lookup, this.#ideals.get(name));
-      this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...(isTooSlow && { is_inconclusive: true }) });
-    }
+  #judge(subject: string, lookup: Lookup, isSelected: (threshold: Threshold) => boolean = () => true): void {
+    const own = this.#plan.expectations.filter((each) => each.subject === subject && isSelected(each.threshold));
+    for (const expectation of own) this.#judgeExpectation(expectation, lookup, subject);
   }
+
+  /** The result is reported under `name`. */
+  #judgeExpectation({ subject, threshold }: Expectation, lookup: Lookup, name: string): void {
+    const { got, isMet } = judge(threshold, lookup);
+    this.#judged.add(expectationKey(subject, threshold));
+    const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, lookup, this.#ideals.get(name));
+    this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...(isTooSlow && { is_inconclusive: true }) });
+  }
+}
+
+function rowOfSegment({ row, afterChange }: SegmentEvidence): QuorumResult {
+  const early = row.fails - (afterChange?.row ?? row).fails;
+  return early === 0 ? row : { ...row, fails_before_change: early };
 }
 
 function isAboutLatency(threshold: string): boolean {

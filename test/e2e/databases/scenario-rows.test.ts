@@ -41,5 +41,6 @@ steps:
 `);
   const changed = sweeps[0]?.results.at(-1);
   expect(changed?.quorum).toBe(1);
+  expect(changed?.fails).toBe(changed?.fails_before_change ?? 0);
   expect(changed?.successes).toBeGreaterThan(0);
 });

@@ -32,7 +32,7 @@ function says(text: string, { value, words }: Reading, where: string): boolean {
   return isFigure(figure, value) && text === words.replace('#', figure) + where;
 }
 
-/** Returns the first figure that the run has, in the order of the manual. */
+/** Returns the first figure that the run has. */
 function leadingFigure(run: RawRun, tables: readonly PrintedTable[]): readonly [subject: string, readings: Reading[]] {
   const phased = run.loads.filter(hasPhases);
   const outageRows = tables.find(({ title }) => title.startsWith('Outages'))?.rows ?? [];

@@ -41,15 +41,29 @@ function judgeLoad(load: RawLoad, allRows: readonly StoredRow[], all: readonly W
   const thresholdsOf = (row: string): WrittenThreshold[] => [...ofLoad, ...ofParts.filter(({ selector }) => selector === row)];
 
   const holdsForLoad = ({ about, holds }: WrittenThreshold): boolean =>
-    about === 'latency' ? rows.every(({ row }) => holds(writesOf(row))) : holds(load.writes);
+    about === 'latency' ? rows.every(({ row }) => holds(writesOf(row)) || holds(sentAfterChange(load, row))) : holds(load.writes);
   const isMissed = !ofLoad.every(holdsForLoad) || !ofParts.every(({ selector, holds }) => holds(writesOf(selector)));
 
   const limitsLatency = [...ofLoad, ...ofParts].some(({ about }) => about === 'latency');
   const isCovered = (row: string): boolean => thresholdsOf(row).some(({ about }) => about === 'failures');
   const isPlanned = (row: string): boolean => load.during.length > 0 && thresholdsOf(row).length > 0 && !limitsLatency;
-  const isFailing = rows.some(({ row }) => failuresIn(writesOf(row)) > writesOf(row).length / 100 && !isCovered(row) && !isPlanned(row));
+  const withOwnFailures = rows.filter(({ row }, index) => {
+    const followsFailures = failuresIn(writesOf(rows[index - 1]?.row ?? '')) > 0;
+    return failuresIn(followsFailures ? sentAfterChange(load, row) : writesOf(row)) > 0;
+  });
+  const isTolerated = (row: string): boolean => failuresIn(writesOf(row)) <= writesOf(row).length / 100;
+  const isFailing = withOwnFailures.some(({ row }) => !isTolerated(row) && !isCovered(row) && !isPlanned(row));
 
-  const hasExpectedFailures = rows.some(({ row }) => failuresIn(writesOf(row)) > 0 && isCovered(row));
+  const hasExpectedFailures = withOwnFailures.some(({ row }) => isCovered(row));
   const isDisturbed = rows.some(({ caveats }) => caveats.some(({ code }) => code !== 'failed_writes'));
   return { isMissed, isFailing, isUnreliable: isDisturbed && (limitsLatency || !hasExpectedFailures) };
+}
+
+/** Returns the writes of a row that were sent when the change of the quorum or the network that begins it had taken effect. */
+function sentAfterChange({ writes, events }: RawLoad, row: string): Write[] {
+  const own = writes.filter((write) => write.row === row);
+  const firstMs = Math.min(...own.map(({ intendedMs }) => intendedMs));
+  const changes = events.filter(({ kind, beganMs }) => ['quorum', 'network'].includes(kind) && beganMs <= firstMs + 0.001);
+  const latest = changes.filter(({ beganMs }) => beganMs === changes.at(-1)?.beganMs);
+  return own.filter(({ startMs }) => latest.every(({ doneMs }) => startMs >= doneMs));
 }

@@ -9,15 +9,17 @@ import { type Finding, failedRequests, findingAt, wholeStep } from './finding.ts
 const COUNTED_CAVEATS: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
 
 export function loadFindings(load: MeasuredLoad): Finding[] {
-  const ofRows = load.rows.flatMap((row) => rowFindings(load.name, row));
+  const ofRows = load.rows.flatMap((row, index) => rowFindings(load.name, row, load.rows[index - 1]));
   return [...lostWrites(load), ...droppedRequests(load), ...missedFaults(load), ...ofRows];
 }
 
-function rowFindings(step: string, row: QuorumResult): Finding[] {
+function rowFindings(step: string, row: QuorumResult, previous: QuorumResult | undefined): Finding[] {
+  // The failures of the previous row continue until the change that ends them has taken effect. That row has their finding.
+  const continued = previous?.fails ? (row.fails_before_change ?? 0) : 0;
   const place = { step, row: row.row };
   const [doubt] = reasonsWhere(row, ({ code }) => !COUNTED_CAVEATS.includes(code));
   return [
-    ...failedRequests(place, 'write', row.fails, row.requests),
+    ...(row.fails === continued ? [] : failedRequests(place, 'write', row.fails, row.requests)),
     ...failedRequests(place, 'read', row.reads?.fails ?? 0, row.reads?.requests ?? 0),
     ...(doubt === undefined ? [] : [findingAt(place, 'unreliable_mean', doubt)]),
   ];

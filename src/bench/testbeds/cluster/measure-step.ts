@@ -38,7 +38,7 @@ import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, r
 import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
 import { detectSlowDisk } from './slow-disk.ts';
 import { forcesQuorum, hasFault, type StepContext } from './step-context.ts';
-import { runTimedLoad, type TimedLoad, warmUp } from './timed-load.ts';
+import { type ChangedSettings, runTimedLoad, type TimedLoad, warmUp } from './timed-load.ts';
 
 /** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
 const IDLE_WATCH_INTERVAL_MS: Ms = 500;
@@ -57,8 +57,7 @@ interface RowData {
 }
 
 /** The phases of a load between two changes of the quorum or the network. A segment has a row of its own. */
-interface Segment extends RowData {
-  readonly settings: RowSettings;
+interface Segment extends RowData, ChangedSettings {
   readonly fromMs: Ms;
   readonly toMs: Ms;
 }
@@ -204,34 +203,35 @@ class RowMeasurement {
       losses: lost,
     });
     const segments = this.#cutAtChanges(observed);
-    const results = segments.map((segment) => ({
-      ...segment,
-      result: this.#summarizeSegment(observed, segment, segment === segments.at(-1)),
-    }));
     this.#segments = segments.map(({ row: name, samples, trace }) => ({ row: name, samples, trace }));
     const shared = { cluster: settings.facts, atLastAck: parity.atLastAck, settled: parity.settled, comparedAtMs: parity.comparedAtMs };
-    this.#context.recorder.recordRow(
-      step,
-      { ...shared, ...writeLatencies(this.#samples), row, trace: this.#trace },
-      results.map(({ result, samples }) => ({ ...shared, ...writeLatencies(samples), row: result })),
-    );
+    const parts = segments.map((segment) => {
+      const evidenceOf = (samples: readonly Sample[]): RowEvidence => {
+        const result = this.#summarizeSegment(observed, { ...segment, samples }, segment === segments.at(-1));
+        return { ...shared, ...writeLatencies(samples), row: result };
+      };
+      const sentAfterChange = segment.samples.filter(({ startMs }) => segment.fromMs + startMs >= segment.doneMs);
+      return { ...evidenceOf(segment.samples), afterChange: evidenceOf(sentAfterChange) };
+    });
+    this.#context.recorder.recordRow(step, { ...shared, ...writeLatencies(this.#samples), row, trace: this.#trace }, parts);
     return row;
   }
 
   /** Returns no segments unless a request was due after a change. */
   #cutAtChanges({ settings: initial, load }: Observations): Segment[] {
     if (load.settings.size === 0) return [];
-    const settingsByTime = new Map([[0, initial], ...load.settings]);
-    const changes = [...settingsByTime].map(([fromMs, settings]) => ({ fromMs, settings })).sort((a, b) => a.fromMs - b.fromMs);
+    const settingsByTime = new Map([[0, { settings: initial, doneMs: 0 }], ...load.settings]);
+    const changes = [...settingsByTime].map(([fromMs, change]) => ({ fromMs, ...change })).sort((a, b) => a.fromMs - b.fromMs);
     const all = cutLoad(this.#samples, changes);
     const reached = all.slice(0, all.findLastIndex(({ requests }) => requests.length > 0) + 1);
     if (reached.every(({ settings }) => settings === initial)) return [];
-    return reached.map(({ fromMs, settings, requests }, index) => {
+    return reached.map(({ fromMs, doneMs, settings, requests }, index) => {
       const versions = new Set(requests.map(({ version }) => version));
       return {
         row: partName(this.#step.step, fromMs),
         settings,
         fromMs,
+        doneMs,
         toMs: reached[index + 1]?.fromMs ?? load.elapsedMs,
         samples: requests.map((request) => shifted(request, -fromMs)),
         trace: this.#trace.filter(({ version }) => versions.has(version)),

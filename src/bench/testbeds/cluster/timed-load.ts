@@ -16,10 +16,16 @@ import { perform, type StepContext } from './step-context.ts';
 /** Estimated time that a request takes in addition to the delays, from which the number of connections follows. */
 const COST_MS = 2;
 
+export interface ChangedSettings {
+  readonly settings: RowSettings;
+  /** When the change had taken effect, since the beginning of the load. */
+  readonly doneMs: Ms;
+}
+
 export interface TimedLoad extends LoadOutcome {
   readonly beganMs: Ms;
   /** The settings after each change of the quorum or the network, by the time of the change in the load. */
-  readonly settings: ReadonlyMap<Ms, RowSettings>;
+  readonly settings: ReadonlyMap<Ms, ChangedSettings>;
   /** Resolves when all actions have ended, also those that come after the end of the load. Rejects with the first failure. */
   readonly actions: Promise<void>;
 }
@@ -52,10 +58,11 @@ export async function runTimedLoad(
   const signal = AbortSignal.any([context.signal, failure.signal]);
   let actions: Promise<void> = Promise.resolve();
   let beganMs = 0;
-  const settings = new Map<Ms, RowSettings>();
+  const settings = new Map<Ms, ChangedSettings>();
   const onChange = async (plannedMs: Ms) => {
+    const doneMs = context.nowMs() - beganMs;
     const found = await readRowSettings(context.cluster, context.control.faults.unavailable).catch(() => null);
-    if (found !== null) settings.set(plannedMs, found);
+    if (found !== null) settings.set(plannedMs, { settings: found, doneMs });
   };
   const onBegin = () => {
     beganMs = context.nowMs();
