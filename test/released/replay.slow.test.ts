@@ -1,12 +1,16 @@
 /** What a release accepted gives the same result today. README.md describes the replay. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { allCaseFiles, caseFilesOf } from './replay/cases.ts';
+import { allCaseFiles, caseFilesOf, TESTDATA } from './replay/cases.ts';
 import { recordedFacts } from './replay/compare.ts';
 import { readExceptions, unusedPartsOf } from './replay/exceptions.ts';
 import { readRecordings } from './replay/recordings.ts';
 import { replay } from './replay/replay.ts';
 
 test('each case is recorded on its releases, and no recorded case is gone', () => {
+  const filesIn = (directory: string): string[] => readdirSync(join(TESTDATA, directory), { recursive: true, encoding: 'utf8' }).sort();
+  expect(filesIn('cases')).toEqual(filesIn('recordings'));
   for (const file of allCaseFiles()) {
     const recorded = new Set([...readRecordings(file)].flatMap(([id, each]) => [...each.keys()].map((release) => `${id} ${release}`)));
     const wanted = new Set(file.cases.flatMap(({ id }) => file.releases.map((release) => `${id} ${release}`)));

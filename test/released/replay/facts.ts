@@ -27,6 +27,7 @@ const WORDED_ERROR = /\.error = "\S* /;
 
 const MET_ON_ANY_MACHINE = ['lost==0', 'parity==match', 'failed==0'];
 const OF_SLOW_MACHINES = ['unreliable_mean', 'slow_machine', 'missed_threshold', 'unchecked'];
+const OF_SPEED = /\b(?:p|mean|avg|med|min|max|floor|rate|gap|settle|share|distance|level|failed_max|(?:overhead|replication)\w*)\b/;
 const RUNS = ['bench', 'run', 'chaos'];
 const INVALID_EXIT_CODES = [2, 104];
 const INVALID_STATUSES = [400, 405, 413, 415, 431];
@@ -72,11 +73,15 @@ function isInvalid({ status, text }: Answer): boolean {
 }
 
 function exitOf(step: ParsedStep, { exitCode, stdout }: Outcome): string {
-  const { findings = [] } = (parseJson(stdout) ?? {}) as Partial<RunResult>;
-  const failsAnywhere = findings.some(({ kind, accepted_by: rule }) => rule === undefined && !OF_SLOW_MACHINES.includes(kind));
   // A busy machine makes a run inconclusive, or lets it miss a threshold.
-  const dependsOnSpeed = isRun(step) && !step.isStrict && !failsAnywhere && [0, 5, 99].includes(exitCode ?? 1);
+  const dependsOnSpeed = isRun(step) && !step.isStrict && !failsOnAnyMachine(stdout) && [0, 5, 99].includes(exitCode ?? 1);
   return dependsOnSpeed ? 'exit 0, 5 or 99' : `exit ${exitCode}`;
+}
+
+function failsOnAnyMachine(stdout: string): boolean {
+  const { findings = [], expectations = [] } = (parseJson(stdout) ?? {}) as Partial<RunResult>;
+  if (findings.some(({ kind, accepted_by: rule }) => rule === undefined && !OF_SLOW_MACHINES.includes(kind))) return true;
+  return expectations.some(({ threshold, is_met: isMet }) => !isMet && !OF_SPEED.test(threshold));
 }
 
 function factsOfResponse(step: ParsedStep, { headers, text }: Answer): string[] {
