@@ -119,6 +119,6 @@ test('a paused and a partitioned follower are no spares, and do not come back; a
   expect.soft(sweeps[0]?.results[0]?.may_be_away).toBe(1);
   expect.soft(stdout).not.toContain('came back');
   expect.soft(stdout).toContain('✓ median==med');
-  expect.soft(stdout).toContain('move the fault and its repair into `during`');
+  expect.soft(stdout).toContain("any fault in the load's own `during`");
   expect(exitCode).toBe(99);
 });

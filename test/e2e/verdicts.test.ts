@@ -70,7 +70,7 @@ steps:
   - { name: compared, parity: now }
   - quorum: 2
   - { name: failing, load: { writes: 4 } }
-expect: { half: [replication<60s, lost==0, failed_max<1, reads_failed==0, dropped==0], reads: [stale==0], compared: [missing==0] }
+expect: { half: [replication<60s, lost==0, failed_max<1, reads_failed==0, dropped==0], reads: [stale==0], compared: [missing==0], failing: [lost==0] }
 accept_inconclusive: true`,
   );
   expect(stdout.split('Not checked\n')[1]?.split('\n\n')[0]?.split('\n')).toEqual([
@@ -78,6 +78,7 @@ accept_inconclusive: true`,
     'half: replication<60000 leaves out 4 confirmations that never came',
     'half: reads_failed==0 is met because the load has no reads',
     'compared: missing==0 leaves out the data of n3, which kvctl could not compare',
+    'failing: lost==0 says nothing, because no write was acknowledged',
     'reads: the figures leave out n3, where every read failed',
   ]);
   expect(stdout).not.toContain('All is well');
@@ -89,7 +90,7 @@ test('a value that was not measured meets no threshold', async () => {
     `cluster: { followers: 1, quorum: 1, delay: 0 }
 steps:
   - { name: l, load: { writes: 2 } }
-  - kill: n2
+  - { load: { writes: 2 }, during: [{ at: 100ms, kill: n2 }] }
   - { name: compared, parity: now }
 expect: { l: [lost==0], compared: [mismatch==0, parity!=mismatch, parity==unreachable, match==0] }`,
   );

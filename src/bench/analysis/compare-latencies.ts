@@ -65,6 +65,7 @@ export function compareLatencies(a: readonly TimedRow[], b: readonly TimedRow[],
     const values = { figure, a: average(before), b: average(after), isPaired };
     const measured = asMeasured[i];
     if (measured == null || Math.min(...counts) < minWrites) return { ...values, ...NO_INTERVAL };
+    // The change is smallest if only b was disturbed, and largest if only a was.
     const low = Math.min(measured[0], (withFastestB[i] ?? measured)[0]);
     const high = Math.max(measured[1], (withFastestA[i] ?? measured)[1]);
     // A limit refers to the baseline as it was reported. Otherwise, a run on a busy machine could miss a limit against its own copy.

@@ -50,8 +50,10 @@ export function conclude(run: Measured, ending: Ending, accepted: Accepted, reco
 }
 
 function policyOf(run: Measured, accepted: Accepted): Policy {
+  // A row lists its leaders only if actions were planned, or if a failover happened.
   const disturbed = loadsOf(run).filter(({ rows }) => rows[0].leaders !== undefined);
   return {
+    // Only `bench` accepts no failures.
     isScenario: accepted.failures,
     acceptsInconclusive: accepted.inconclusive,
     thresholds: run.expectations.map((each) => ({ ...placeOf(each, run), metrics: metricsIn(each.threshold), isMet: each.is_met })),
@@ -107,7 +109,7 @@ export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult)
 }
 
 export function describeGot(got: ExpectationResult['got']): string {
-  if (got === null) return 'nothing to compare (no sample, or no model of it)';
+  if (got === null) return 'no measured value';
   return typeof got === 'number' ? `${Number(got.toPrecision(6))}` : got;
 }
 

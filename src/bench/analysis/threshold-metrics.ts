@@ -36,7 +36,7 @@ const ROW_NUMBERS: RowFigures = {
   ),
   failed_max: longestFailureMs,
   min: ({ latencies }) => (latencies.length === 0 ? null : latencies.reduce((a, b) => Math.min(a, b))),
-  gap: ({ row: { gap = null } }) => (gap === null || gap.is_over ? (gap?.ms ?? null) : { atLeast: gap.ms }),
+  gap: longestOutageMs,
   level: ({ row, atLastAck }) => (atLastAck.length === 0 ? null : row.parity_at_last_ack.match),
   reads: ({ row }) => row.reads?.requests ?? 0,
   reads_failed: ({ row }) => row.reads?.fails ?? (row.requests === 0 ? null : 0),
@@ -58,6 +58,11 @@ export const ROW_METRICS: Vocabulary = {
 /** Returns the metrics that the threshold of a row, of stale reads or of a parity step names. */
 export function metricsIn(threshold: string): string[] {
   return figuresIn(threshold, ROW_METRICS);
+}
+
+function longestOutageMs({ row: { gap } }: RowEvidence): ReturnType<Lookup> {
+  if (gap == null) return null;
+  return gap.is_over ? gap.ms : { atLeast: gap.ms };
 }
 
 function longestFailureMs({ row, failures = [] }: RowEvidence): number | null {
@@ -187,9 +192,15 @@ export function isMetWhenFaster(threshold: Threshold, lookup: Lookup, ideal: Loo
       const value = lookup(name, argument);
       if (typeof value !== 'number') return value;
       const best = name === 'share' ? 1 : ideal(name, argument);
-      if (HIGHER_WHEN_SLOW.includes(name)) return Math.max(Math.min(value, Number(best ?? 0)), value - slowdown);
-      return LOWER_WHEN_SLOW.includes(name) ? Math.min(Math.max(value, Number(best ?? Number.POSITIVE_INFINITY)), value + slowdown) : value;
+      if (HIGHER_WHEN_SLOW.includes(name)) return value - upTo(slowdown, value - Number(best ?? 0));
+      if (LOWER_WHEN_SLOW.includes(name)) return value + upTo(slowdown, Number(best ?? Number.POSITIVE_INFINITY) - value);
+      return value;
     };
     return judge(threshold, faster).isMet;
   });
+}
+
+/** Limits an improvement to the room between a figure and its best value. */
+function upTo(improvement: number, room: number): number {
+  return Math.min(improvement, Math.max(0, room));
 }

@@ -3,6 +3,7 @@ import { versionOf } from '../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Sample } from '../../store/client/sample.ts';
 import type { Mark } from './result-schema.ts';
+import { beginningOf } from './timeline.ts';
 
 export interface LoadHistory {
   /** When the load began, on the clock of the marks, and the write quorum at that time. */
@@ -20,9 +21,9 @@ interface Span {
 }
 
 export function countUnprotected(writes: readonly Sample[], load: LoadHistory): number {
-  const marks = load.marks.filter((mark) => mark.at_ms >= load.beganMs);
-  const changes = marks.filter((mark) => mark.quorum !== undefined).sort((a, b) => a.at_ms - b.at_ms);
-  const promotions = marks.filter((mark) => mark.is_forced).map((mark) => ({ doneMs: mark.at_ms, epoch: epochBefore(mark, load) }));
+  const marks = load.marks.filter((mark) => endOf(mark) >= load.beganMs);
+  const changes = marks.filter((mark) => mark.quorum !== undefined).sort((a, b) => endOf(a) - endOf(b));
+  const promotions = marks.filter((mark) => mark.is_forced).map((mark) => ({ doneMs: endOf(mark), epoch: epochBefore(mark, load) }));
   const unprotected = writes.filter((write) => {
     const span = spanOf(write, load);
     // A replaced leader can acknowledge writes until it learns of the promotion.
@@ -37,14 +38,14 @@ function spanOf({ phase, startMs, endMs }: Sample, { beganMs }: LoadHistory): Sp
   return { fromMs: beganMs + startMs, toMs: beganMs + endMs };
 }
 
-function beginningOf(mark: Mark): Ms {
-  return mark.began_ms ?? mark.at_ms;
+function endOf(mark: Mark): Ms {
+  return mark.at_ms;
 }
 
 /** Returns each quorum that may have been in force within the span. */
 function quorumsDuring({ fromMs, toMs }: Span, initial: number, changes: readonly Mark[]): (number | undefined)[] {
-  const before = changes.findLast((mark) => mark.at_ms < fromMs)?.quorum ?? initial;
-  const concurrent = changes.filter((mark) => mark.at_ms >= fromMs && beginningOf(mark) <= toMs);
+  const before = changes.findLast((mark) => endOf(mark) < fromMs)?.quorum ?? initial;
+  const concurrent = changes.filter((mark) => endOf(mark) >= fromMs && beginningOf(mark) <= toMs);
   return [before, ...concurrent.map(({ quorum }) => quorum)];
 }
 

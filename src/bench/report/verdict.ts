@@ -40,6 +40,7 @@ function shownReason(result: RunResult): string {
 /** Returns the line of a scenario file that covers these findings, which are of one kind. */
 export function expectLine({ sweeps }: RunResult, findings: readonly Finding[]): string {
   const steps = new Set(findings.map(({ step }) => step));
+  // Each row of a sweep is a step of its own. If all have a finding, the name of the sweep selects them.
   const wholeSweeps = sweeps.filter(({ results }) => results.every(({ row }) => steps.has(row)));
   const entries = findings.map(({ kind, step }) => {
     const selector = wholeSweeps.find(({ results }) => results.some(({ row }) => row === step))?.name ?? step;

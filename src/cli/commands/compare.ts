@@ -156,6 +156,7 @@ function listRowNames(rows: readonly { readonly row: string }[]): string {
 
 const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: QuorumResult) => boolean])[] = [
   ['not compared, because not timed', isUntimed],
+  ['no latency to compare, because no write succeeded', ({ requests, successes }) => requests > 0 && successes === 0],
   ['slow writes followed each other, so intervals between single runs are too narrow', (row) => row.batch_ci95_ms !== undefined],
   ['writes that were never sent count as failed', ({ dropped }) => dropped > 0],
   ['the machine was busy, so the intervals extend over the whole overhead', (row) => hadBusyMachine(row) && doubtOf(row).overheadShare > 0],

@@ -118,7 +118,7 @@ test('failed/n<x, ok/n>1-x and the negated --fail-on give one verdict', async ()
 test.each([
   [0.000012345678, '0.0000123457'],
   ['lag', 'lag'],
-  [null, 'nothing to compare (no sample, or no model of it)'],
+  [null, 'no measured value'],
 ])('an expectation that got %s is told with it', (got, text) => {
   expect(textOf({ ...NOTHING, expectations: [{ ...unmet, got }] })).toBe(`threshold: lab quorum=3: expected p(95)<900, got ${text}`);
 });

@@ -28,20 +28,34 @@ export interface Decision {
   readonly findings: readonly Finding[];
 }
 
-const TABLE: Readonly<Record<FindingKind, { readonly verdict: Verdict; readonly acceptedBy: readonly Acceptance[] }>> = {
+interface Consequence {
+  readonly verdict: Verdict;
+  /** The verdict of a scenario, if it is another one. */
+  readonly inScenario?: Verdict;
+  readonly acceptedBy: readonly Acceptance[];
+}
+
+/** A scenario may cause failures on purpose, and only have forgotten to say so. */
+const FAILED_REQUESTS: Consequence = {
+  verdict: 'failed',
+  inScenario: 'inconclusive',
+  acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive'],
+};
+
+const TABLE: Readonly<Record<FindingKind, Consequence>> = {
   wrong_data: { verdict: 'violation', acceptedBy: [] },
   lost_writes: { verdict: 'violation', acceptedBy: ['threshold', 'unprotected'] },
   interrupted: { verdict: 'interrupted', acceptedBy: [] },
   error: { verdict: 'failed', acceptedBy: [] },
   missed_threshold: { verdict: 'threshold', acceptedBy: [] },
   broken_cluster: { verdict: 'failed', acceptedBy: [] },
-  failed_writes: { verdict: 'failed', acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive'] },
-  failed_reads: { verdict: 'failed', acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive'] },
+  failed_writes: FAILED_REQUESTS,
+  failed_reads: FAILED_REQUESTS,
   slow_machine: { verdict: 'inconclusive', acceptedBy: [] },
   dropped_requests: { verdict: 'inconclusive', acceptedBy: ['threshold', 'accept_inconclusive'] },
   undecided: { verdict: 'inconclusive', acceptedBy: [] },
   missed_fault: { verdict: 'inconclusive', acceptedBy: ['accept_inconclusive'] },
-  unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['limit', 'expected_failures', 'accept_inconclusive'] },
+  unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['limit', 'mean_not_needed', 'accept_inconclusive'] },
   unchecked: { verdict: 'ok', acceptedBy: [] },
 };
 
@@ -57,6 +71,7 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   threshold: isCovered,
   unprotected: ({ count, unprotected }) => unprotected === count,
   expected_failures: accompaniesExpectedFailures,
+  mean_not_needed: isAboutFailures,
   during: isLeftToThresholds,
   tolerance: ({ share = 1 }, { isScenario }) => isScenario && share <= MAX_FAILED_SHARE,
   accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
@@ -71,9 +86,8 @@ export function decide(found: readonly Finding[], policy: Policy): Decision {
   });
   const [worst] = decidingFindings(findings);
   if (worst === undefined) return { verdict: 'ok', findings };
-  const isFailedRequest = worst.kind === 'failed_writes' || worst.kind === 'failed_reads';
-  // A scenario may cause failures on purpose, and only have forgotten to say so.
-  return { verdict: isFailedRequest && policy.isScenario ? 'inconclusive' : TABLE[worst.kind].verdict, findings };
+  const { verdict, inScenario = verdict } = TABLE[worst.kind];
+  return { verdict: policy.isScenario ? inScenario : verdict, findings };
 }
 
 /** Returns the findings that keep a run from passing, the worst first. */
@@ -108,12 +122,19 @@ function isCovered(finding: Finding, { thresholds }: Policy): boolean {
   return met.some(({ metrics }) => metrics.some((name) => covering.includes(name)));
 }
 
-/** A fault that makes writes fail or loses them, as the user expects, also makes other requests fail and disturbs the mean. */
+/** Returns the failed and the lost writes that a threshold covers. */
+function expectedFailures(policy: Policy, all: readonly Finding[]): Finding[] {
+  return all.filter((each) => (each.kind === 'failed_writes' || each.kind === 'lost_writes') && isCovered(each, policy));
+}
+
+/** The fault that makes a row's writes fail, or loses them, also makes its other requests fail. */
 function accompaniesExpectedFailures(finding: Finding, policy: Policy, all: readonly Finding[]): boolean {
-  const ofWrites = all.filter(({ kind, step }) => step === finding.step && (kind === 'failed_writes' || kind === 'lost_writes'));
-  const expected = ofWrites.filter((each) => isCovered(each, policy));
-  if (finding.kind === 'unreliable_mean') return expected.length > 0 && !limitsLatency(finding.step, policy);
-  return expected.some((each) => overlaps(each, finding));
+  return expectedFailures(policy, all).some((each) => overlaps(each, finding));
+}
+
+/** The result of a load that expects failures is these failures. Its means matter only to a threshold on latency. */
+function isAboutFailures({ step }: Finding, policy: Policy, all: readonly Finding[]): boolean {
+  return expectedFailures(policy, all).some((each) => each.step === step) && !limitsLatency(step, policy);
 }
 
 /** Under planned actions, a row's thresholds say what matters. Latencies leave out the failed requests, and so would look too good. */

@@ -41,7 +41,9 @@ export const findingSchema = z.object({
   unprotected: z.int().min(0).optional(),
   text: z.string(),
   /** The rule by which it does not fail the run; absent if there is none. */
-  accepted_by: z.enum(['threshold', 'unprotected', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive', 'limit']).optional(),
+  accepted_by: z
+    .enum(['threshold', 'unprotected', 'expected_failures', 'mean_not_needed', 'during', 'tolerance', 'accept_inconclusive', 'limit'])
+    .optional(),
 });
 
 export type Finding = Document<z.infer<typeof findingSchema>>;

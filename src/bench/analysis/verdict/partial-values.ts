@@ -19,7 +19,12 @@ export function partialValues({ threshold }: ExpectationResult, place: Place, ru
   const ofStep = loadsOf(run).find(({ name }) => name === place.step)?.rows ?? [];
   const rows = ofStep.filter(({ row }) => place.row === place.step || place.row === row);
   const comparisons = run.parity.filter(({ step }) => step === place.step);
-  const gaps = [missingConfirmations(metrics, rows), missingReads(metrics, rows), missingReplicas(metrics, comparisons)];
+  const gaps = [
+    missingConfirmations(metrics, rows),
+    missingReads(metrics, rows),
+    missingWrites(metrics, ofStep),
+    missingReplicas(metrics, comparisons),
+  ];
   return gaps.filter((gap) => gap !== null).map((gap) => findingAt(place, 'unchecked', `${threshold} ${gap}`));
 }
 
@@ -32,6 +37,11 @@ function missingConfirmations(metrics: readonly string[], rows: readonly QuorumR
 function missingReads(metrics: readonly string[], rows: readonly QuorumResult[]): string | null {
   const hasNoReads = rows.length > 0 && rows.every(({ reads }) => reads === null);
   return hasNoReads && metrics.includes('reads_failed') ? 'is met because the load has no reads' : null;
+}
+
+function missingWrites(metrics: readonly string[], rows: readonly QuorumResult[]): string | null {
+  const hasNoWrites = rows.length > 0 && rows.every(({ successes }) => successes === 0);
+  return hasNoWrites && metrics.includes('lost') ? 'says nothing, because no write was acknowledged' : null;
 }
 
 function missingReplicas(metrics: readonly string[], comparisons: readonly ParityColumn[]): string | null {

@@ -41,7 +41,7 @@ export function missedExpectations({ expectations, verdict }: RunResult): Expect
 }
 
 const UNCOUNTED_LOSS: Line = {
-  text: "`lost` is counted at the leader when the load ends, and after a fault only in kvctl's own store: move the fault and its repair into `during`, or check a key with a `get` step",
+  text: "`lost` needs a running leader at the end of the load, any fault in the load's own `during`, and with a fault kvctl's own store",
   tone: 'doubtful',
 };
 

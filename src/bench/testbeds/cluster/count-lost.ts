@@ -5,7 +5,7 @@ import type { QuorumResult } from '../../analysis/result-schema.ts';
 import { metricsIn } from '../../analysis/threshold-metrics.ts';
 import { countUnprotected, type LoadHistory } from '../../analysis/unprotected-writes.ts';
 import { findingAt, wholeStep } from '../../analysis/verdict/finding.ts';
-import type { ExperimentPlan, MeasureStep } from '../../plan/plan.ts';
+import type { ExperimentPlan, MeasureStep, Step } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Empty if the losses were not counted. */
@@ -24,25 +24,36 @@ export async function countLost(context: StepContext, step: MeasureStep, load: E
   const isDisturbed = step.during.length > 0 || load.hasNewLeader;
   // A fault can lose a write whose key is written again later. Only the versions of kvctl's own nodes show that.
   if (isDisturbed && isDatabase) return {};
-  if (!isDisturbed && !isCountWanted(plan, step)) return {};
+  const isAsked = hasThresholdOnLoss(plan, step);
+  const mayLoseLater = laterSteps(plan, step).some(mayLoseWrites);
+  // On a load without a fault, `lost==0` would seem to be about the later fault, which this count does not cover.
+  if (!isDisturbed && (!isAsked || mayLoseLater)) return {};
+  const noteUnchecked = (text: string): void => recorder.recordFindings([findingAt(wholeStep(step.step), 'unchecked', text)]);
+  if (isAsked && mayLoseLater) noteUnchecked('whether a later step lost writes of this load');
 
   const writes = new LostWrites(isDatabase ? load.samples.map((sample) => ({ ...sample, version: null })) : load.samples);
   const isRead = await readLeader(context, writes);
   const lost = isRead ? writes.all() : writes.provenByVersions();
   if (!isRead) {
-    recorder.recordFindings([
-      findingAt(wholeStep(step.step), 'unchecked', 'whether the leader has all acknowledged writes: it did not respond'),
-    ]);
+    noteUnchecked('whether the leader has all acknowledged writes: it did not respond');
     if (lost.length === 0) return {};
   }
   const unprotected = countUnprotected(lost, { ...load, marks: recorder.marks.list(context.nowMs()) });
   return unprotected === 0 ? { lost: lost.length } : { lost: lost.length, lost_unprotected: unprotected };
 }
 
-/** A load without faults is checked only for a threshold. If a fault follows as a step, `lost==0` would seem to be about that fault. */
-function isCountWanted({ expectations, steps }: ExperimentPlan, { step: name }: MeasureStep): boolean {
-  const later = steps.slice(steps.findIndex(({ step }) => step === name));
-  if (later.some((step) => LOSING_ACTIONS.includes(step.kind))) return false;
+/** The other rows of a sweep repeat its experiment, and do not count. */
+function laterSteps({ steps }: ExperimentPlan, own: MeasureStep): Step[] {
+  const later = steps.slice(steps.findIndex(({ step }) => step === own.step) + 1);
+  return later.filter((step) => step.kind !== 'measure' || step.sweep !== own.sweep);
+}
+
+function mayLoseWrites(step: Step): boolean {
+  const kinds = step.kind === 'measure' ? step.during.map(({ action }) => action.kind) : [step.kind];
+  return kinds.some((kind) => LOSING_ACTIONS.includes(kind));
+}
+
+function hasThresholdOnLoss({ expectations }: ExperimentPlan, { step: name }: MeasureStep): boolean {
   return expectations.some(({ subject, threshold }) => subject === name && metricsIn(threshold.text).includes('lost'));
 }
 
