@@ -30,8 +30,11 @@ x-node: &node
 
 x-environment: &environment
   PORT: "8000"
-  # The first start fixes the members. To add or remove a follower, export the keys before you edit this file:
-  # `kvctl list -o ndjson > keys.ndjson`. Then run `docker compose down --volumes`, edit, start, and run `kvctl put --from keys.ndjson`.
+  # The first start fixes the members. If you have already edited them, restore this file and start it. To add or remove a follower:
+  # 1. Stop your clients, and export the keys with the port of n1: `kvctl list --leader http://127.0.0.1:8000 -o ndjson > keys.ndjson`.
+  # 2. Only if that has succeeded, and the file has your keys, delete the data with `docker compose down --volumes`.
+  # 3. Edit this file, and start it. WRITE_QUORUM must not exceed the number of followers.
+  # 4. Import the keys: `kvctl put --leader http://127.0.0.1:8000 --from keys.ndjson`.
   NODES: "n1=http://n1:8000,n2=http://n2:8000,n3=http://n3:8000,n4=http://n4:8000,n5=http://n5:8000,n6=http://n6:8000"
   PUBLIC_URLS: "n1=http://127.0.0.1:${PORT_PREFIX:-800}0,n2=http://127.0.0.1:${PORT_PREFIX:-800}1,n3=http://127.0.0.1:${PORT_PREFIX:-800}2,n4=http://127.0.0.1:${PORT_PREFIX:-800}3,n5=http://127.0.0.1:${PORT_PREFIX:-800}4,n6=http://127.0.0.1:${PORT_PREFIX:-800}5"
   WRITE_QUORUM: "${WRITE_QUORUM:-3}"

@@ -34,10 +34,13 @@ async function projectOf(context: Context): Promise<UserProject | undefined> {
   const state = readState(clusterPaths(context.clusterName));
   if (state !== null && !(await isStopped(state))) return undefined;
   const projects = await composeProjectsOf(context);
-  if (projects.length <= 1) return projects.find((project) => state === null || runningIn(project).length > 0);
-  if (state !== null) return undefined;
-  const commands = projects.map(({ command }) => `\`${command} logs\``);
-  throw usage(`${projects.length} projects of the Compose file run: use ${commands.join(', or ')}`);
+  const [first, ...others] = projects;
+  if (first === undefined) return undefined;
+  if (others.length === 0 && (state === null || runningIn(first).length > 0)) return first;
+  const commands = projects.map(({ command }) => `\`${command} logs\``).join(', or ');
+  if (state === null) throw usage(`${projects.length} projects of the Compose file run: use ${commands}`);
+  context.out.note(`these are the logs of the stopped cluster "${state.name}"; for the containers, use ${commands}`);
+  return undefined;
 }
 
 async function selectContainers(context: Context, { containers }: UserProject, selector: string): Promise<string[]> {

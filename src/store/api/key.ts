@@ -22,7 +22,7 @@ export function encodeSegment(text: string): string {
 
 /**
  * Returns the path of a key, as text: a URL object would remove the segments `.` and `..` even if they are encoded, and turn one key into
- * another. See docs/protocol.md, "HTTP".
+ * another.
  */
 export function keyPath(key: string): string {
   return `${KEY_PREFIX}${encodeSegment(key)}`;

@@ -1,5 +1,5 @@
 /**
- * A node and its caller prove to each other that they know the cluster's token, without sending it; see docs/protocol.md, "HTTP".
+ * A node and its caller prove to each other that they know the cluster's token, without sending it; see ../INTERNALS.md.
  *
  * The caller sends a random challenge. The node answers with a number that it has drawn at its start, and with a hash of both,
  * its name and the token. From that number and the token, the caller derives what it sends instead of the token. Only this
