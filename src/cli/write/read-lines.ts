@@ -8,7 +8,7 @@ import { encodingOf } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
 import { usage } from '../options/parsers.ts';
-import { requireRoomForText } from './memory.ts';
+import { requireRoomForText, SHORTER_RECORDS } from './memory.ts';
 
 /** The longest line or JSON object. `etcdctl` prints a whole export as one line. */
 export const MAX_CHARACTERS = 256 * 2 ** 20;
@@ -94,5 +94,5 @@ async function openUnlinkedFile(): Promise<FileHandle> {
 }
 
 export function tooLongError(): KvctlError {
-  return usage(`a line or a JSON object is larger than ${MAX_CHARACTERS / 2 ** 20} MiB: write one entry per line, as -o ndjson does`);
+  return usage(`a line or a record is larger than ${MAX_CHARACTERS / 2 ** 20} MiB: ${SHORTER_RECORDS}`);
 }

@@ -21,3 +21,9 @@ test.each([
     await new EntryReader('-').read(input()).next().catch((error) => console.log(error.message));`;
   expect((await execa(process.execPath, ['--max-old-space-size=512', '-e', program])).stdout).toContain(message);
 });
+
+test('the estimate does not refuse a record that fits into a heap of the usual size', async () => {
+  const program = `import { requireRoomForJson } from '${new URL('memory.ts', READER)}';
+    requireRoomForJson('[],'.repeat(22_000_000));`;
+  expect((await execa(process.execPath, ['--max-old-space-size=2048', '-e', program])).exitCode).toBe(0);
+});
