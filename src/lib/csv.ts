@@ -2,6 +2,7 @@
  * Writes rows as CSV. By default, the columns are the members of the rows, in the order in which they first appear. A member that is an object becomes
  * JSON text; null and undefined become an empty cell.
  */
+import { jsonText } from './deep-json.ts';
 
 /** A sign alone, or before a number, computes nothing. */
 const FORMULA = /^(?:[=@\t\r]|[+-](?![\d.]*$))/;
@@ -32,7 +33,7 @@ export function columnsOf(rows: readonly CsvRow[]): string[] {
 
 export function cellText(value: unknown): string {
   if (value === null || value === undefined) return '';
-  return typeof value === 'object' ? JSON.stringify(value) : String(value);
+  return typeof value === 'object' ? jsonText(value) : String(value);
 }
 
 function csvCell(text: string): string {

@@ -9,6 +9,7 @@ import { type Copy, readCopies } from '../../cluster/inspect/read-copies.ts';
 import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
 import { host } from '../../io/host/host.ts';
+import { jsonText } from '../../lib/deep-json.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
 import { listItems } from '../../lib/text.ts';
@@ -74,7 +75,7 @@ export async function run(context: Context, options: GetOptions, key: string): P
 function printValue(context: Context, { pending_version: pendingVersion, ...answer }: ReadResponse): void {
   warnOfPending(context, pendingVersion);
   const { value } = answer;
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
+  const text = typeof value === 'string' ? value : jsonText(value);
   context.out.result({ table: () => text, json: answer, content: 'value' });
   if (context.out.isTty && context.out.format === 'table') context.out.note(`version ${answer.version}`);
 }

@@ -2,6 +2,7 @@
 
 import { type Command, Option } from 'commander';
 import { host } from '../../io/host/host.ts';
+import { jsonText } from '../../lib/deep-json.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import type { ListResponse, RolledBackItem } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
@@ -52,7 +53,7 @@ export async function run(context: Context, options: ListFlags, prefix: string |
   await context.out.pages({
     pages: pages(),
     columns: ['key', 'value', 'version'],
-    cells: ({ key, value, version }) => [shorten(key, KEY_SHARE, context), shorten(JSON.stringify(value), VALUE_SHARE, context), version],
+    cells: ({ key, value, version }) => [shorten(key, KEY_SHARE, context), shorten(jsonText(value), VALUE_SHARE, context), version],
     rest: () => ({ next }),
   });
   if (count === 0 && prefix?.endsWith('*'))
@@ -95,7 +96,7 @@ async function listRolledBack(context: Context, { client, node }: TargetNode, op
             ['key', 'value', 'version', 'instead', 'acknowledged and lost'],
             items.map((item) => [
               shorten(item.key, KEY_SHARE, context),
-              'value' in item ? shorten(JSON.stringify(item.value), VALUE_SHARE, context) : '(deleted)',
+              'value' in item ? shorten(jsonText(item.value), VALUE_SHARE, context) : '(deleted)',
               item.version,
               item.instead ?? '-',
               item.may_lose_acknowledged === false ? 'no' : 'perhaps',

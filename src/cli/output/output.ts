@@ -6,6 +6,7 @@
 import { fitTable, headingLines, type Table as ReportTable, splitTable } from '../../bench/report/table.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { type CsvRow, cellText, columnsOf, toCsv } from '../../lib/csv.ts';
+import { jsonText } from '../../lib/deep-json.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 import { markdownRows } from '../../lib/markdown.ts';
 import { markdownText } from '../../lib/text.ts';
@@ -142,7 +143,7 @@ export class Output {
       const isFirst = count === 0;
       switch (this.format) {
         case 'json':
-          return rows.map((row, i) => `${isFirst && i === 0 ? '' : ','}\n${indented(JSON.stringify(row, null, 2), 4)}`).join('');
+          return rows.map((row, i) => `${isFirst && i === 0 ? '' : ','}\n${indented(jsonText(row, 2), 4)}`).join('');
         case 'ndjson':
           return toNdjson(rows);
         case 'csv':
@@ -287,7 +288,7 @@ export class Output {
       case 'table':
         return withLineFeed(result.table());
       case 'json':
-        return `${JSON.stringify(document, null, 2)}\n`;
+        return `${jsonText(document, 2)}\n`;
       case 'ndjson':
         return toNdjson(rows);
       case 'csv':
@@ -324,7 +325,7 @@ export function toMarkdown(rows: readonly CsvRow[], columns: readonly string[] =
 }
 
 export function toNdjson(rows: readonly CsvRow[]): string {
-  return rows.map((row) => `${JSON.stringify(row)}\n`).join('');
+  return rows.map((row) => `${jsonText(row)}\n`).join('');
 }
 
 function markdownCell(text: string): string {
