@@ -1,12 +1,25 @@
-/** Finds the members that an object of a JSON text has more than once. JSON.parse keeps the last of them without a word. */
+/** Finds the members of a JSON text, including the repeated ones. JSON.parse keeps the last of those without a word. */
+
+interface Member {
+  readonly name: string;
+  /** 1 in the outermost object. */
+  readonly depth: number;
+  readonly isRepeated: boolean;
+}
+
+/** Returns the names of the repeated members. The parameters are those of `membersIn`. */
+export function repeatedMembers(text: string, maxDepth: number): string[] {
+  const repeated = membersIn(text, maxDepth).filter(({ isRepeated }) => isRepeated);
+  return [...new Set(repeated.map(({ name }) => name))];
+}
 
 /**
- * Returns the names of the repeated members.
+ * Returns the members in the order of the text.
  * @param text valid JSON
  * @param maxDepth 1 looks only at the outermost object
  */
-export function repeatedMembers(text: string, maxDepth: number): string[] {
-  const repeated = new Set<string>();
+export function membersIn(text: string, maxDepth: number): Member[] {
+  const members: Member[] = [];
   /** The names so far, of each open object up to `maxDepth`. */
   const names: Set<string>[] = [];
   let depth = 0;
@@ -23,11 +36,11 @@ export function repeatedMembers(text: string, maxDepth: number): string[] {
       depth -= 1;
     } else if (character === ':' && depth <= maxDepth) {
       const name: string = JSON.parse(text.slice(stringStart, at));
-      if (names[depth]?.has(name)) repeated.add(name);
+      members.push({ name, depth, isRepeated: names[depth]?.has(name) === true });
       names[depth]?.add(name);
     }
   }
-  return [...repeated];
+  return members;
 }
 
 /** Returns the index of the quote that ends a string of JSON, or the length of the text. */

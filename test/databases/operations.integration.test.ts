@@ -1,5 +1,6 @@
 /** Goes through the table of operations: each mistake in a request is obeyed, refused with the state unchanged, or reported. */
 import { isDeepStrictEqual } from 'node:util';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import * as api from '../../src/store/api/api.ts';
 import { ALL_OPERATIONS, OPERATIONS, type Operation, type SchemaName } from '../../src/store/api/operations.ts';
@@ -16,7 +17,7 @@ const ONLY_NODE: readonly ChangeName[] = ['markRollbacksSeen', 'setFaults'];
 const ONLY_GATEWAY: readonly ChangeName[] = ['catchUp', 'hold', 'endHold', 'getStamps'];
 const PAST_FAST_PATH = { 'If-None-Match': '"9.9"' };
 
-type Send = (method: string, path: string, body?: string, headers?: object) => Promise<Answer>;
+type Send = (method: string, path: string, body?: string | Buffer, headers?: object) => Promise<Answer>;
 type Cluster = { readonly nodes: readonly { readonly port: number }[] };
 
 /** A promotion goes to a follower, and all other requests go to the leader. */
@@ -102,6 +103,35 @@ test('a gateway drops no part of a request', async (context) => {
   const send = senderFor(await startBehindGateway('redis'), GATEWAY_TOKEN);
   for (const name of CHANGES.filter((each) => !ONLY_NODE.includes(each))) await expectNothingDropped(send, name);
   await expectReadsToReport(send);
+});
+
+test('a compressed body is searched for conditions, or refused', async () => {
+  await using cluster = await startHere({ followers: 1, quorum: 1 });
+  const send = senderFor(cluster, TOKEN);
+  const statusOf = async (coding: string, body: Buffer) => (await send('DELETE', '/kv/a', body, { 'content-encoding': coding })).status;
+  const condition = '{"if_version":"9.9"}';
+  expect(await statusOf('gzip', gzipSync(condition))).toBe(400);
+  expect(await statusOf('br', brotliCompressSync(condition))).toBe(400);
+  expect(await statusOf('compress', Buffer.from([0x1f, 0x9d]))).toBe(415);
+  expect(await statusOf('gzip', gzipSync(Buffer.alloc(2 ** 23)))).toBe(415);
+  expect(await statusOf('gzip', gzipSync('{"reason":"old"}'))).toBe(200);
+  expect(await statusOf('identity', Buffer.from('{}'))).toBe(200);
+});
+
+test('a hold that fails does not end an overlapping hold', async (context) => {
+  requireEngine(context, 'redis');
+  const cluster = await startBehindGateway('redis');
+  const send = senderFor(cluster, GATEWAY_TOKEN);
+  const isHeld = async () => JSON.parse((await send('GET', '/status')).text).is_held === true;
+  const [first, second] = [cluster.gateway.turnHoldOn(), cluster.gateway.turnHoldOn()];
+  first('failed');
+  expect(await isHeld()).toBe(true);
+  second('failed');
+  expect(await isHeld()).toBe(false);
+  const slow = cluster.gateway.turnHoldOn();
+  expect(await send('POST', '/admin/hold?timeout_ms=60000', '{}')).toMatchObject({ status: 200 });
+  slow('failed');
+  expect(await isHeld()).toBe(true);
 });
 
 async function expectOneWinner(send: Send): Promise<void> {

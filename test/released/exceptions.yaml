@@ -594,6 +594,66 @@
       today: exit 5
 
 - kind: corrected result
+  reason: A write was made although its condition was not checked.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'quick/conditions 05e2dbe6: *'
+        - 'quick/conditions 05a23ae2: *'
+      facts:
+        - status 200
+      today: status 412
+    - releases: eb9cb45
+      steps:
+        - 'quick/conditions 66220b3c: *'
+        - 'quick/conditions 134bb101: *'
+        - 'quick/conditions cf11efad: *'
+        - 'quick/conditions 7a011e36: *'
+        - 'quick/conditions c5758b74: *'
+        - 'quick/conditions 81a7e0b9: *'
+        - 'quick/conditions 364b405a: *'
+        - 'quick/conditions e68f601f: *'
+        - 'quick/conditions aad71bcf: *'
+        - 'quick/lab-conditions 46ad2ac3: *'
+        - 'long/gateway-conditions 793c16d1: *'
+      facts:
+        - status 200
+      today: refused with status 400
+    - releases: eb9cb45
+      steps:
+        - 'quick/conditions c5857850: *'
+      facts:
+        - status 200
+      today: refused with status 415
+
+- kind: corrected result
+  reason: A request for a dry run promoted the node.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'quick/dry-promotions 5c995a00: POST *'
+        - 'quick/dry-promotions 7e0084fe: POST *'
+      facts:
+        - status 200
+      today: refused with status 400
+    - releases: eb9cb45
+      steps:
+        - 'quick/dry-promotions *: GET n2 *'
+      facts:
+        - status 200
+      today: status 403
+
+- kind: corrected result
+  reason: A hold that was refused stopped the replication.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'long/gateway-conditions 32b360c5: PUT *'
+      facts:
+        - status 503
+      today: status 200
+
+- kind: corrected result
   reason: Failed reads, the requests of stale-reads, dropped requests and a missing kind of fault were not counted.
   differences:
     - releases: eb9cb45

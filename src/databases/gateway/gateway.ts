@@ -16,7 +16,7 @@ import { traitsOf } from '../traits.ts';
 import { admitsClient, admitsReplica } from './admission.ts';
 import { Backoff } from './backoff.ts';
 import type { Context, GatewayConfig, Host } from './context.ts';
-import { Hold } from './hold.ts';
+import { type EndRequest, Hold } from './hold.ts';
 import { Leadership } from './leadership.ts';
 import { catchUp, logStatusOf } from './log-status.ts';
 import { Monitor } from './monitor.ts';
@@ -146,14 +146,12 @@ export class Gateway {
     return promote(this.#context, this.#opening, node, request);
   }
 
-  /** The replicas are held at the latest when the next `catchUp` returns. Returns a function that restores the earlier state. */
-  turnHoldOn(): () => void {
-    const { hold } = this.#context;
-    if (hold.isOn) return () => undefined;
-    hold.turnOn();
-    return () => {
-      hold.turnOff();
-      this.#onChange();
+  /** The replicas are held at the latest when the next `catchUp` returns. Returns the function that ends this request. */
+  turnHoldOn(): EndRequest {
+    const endRequest = this.#context.hold.turnOn();
+    return (outcome) => {
+      endRequest(outcome);
+      if (outcome === 'failed') this.#onChange();
     };
   }
 

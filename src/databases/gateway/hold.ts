@@ -7,11 +7,16 @@ export interface Release {
   readonly skipsDelays: boolean;
 }
 
+export type EndRequest = (outcome: 'succeeded' | 'failed') => void;
+
 export class Hold {
   readonly #file: Stored<boolean>;
   readonly #releases: Release[] = [];
   #overlaps = 0;
   #hasEnded = false;
+  #openRequests = 0;
+  /** True while no request for the present hold has succeeded. */
+  #isTentative = false;
 
   constructor(file: Stored<boolean>) {
     this.#file = file;
@@ -39,8 +44,18 @@ export class Hold {
     return this.#overlaps;
   }
 
-  turnOn(): void {
-    if (!this.isOn) this.#file.save(true);
+  /** Requests may overlap, so a new hold is undone only when all requests for it have failed. */
+  turnOn(): EndRequest {
+    if (!this.isOn) {
+      this.#file.save(true);
+      this.#isTentative = true;
+    }
+    this.#openRequests += 1;
+    return (outcome) => {
+      this.#openRequests -= 1;
+      if (outcome === 'succeeded') this.#isTentative = false;
+      if (this.#isTentative && this.#openRequests === 0) this.turnOff();
+    };
   }
 
   turnOff(): void {

@@ -6,7 +6,7 @@ import { formatSeq, versionOf } from '../engine.ts';
 import type { Gateway } from './gateway.ts';
 import type { GatewayAcceptedWrite, GatewayWrite } from './write.ts';
 
-export function requireVersions({ engine, servers }: Gateway): void {
+function requireVersions({ engine, servers }: Gateway): void {
   if (engine.comparesVersions) return;
   const message = `If-Match and If-None-Match cannot be used with ${servers.title}: only kvctl's own nodes and etcd compare versions`;
   throw new KvctlError('bad_request', message);
@@ -25,7 +25,7 @@ export async function writeIf(
   const deadline = performance.now() + timeoutMs;
   do {
     const row = await servers.awaitResponse(node, timeoutMs, engine.read(node, write.key, { primary: node, isLocal: false }));
-    requirePreconditions(preconditions, write.key, row && formatSeq(row.seq));
+    requirePreconditions(preconditions, write.key, { version: row && formatSeq(row.seq), isPending: false });
     try {
       return await gateway.write(node, { ...write, ifVersion: row === null ? ZERO : versionOf(row.seq) });
     } catch (error) {

@@ -22,7 +22,7 @@ import { requestedWrite, writeHeaders, writeResponse } from '../../store/node/ro
 import { formatSeq, seqOf } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import type { Gateway } from './gateway.ts';
-import { requireVersions, writeIf } from './preconditions.ts';
+import { writeIf } from './preconditions.ts';
 import type { RolePorts } from './role-port.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 
@@ -112,10 +112,8 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
     return writeResponse(id, write, accepted);
   }
 
-  async function getKey(input: Input<'getKey'>, context: Koa.Context): Promise<string> {
-    const { key, query, preconditions } = input;
+  async function getKey({ key, query }: Input<'getKey'>, context: Koa.Context): Promise<string> {
     const { read, min_version: minVersion, timeout_ms: timeoutMs } = query;
-    if (preconditions !== null) requireVersions(gateway);
     if (minVersion !== null || read === 'linearizable') {
       const what = minVersion === null ? 'read=linearizable' : 'min_version';
       throw new KvctlError('bad_request', `expected no ${what} with ${gateway.servers.title}, which has no such read: ask the leader`);
@@ -137,7 +135,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
         key,
         ...(isPending && { pending_version: null }),
       });
-    tagRead(context, input, formatSeq(row.seq));
+    tagRead(context, formatSeq(row.seq));
     const pending = isPending ? ',"pending_version":null' : '';
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
     return `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"${pending}}`;
@@ -255,12 +253,14 @@ function stampsHandler({ gateway, node }: RouteContext): Handlers {
 function applicationHandlers(gateway: Gateway, { leader, replica }: RolePorts): Handlers {
   return {
     hold: async ({ query }, context) => {
-      const undo = gateway.turnHoldOn();
+      const endRequest = gateway.turnHoldOn();
       try {
-        return { followers: await gateway.catchUp(query.timeout_ms, abortOnDisconnect(context), { skipsDelays: query.skip_delay }) };
+        const followers = await gateway.catchUp(query.timeout_ms, abortOnDisconnect(context), { skipsDelays: query.skip_delay });
+        endRequest('succeeded');
+        return { followers };
       } catch (error) {
         // The error says that the request had no effect.
-        undo();
+        endRequest('failed');
         throw error;
       }
     },

@@ -2,8 +2,11 @@
  * The conditions of a request: `dry_run`, `if_version`, and the headers `If-Match` and `If-None-Match` (RFC 9110, 13.1).
  *
  * Invariant: a condition is obeyed or refused, and never ignored, because the request would then do what the condition should prevent.
+ * Only a read ignores conditions, because it changes nothing.
  */
 import { KvctlError } from '../../lib/errors.ts';
+import { membersIn } from '../../lib/json-members.ts';
+import { parseJson } from '../../lib/text.ts';
 
 export type Headers = Readonly<Record<string, string | string[] | undefined>>;
 
@@ -11,29 +14,45 @@ export type Headers = Readonly<Record<string, string | string[] | undefined>>;
 const PLACES: ReadonlyMap<string, string> = new Map([
   ['dryrun', 'dry_run works only once, in the JSON body of POST /admin/promote'],
   ['ifversion', "if_version works only in the query of kvctl's PUT and DELETE /kv/KEY"],
-  ['ifmatch', "If-Match works only as a header of kvctl's /kv/KEY"],
-  ['ifnonematch', "If-None-Match works only as a header of kvctl's /kv/KEY"],
+  ['ifmatch', "If-Match works only as a header of kvctl's PUT and DELETE /kv/KEY"],
+  ['ifnonematch', "If-None-Match works only as a header of kvctl's PUT and DELETE /kv/KEY"],
 ]);
 
+/** A name counts as a condition if it has one as a word, as `X-Dry-Run` and `params[if_version]` do. */
 const CONDITION_WORD = /\b(?:dry[-_]?run|if[-_]?(?:version|match|none[-_]?match))\b/i;
-const CONDITION_NAME = new RegExp(`^${CONDITION_WORD.source}$`, 'i');
 
-/** Throws `bad_request` if one of these names, which would be ignored, is a condition. */
-export function refuseConditions(names: readonly string[], part: 'query' | 'body' | 'headers'): void {
-  const name = names.find((each) => CONDITION_NAME.test(each));
-  if (name === undefined) return;
-  const place = PLACES.get(name.toLowerCase().replace(/[-_]/g, ''));
-  throw new KvctlError('bad_request', `the condition ${name} cannot be used in the ${part} of this request: ${place}`);
+export function isCondition(name: string): boolean {
+  return CONDITION_WORD.test(name);
 }
 
-/** Does the same for a body that is not a JSON object, such as a form. */
-export function refuseConditionsInText(text: string): void {
-  refuseConditions(CONDITION_WORD.exec(text) ?? [], 'body');
+/** Throws `bad_request` if one of these names, which would be ignored, is a condition. */
+export function refuseConditions(names: Iterable<string>, part: 'query' | 'body' | 'headers'): void {
+  for (const name of names) {
+    const word = CONDITION_WORD.exec(name)?.[0];
+    if (word === undefined) continue;
+    const place = PLACES.get(word.toLowerCase().replace(/[-_]/g, ''));
+    throw new KvctlError('bad_request', `the condition ${word} cannot be used in the ${part} of this request: ${place}`);
+  }
+}
+
+/** Does the same for a body. Of a JSON object, the names at any depth count, and of another body, such as a form, the whole text. */
+export function refuseConditionsInBody(text: string): void {
+  const isObject = text.trimStart().startsWith('{') && parseJson(text) !== undefined;
+  refuseConditions(isObject ? namesOutsideValue(text) : [text], 'body');
+}
+
+/** Yields the names in the text of a JSON object. The names within its member `value` are data. */
+export function* namesOutsideValue(json: string): Generator<string> {
+  let isInValue = false;
+  for (const { name, depth } of membersIn(json, Number.POSITIVE_INFINITY)) {
+    if (depth === 1) isInValue = name === 'value';
+    if (!isInValue) yield name;
+  }
 }
 
 export function hasConditionHeader(headers: Headers): boolean {
   for (const name in headers) {
-    if (CONDITION_NAME.test(name)) return true;
+    if (isCondition(name)) return true;
   }
   return false;
 }
@@ -73,17 +92,25 @@ type PreconditionHeader = 'If-Match' | 'If-None-Match';
  * Returns the first header whose condition is false; null if both hold. Only `If-None-Match` counts a weak tag.
  * @param version null if the key has no value
  */
-export function failedPrecondition({ ifMatch, ifNoneMatch }: Preconditions, version: string | null): PreconditionHeader | null {
+function failedPrecondition({ ifMatch, ifNoneMatch }: Preconditions, version: string | null): PreconditionHeader | null {
   const matching = version === null ? [] : ['*', entityTag(version)];
   if (ifMatch !== null && !ifMatch.some((tag) => matching.includes(tag))) return 'If-Match';
   return ifNoneMatch?.some((tag) => matching.includes(tag.replace(/^W\//, ''))) ? 'If-None-Match' : null;
 }
 
+export interface NewestVersion {
+  /** Null if the key has no value. */
+  readonly version: string | null;
+  /** True if the newest write of the key waits for its quorum. */
+  readonly isPending: boolean;
+}
+
 /** Throws `version_differs` unless both headers hold. */
-export function requirePreconditions(preconditions: Preconditions, key: string, version: string | null): void {
+export function requirePreconditions(preconditions: Preconditions, key: string, { version, isPending }: NewestVersion): void {
   const failed = failedPrecondition(preconditions, version);
   if (failed === null) return;
   const state = version === null ? 'has no value' : `is at version ${version}`;
-  const message = `${failed} does not hold, because ${JSON.stringify(key)} ${state}: nothing was written`;
-  throw new KvctlError('version_differs', message, { key, version });
+  const pending = isPending ? ', which waits for its quorum, and which reads show after that' : '';
+  const message = `${failed} does not hold, because ${JSON.stringify(key)} ${state}${pending}: nothing was written`;
+  throw new KvctlError('version_differs', message, { key, version, is_pending: isPending });
 }

@@ -10,8 +10,8 @@ const JSON_TYPE = 'application/json';
 const TEXT = { type: 'string' };
 const IGNORED = 'The parts of the request that had no effect';
 
-const KEY_PARAMETERS = [
-  { name: 'key', in: 'path', required: true, description: `1 to ${MAX_KEY_BYTES} bytes of UTF-8`, schema: TEXT },
+const KEY = { name: 'key', in: 'path', required: true, description: `1 to ${MAX_KEY_BYTES} bytes of UTF-8`, schema: TEXT };
+const PRECONDITIONS = [
   { name: 'If-Match', in: 'header', description: 'Versions in double quotes, of which the key must have one; * for any', schema: TEXT },
   { name: 'If-None-Match', in: 'header', description: 'Versions in double quotes that the key must not have; * for any', schema: TEXT },
 ];
@@ -42,13 +42,14 @@ export function describeApi(url: string): object {
 
 /** Members that are undefined are left out of the JSON text. */
 function describeOperation(operation: Operation): object {
-  const { path, summary, only, query = {} } = operation;
+  const { method, path, summary, only, query = {} } = operation;
   const inQuery = Object.entries(query).map(([name, { meaning, schema }]) => ({ name, in: 'query', description: meaning, schema }));
+  const inHeaders = method === 'GET' ? [] : PRECONDITIONS;
   return {
     summary,
     description: only && `Only for ${only}.`,
     security: needsToken(path) ? [{ token: [] }] : undefined,
-    parameters: path === KEY_PATH ? [...KEY_PARAMETERS, ...inQuery] : inQuery,
+    parameters: path === KEY_PATH ? [KEY, ...inHeaders, ...inQuery] : inQuery,
     requestBody: describeBody(operation),
     responses: { ...describeSuccess(operation), default: { $ref: '#/components/responses/error' } },
   };
@@ -72,7 +73,7 @@ function describeSuccess({ method, path, response }: Operation): object {
   const success = { description: 'Success', content: { [JSON_TYPE]: { schema: reference(response) } } };
   if (path !== KEY_PATH || method === 'DELETE') return { 200: success };
   const tagged = { ...success, headers: { ETag: { description: 'The version in double quotes', schema: TEXT } } };
-  return method === 'GET' ? { 200: tagged, 304: { description: 'The key has a version that If-None-Match names' } } : { 200: tagged };
+  return { 200: tagged };
 }
 
 function describeErrors(): object {

@@ -33,7 +33,7 @@ export interface Operation {
   readonly response: SchemaName | { readonly type: string; readonly lines?: readonly [SchemaName, SchemaName] };
 }
 
-/** The operations at this path obey `If-Match` and `If-None-Match`. */
+/** The writes at this path obey `If-Match` and `If-None-Match`. */
 export const KEY_PATH = '/kv/{key}';
 
 /** The rule is about prefixes, so that a caller without the token cannot find out which of these paths exist. */

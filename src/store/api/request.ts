@@ -1,14 +1,22 @@
 /**
  * Checks the parts of a request against its operation (operations.ts). Each function throws a KvctlError for what it refuses.
  *
- * Invariant: every query parameter and body member is parsed, refused or named in `ignored`, and a condition is never in `ignored`.
+ * Invariant: every query parameter and body member is parsed, refused or named in `ignored`, and only a read ignores a condition.
  */
 import type * as z from 'zod/mini';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseExactly } from '../../lib/exact.ts';
 import { repeatedMembers } from '../../lib/json-members.ts';
 import { jsonStart, parseJson } from '../../lib/text.ts';
-import { type Headers, type Preconditions, parsePreconditions, refuseConditions, refuseConditionsInText } from './conditions.ts';
+import {
+  type Headers,
+  isCondition,
+  namesOutsideValue,
+  type Preconditions,
+  parsePreconditions,
+  refuseConditions,
+  refuseConditionsInBody,
+} from './conditions.ts';
 import { type JsonBody, KEY_PATH, type Operation, type QueryOf, type Schemas } from './operations.ts';
 import { parseQuery } from './query.ts';
 import { parseBody, storedText } from './value.ts';
@@ -41,22 +49,18 @@ export function checkQuery<Declared extends Operation>(
       ignored.push(name);
     }
   }
-  refuseConditions(ignored, 'query');
+  if (operation.method !== 'GET') refuseConditions(ignored, 'query');
   for (const [name, { absent }] of Object.entries(query)) values[name] ??= absent;
   return { value: values as QueryOf<Declared>, ignored };
 }
 
-export function checkHeaders(operation: Operation, headers: Headers): Preconditions | null {
-  const obeyed = obeyedHeaders(operation, headers);
-  const others = Object.keys(headers).filter((name) => !obeyed.includes(name));
+export function checkHeaders({ method, path }: Operation, headers: Headers): Checked<Preconditions | null> {
+  const conditions = Object.keys(headers).filter(isCondition);
+  if (method === 'GET') return { value: null, ignored: conditions };
+  const obeyed = path === KEY_PATH ? ['if-match', 'if-none-match'] : [];
+  const others = conditions.filter((name) => !obeyed.includes(name));
   refuseConditions(others, 'headers');
-  return operation.path === KEY_PATH ? parsePreconditions(headers) : null;
-}
-
-function obeyedHeaders({ method, path }: Operation, headers: Headers): readonly string[] {
-  if (path === KEY_PATH) return ['if-match', 'if-none-match'];
-  // A browser may send the tag of a program that had the port before. Only keys have tags, so this condition holds.
-  return method === 'GET' && headers['if-none-match'] !== '*' ? ['if-none-match'] : [];
+  return { value: parsePreconditions(headers), ignored: [] };
 }
 
 /** Returns the value of a write as the text to store. Other members are not refused, because programs may send whole documents. */
@@ -67,7 +71,7 @@ export function checkValueBody(text: string, maxBytes: number): Checked<string> 
   if (!text.includes(',')) return { value, ignored: [] };
   const repeated = repeatedMembers(text, 1);
   const ignored = Object.keys(members).filter((name) => name !== 'value' || repeated.includes(name));
-  refuseConditions(ignored, 'body');
+  if (ignored.length > 0) refuseConditions(namesOutsideValue(text), 'body');
   return { value, ignored };
 }
 
@@ -86,15 +90,11 @@ export function checkJsonBody({ schema, example, check }: JsonBody, schemas: Sch
 }
 
 /** Checks a body that the operation does not use. One that is not a JSON object is named `body`. */
-export function checkUnusedBody(text: string): Checked<null> {
+export function checkUnusedBody({ method }: Operation, text: string): Checked<null> {
+  if (method !== 'GET') refuseConditionsInBody(text);
   const parsed = text.trim() === '' ? {} : parseJson(text);
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
-    refuseConditionsInText(text);
-    return { value: null, ignored: ['body'] };
-  }
-  const ignored = Object.keys(parsed);
-  refuseConditions(ignored, 'body');
-  return { value: null, ignored };
+  const isObject = typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed);
+  return { value: null, ignored: isObject ? Object.keys(parsed) : ['body'] };
 }
 
 /** Adds the member `ignored` to the text of a JSON object that has other members. */

@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { decodeLeniently, decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { decompress } from './decompress.ts';
 
 const LINE_FEED = 10;
 /** The first byte of the mark with which some programs begin UTF-8. */
@@ -30,12 +31,14 @@ export class Bodies {
     });
   }
 
-  /** Like `text`, for a body of any media type and encoding, or none. */
+  /** Like `text`, for a body of any media type and encoding, or none. The body of a read is not decompressed, because it has no effect. */
   anyText(request: IncomingMessage, maxBytes: number): Promise<string> {
-    const { 'content-length': length = '0', 'transfer-encoding': coding } = request.headers;
-    if (length === '0' && coding === undefined) return Promise.resolve('');
+    const { 'content-length': length = '0', 'transfer-encoding': transfer, 'content-encoding': coding } = request.headers;
+    if (length === '0' && transfer === undefined) return Promise.resolve('');
+    const isRead = request.method === 'GET' || request.method === 'HEAD';
+    const decode = coding === undefined || isRead ? decodeLeniently : (bytes: Buffer) => decompress(bytes, coding, maxBytes);
     return new Promise((resolve, reject) => {
-      this.#collect(request, maxBytes, decodeLeniently, (text, error) => (error === null ? resolve(text) : reject(error)));
+      this.#collect(request, maxBytes, decode, (text, error) => (error === null ? resolve(text) : reject(error)));
     });
   }
 
@@ -46,7 +49,7 @@ export class Bodies {
     else done('', refusal);
   }
 
-  #collect(request: IncomingMessage, maxBytes: number, decode: (bytes: Buffer) => string | null, done: Done): void {
+  #collect(request: IncomingMessage, maxBytes: number, decode: (bytes: Buffer) => string | KvctlError, done: Done): void {
     const announced = Number(request.headers['content-length'] ?? 0);
     const refusal = this.#refusal(announced, maxBytes, this.#bytes + announced);
     if (refusal !== null) {
@@ -79,8 +82,8 @@ export class Bodies {
       const whole = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
       release();
       const text = decode(whole);
-      if (text === null) done('', notUtf8());
-      else done(text, null);
+      if (typeof text === 'string') done(text, null);
+      else done('', text);
     };
     request.on('data', onData);
     request.on('end', onEnd);
@@ -135,12 +138,12 @@ export class Bodies {
   }
 }
 
-/** Returns null for bytes that are not valid text. */
-function textOf(bytes: Buffer): string | null {
+/** Returns an error for bytes that are not valid text. */
+function textOf(bytes: Buffer): string | KvctlError {
   // Nearly every body is UTF-8 without a mark, and this is the fastest way to read it.
   if (bytes[0] !== UTF8_MARK && isUtf8(bytes)) return bytes.toString();
   const text = decodeText(bytes);
-  return text.ok ? text.value : null;
+  return text.ok ? text.value : notUtf8();
 }
 
 function notUtf8(): KvctlError {

@@ -10,14 +10,13 @@ import { pipeline } from 'node:stream';
 import { KvctlError } from '../../lib/errors.ts';
 import { jsonStart } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import { refuseConditions } from '../api/conditions.ts';
+import { refuseConditions, refuseConditionsInBody } from '../api/conditions.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { checkedKey } from '../api/key.ts';
 import { callText, matchPath, matchRequest, successTemplate } from '../api/labs/call.ts';
 import { type Dialect, type DialectCall, type DialectResponse, PLACEHOLDERS } from '../api/labs/dialect.ts';
 import { type Bindings, type Piece, piecesOf, renderPieces, type Texts } from '../api/labs/template.ts';
 import { quorumIn } from '../api/parameters.ts';
-import { checkUnusedBody } from '../api/request.ts';
 import { storedText } from '../api/value.ts';
 import type { WriteSuccess } from '../core/message.ts';
 import type { Version } from '../core/version.ts';
@@ -94,7 +93,7 @@ export class DialectRoutes {
       if (method !== 'GET') {
         // The labs' APIs have no conditions, and their responses have no place for other input that is ignored.
         refuseConditions(Object.keys(request.headers), 'headers');
-        checkUnusedBody(body);
+        refuseConditionsInBody(body);
       }
       await this.#handlers[route.kind]({ ...route, values, request, response });
     };

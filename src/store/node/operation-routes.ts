@@ -83,20 +83,21 @@ export function addOperations(router: Router, handlers: Handlers, rules: Request
     router[verb](hasKey ? ANY_KEY : operation.path, async (context) => {
       const key = hasKey ? keyInUrl(context.req.url) : '';
       const query = checkQuery(operation, context.querystring, rules.tolerated?.[name]);
-      const preconditions = checkHeaders(operation, context.headers);
+      const headers = checkHeaders(operation, context.headers);
       const body = await readBody(operation, context, rules);
-      const output = await handle({ key, preconditions, query: query.value, body: body.value }, context);
-      respond(operation, context, output, [...new Set([...query.ignored, ...body.ignored])]);
+      const output = await handle({ key, preconditions: headers.value, query: query.value, body: body.value }, context);
+      respond(operation, context, output, [...new Set([...query.ignored, ...headers.ignored, ...body.ignored])]);
     });
   }
 }
 
-async function readBody({ body }: Operation, context: Koa.Context, rules: RequestRules): Promise<Checked<unknown>> {
+async function readBody(operation: Operation, context: Koa.Context, rules: RequestRules): Promise<Checked<unknown>> {
+  const { body } = operation;
   const { bodies, maxBodyBytes, maxValueBytes } = rules;
-  if (body === undefined) return checkUnusedBody(await bodies.anyText(context.req, maxBodyBytes));
+  if (body === undefined) return checkUnusedBody(operation, await bodies.anyText(context.req, maxBodyBytes));
   if (body === 'value') return checkValueBody(await bodies.text(context.req, maxBodyBytes), maxValueBytes);
   const { text, parsed } = await parseJsonBody(context);
-  if (body === 'empty') return checkUnusedBody(text);
+  if (body === 'empty') return checkUnusedBody(operation, text);
   return checkJsonBody(body, await import('../api/api.ts'), text, parsed);
 }
 

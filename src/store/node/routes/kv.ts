@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import type Koa from 'koa';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
-import { requirePreconditions } from '../../api/conditions.ts';
+import { type NewestVersion, requirePreconditions } from '../../api/conditions.ts';
 import { MAX_KEY_BYTES } from '../../api/key.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
 import type { KvRecord } from '../../core/record.ts';
@@ -34,16 +34,15 @@ export function kvHandlers(node: NodeContext): Handlers {
   };
 }
 
-async function readKey(node: NodeContext, input: Input<'getKey'>, context: Koa.Context): Promise<string> {
+async function readKey(node: NodeContext, { key, query }: Input<'getKey'>, context: Koa.Context): Promise<string> {
   const { runtime, nodeName } = node;
-  const { key, query } = input;
   const isLocal = query.read === null ? !isLeading(runtime) : query.read === 'local';
   if (!isLocal) runtime.assertServingLeader();
   if (query.min_version !== null) await waitForVersion(node, { key, version: query.min_version, isLocal }, query.timeout_ms, context.res);
   const record = isLocal ? runtime.store.get(key) : await runtime.readCommitted(key, query.read === 'linearizable');
   const freshness = isLocal ? localFreshness(runtime, record) : committedFreshness(runtime, key, record);
   if (record === null || record.value === null) throw notFoundError(key, nodeName(), freshness);
-  tagRead(context, input, formatVersion(record.version));
+  tagRead(context, formatVersion(record.version));
   return readResponseJson(record, key, nodeName(), freshness);
 }
 
@@ -58,11 +57,14 @@ async function writeKey({ runtime, nodeName }: NodeContext, input: Input<'putKey
   return writeResponse(nodeName(), write, result);
 }
 
-/** Returns null if the key has no value. Writes that wait for their quorum count, as they do for `if_version`. */
-function newestVersion(runtime: Runtime, key: string): string | null {
+/** Writes that wait for their quorum count, as they do for `if_version`. */
+function newestVersion(runtime: Runtime, key: string): NewestVersion {
   runtime.assertServingLeader();
-  const newest = runtime.replica.leader?.pendingWrites.newest(key) ?? runtime.store.get(key);
-  return newest === null || newest.value === null ? null : formatVersion(newest.version);
+  const pendingWrites = runtime.replica.leader?.pendingWrites;
+  const newest = pendingWrites?.newest(key) ?? runtime.store.get(key);
+  if (newest === null) return { version: null, isPending: false };
+  const version = newest.value === null ? null : formatVersion(newest.version);
+  return { version, isPending: pendingWrites?.get(newest.version.seq) !== undefined };
 }
 
 async function listKeys({ runtime }: NodeContext, { query }: Input<'listKeys'>): Promise<string> {
