@@ -8,15 +8,13 @@ import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { summarise } from '../stats/statistics.ts';
+import { partAt } from './boundary.ts';
 import { loadsOf, type MeasuredLoad } from './loads.ts';
 import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
 import { judgePhase } from './row-reliability.ts';
 import { outagesOf } from './write-outage.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
-
-/** A request that is due at the same time as an action belongs to its phase, however the two times were rounded. */
-const ROUNDING_MS: Ms = 0.001;
 
 /** The beginning of a phase. Its times count from the beginning of the load. */
 interface Boundary {
@@ -42,7 +40,8 @@ export function cutLoad<Cut extends { readonly fromMs: Ms }>(
   requests: readonly Sample[],
   boundaries: readonly Cut[],
 ): (Cut & { readonly requests: readonly Sample[] })[] {
-  const byIndex = Map.groupBy(requests, ({ phase, intendedMs }) => (phase === 'warmup' ? 0 : phaseAt(boundaries, intendedMs)));
+  const startsMs = boundaries.map(({ fromMs }) => fromMs);
+  const byIndex = Map.groupBy(requests, ({ phase, intendedMs }) => (phase === 'warmup' ? 0 : partAt(startsMs, intendedMs)));
   return boundaries.map((boundary, index) => ({ ...boundary, requests: byIndex.get(index) ?? [] }));
 }
 
@@ -72,30 +71,37 @@ function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples
   const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => measuredFrom(samples.get(row) ?? [], beganMs - originMs));
   if (boundaries.length === 1 || requests.length === 0) return null;
   const writes = requests.filter(({ op }) => op === 'put');
-  const undisturbed = writes.filter(({ ok, endMs }) => ok && phaseAt(boundaries, endMs) === 0);
+  const startsMs = boundaries.map(({ fromMs }) => fromMs);
+  const undisturbed = writes.filter(({ ok, endMs }) => ok && partAt(startsMs, endMs) === 0);
   // Under a fault, a write may wait for a slower follower than its floor assumes, so its overhead is unknown.
   const overheadMs = faultsAt(marks, originMs).length === 0 ? meanOverhead(undisturbed) : 0;
   const phases = cutLoad(requests, boundaries).map((cut, index) => {
     const past = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.marks);
     const phase = { from_ms: cut.fromMs, events: eventsOf(cut.marks), done_ms: cut.doneMs };
-    return judgePhase({ ...phase, ...stateAfter(past, load, marks), ...countsOf(cut.requests) }, overheadMs);
+    const state = { quorum: quorumAfter(past, load), leader: leaderAfter(past, load), down: downAfter(past, marks, originMs) };
+    return judgePhase({ ...phase, ...state, ...countsOf(cut.requests) }, overheadMs);
   });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
-  const slowestMs = undisturbed.reduce((most, write) => Math.max(most, latencyOf(write)), 0);
-  return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases, slowestMs) };
+  return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases) };
 }
 
-/** Returns the state of the cluster once the `past` events of the load had taken effect. */
-function stateAfter(past: readonly Mark[], load: MeasuredLoad, marks: readonly Mark[]): Pick<Phase, 'quorum' | 'leader' | 'down'> {
-  const [first] = load.rows;
-  const doneMs = Math.max(first.began_ms, ...past.map((mark) => mark.at_ms));
-  const elections = past.filter(({ kind }) => kind === 'promote' || kind === 'takeover').sort((a, b) => a.at_ms - b.at_ms);
-  const begun = marks.filter((mark) => beginningOf(mark) < first.began_ms || past.includes(mark));
-  return {
-    quorum: past.findLast(({ quorum }) => quorum !== undefined)?.quorum ?? first.quorum,
-    leader: elections.at(-1)?.nodes[0] ?? first.leaders?.[0] ?? load.sweep.cluster.leader,
-    down: downNodes(faultsAt(begun, doneMs)),
-  };
+function quorumAfter(past: readonly Mark[], { rows: [first] }: MeasuredLoad): number {
+  const lastChange = past.findLast(({ quorum }) => quorum !== undefined);
+  return lastChange?.quorum ?? first.quorum;
+}
+
+function leaderAfter(past: readonly Mark[], { rows: [first], sweep }: MeasuredLoad): string {
+  const initialLeader = first.leaders?.[0] ?? sweep.cluster.leader;
+  const changes = past.filter(({ kind }) => kind === 'promote' || kind === 'takeover');
+  const lastChange = changes.sort((a, b) => a.at_ms - b.at_ms).at(-1);
+  return lastChange?.nodes[0] ?? initialLeader;
+}
+
+/** Returns the nodes that were down once the `past` events of a load had taken effect. The load began at `originMs`. */
+function downAfter(past: readonly Mark[], marks: readonly Mark[], originMs: Ms): string[] {
+  const beforeLoad = marks.filter((mark) => beginningOf(mark) < originMs);
+  const doneMs = Math.max(originMs, ...past.map((mark) => mark.at_ms));
+  return downNodes(faultsAt([...beforeLoad, ...past], doneMs));
 }
 
 function meanOverhead(writes: readonly Sample[]): Ms {
@@ -130,10 +136,6 @@ function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary
     doneMs: sinceOrigin(Math.max(...group.map((mark) => mark.at_ms))),
   }));
   return [{ marks: [], fromMs: 0, doneMs: 0 }, ...later];
-}
-
-function phaseAt(boundaries: readonly { readonly fromMs: Ms }[], atMs: Ms): number {
-  return boundaries.findLastIndex(({ fromMs }, index) => index === 0 || fromMs <= atMs + ROUNDING_MS);
 }
 
 function countsOf(requests: readonly Sample[]): Pick<Phase, 'writes' | 'failed' | 'mean_ms' | 'p95_ms' | 'reads' | 'reads_failed'> {

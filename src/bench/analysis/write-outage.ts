@@ -6,7 +6,9 @@
  */
 
 import type { Ms } from '../../lib/units.ts';
-import type { Sample } from '../../store/client/sample.ts';
+import { latencyOf, type Sample } from '../../store/client/sample.ts';
+import { summarise } from '../stats/statistics.ts';
+import { partAt } from './boundary.ts';
 import type { Outage, Phase, QuorumResult } from './result-schema.ts';
 
 /** The time until the next success. Its times count from the beginning of the load. */
@@ -15,14 +17,14 @@ interface Gap {
   readonly ms: Ms;
   /** The write that ended the gap; undefined if the load ended first. */
   readonly success: Sample | undefined;
-  /** True if a write was due and failed within the gap, or if only failures followed. */
-  readonly hasFailure: boolean;
+  /** True if a write was due and failed within the gap, and no write from before the gap ended it; or if only failures followed. */
+  readonly isFailing: boolean;
   /** When the newest write was due that had succeeded before the gap. */
   readonly servedUntilMs: Ms;
 }
 
-/** A gap without a failed write is an outage only from this length on, and only from twice the usual latency. */
-const MIN_STALL_MS: Ms = 500;
+/** Writes have stalled once an acknowledgement is overdue by this time. */
+const STALL_MS: Ms = 500;
 
 /**
  * Returns null if no write succeeded: then all that is known is that the load was too short.
@@ -36,28 +38,45 @@ export function longestGap(writes: readonly Sample[]): NonNullable<QuorumResult[
   return longest;
 }
 
-/**
- * Returns the gaps that are outages. Such a gap is longer than a usual write, and either a write failed in it, or it is long and has an
- * event, as when writes wait for a paused node.
- * @param slowestMs the highest latency before the first event
- */
-export function outagesOf(writes: readonly Sample[], phases: readonly Phase[], slowestMs: Ms): Outage[] {
-  const phaseAt = (atMs: Ms): number => phases.findLastIndex((phase) => phase.from_ms <= atMs);
+/** Returns the gaps in which writes failed, and the gaps with an event in which writes stalled, as when they wait for a paused node. */
+export function outagesOf(writes: readonly Sample[], phases: readonly Phase[]): Outage[] {
+  const startsMs = phases.map((phase) => phase.from_ms);
+  const medianMs = summarise(writes.filter(({ ok }) => ok).map(latencyOf))?.median ?? 0;
   const outages: Outage[] = [];
-  let usualMs = slowestMs;
-  for (const { fromMs, ms, success, hasFailure, servedUntilMs } of gapsOf(writes)) {
-    // A wait for a simulated delay is usual, even if no earlier write was as slow.
-    usualMs = Math.max(usualMs, success?.floorMs ?? 0);
-    if (ms <= usualMs) continue;
-    // Writes in flight can still succeed after a fault, so the events of a gap can precede it.
-    const eventful = phases.slice(1).filter((phase) => phase.done_ms >= servedUntilMs && phase.from_ms <= fromMs + ms);
-    const isStall = eventful.length > 0 && ms >= Math.max(MIN_STALL_MS, 2 * usualMs);
-    if (!hasFailure && !isStall) continue;
-    // An outage begins with its first event, unless a response was overdue before that event.
-    const beganIn = phaseAt(Math.min(eventful[0]?.from_ms ?? fromMs, fromMs + usualMs));
-    const endedIn = success === undefined ? null : phaseAt(success.endMs);
-    outages.push({ from_ms: fromMs, ms, began_in: beganIn, ended_in: endedIn, events: eventful.flatMap((phase) => phase.events) });
+  for (const gap of gapsOf(writes)) {
+    const eventful = phases.slice(1).filter((phase) => isEventOf(gap, phase));
+    const stalledAtMs = eventful.length === 0 ? null : stallIn(gap, writes, medianMs);
+    if (!gap.isFailing && stalledAtMs === null) continue;
+    // An outage begins in the phase of its first event, unless writes had stalled before that event.
+    const firstEventMs = eventful[0]?.from_ms ?? gap.fromMs;
+    outages.push({
+      from_ms: gap.fromMs,
+      ms: gap.ms,
+      began_in: partAt(startsMs, Math.min(firstEventMs, stalledAtMs ?? firstEventMs)),
+      ended_in: gap.success === undefined ? null : partAt(startsMs, gap.success.endMs),
+      events: eventful.flatMap((phase) => phase.events),
+    });
   }
+  return longestPerPhases(outages);
+}
+
+/** Writes in flight can still succeed after a fault, so the events of a gap can precede it. */
+function isEventOf({ fromMs, ms, servedUntilMs }: Gap, phase: Phase): boolean {
+  return phase.done_ms >= servedUntilMs && phase.from_ms <= fromMs + ms;
+}
+
+/** Returns when writes stalled, or null. A write is expected to take its simulated delay, or `medianMs` if that delay is unknown. */
+function stallIn({ fromMs, ms }: Gap, writes: readonly Sample[], medianMs: Ms): Ms | null {
+  if (ms < STALL_MS) return null;
+  const unanswered = writes.filter(({ endMs }) => endMs > fromMs);
+  const expectedMs = unanswered.map(({ intendedMs, floorMs }) => intendedMs + (floorMs ?? medianMs));
+  const firstExpectedMs = expectedMs.reduce((first, atMs) => Math.min(first, atMs));
+  const stalledAtMs = Math.max(fromMs, firstExpectedMs) + STALL_MS;
+  return stalledAtMs <= fromMs + ms ? stalledAtMs : null;
+}
+
+/** If failures alternate with successes, a phase has hundreds of outages. The longest one stands for them. */
+function longestPerPhases(outages: readonly Outage[]): Outage[] {
   const byPhases = Map.groupBy(outages, (outage) => `${outage.began_in} ${outage.ended_in}`);
   return [...byPhases.values()].map((alike) => alike.reduce((longest, outage) => (outage.ms > longest.ms ? outage : longest)));
 }
@@ -78,7 +97,7 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
       hasFailure ||= write.intendedMs >= fromMs;
       continue;
     }
-    yield { fromMs, ms: write.endMs - fromMs, success: write, hasFailure, servedUntilMs };
+    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && write.intendedMs >= fromMs, servedUntilMs };
     while (oldestWaiting < byDue.length && (byDue[oldestWaiting] as Sample).endMs <= write.endMs) oldestWaiting++;
     const wanted = byDue[oldestWaiting];
     if (wanted === undefined) return;
@@ -87,5 +106,5 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
     servedUntilMs = Math.max(servedUntilMs, write.intendedMs);
   }
   const last = byResponse.at(-1);
-  if (last !== undefined) yield { fromMs, ms: last.endMs - fromMs, success: undefined, hasFailure: true, servedUntilMs };
+  if (last !== undefined) yield { fromMs, ms: last.endMs - fromMs, success: undefined, isFailing: true, servedUntilMs };
 }

@@ -52,7 +52,13 @@ function leadingFigure(run: RawRun, tables: readonly PrintedTable[]): readonly [
     words: `# of ${load.writes.length}`,
     where: whereOf(load, run),
   }));
-  const harms = Object.entries({ 'number of lost writes': lost, 'longest outage': outages, 'number of failed writes': failed });
+  const withoutOutage = run.loads.filter((load) => rowsOf(load).every((row) => row[OUTAGE] === '-'));
+  const hasOtherFailures = withoutOutage.some(({ writes }) => failuresIn(writes) > 0);
+  const harms = Object.entries({
+    'number of lost writes': lost,
+    'longest outage': hasOtherFailures ? [] : outages,
+    'number of failed writes': failed,
+  });
   const harm = harms.find(([, readings]) => readings.some(({ value }) => value > 0));
   return harm ?? (run.staleQuorums.length > 0 ? ['share of stale reads', staleShares(run)] : ['mean latency', means(run)]);
 }

@@ -85,25 +85,34 @@ function eventsIn(load: RawLoad, { fromMs, toMs }: Silence): string[] {
   return phases.flatMap(({ events }) => [...new Set(events.map(({ text }) => text))]);
 }
 
-/** Returns the longest silence that a cell like `1.0 to 2.2 s` or `1.0 s to the end` can name. */
+/** Returns the longest outage that a cell like `1.0 to 2.2 s` or `1.0 s to the end` can name. */
 export function silenceOf(load: RawLoad, cell = ''): Silence | undefined {
   const [from = '', to] = cell.match(/\d+\.\d/g) ?? [];
   const isEnd = ({ toMs, isOpen }: Silence): boolean => (to === undefined ? isOpen : !isOpen && isFigure(to, toMs / 1000));
-  return longestFirst(load).find((silence) => isFigure(from, silence.fromMs / 1000) && isEnd(silence));
+  return longestFirst(load).find((silence) => isFigure(from, silence.fromMs / 1000) && isEnd(silence) && isOutage(load, silence));
 }
 
 function longestFirst(load: RawLoad): Silence[] {
   return silencesOf(load).sort((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
 }
 
-/** The longest silence must be reported if a write failed in it, unless an undisturbed write or a simulated delay took as long. */
-function mustReport(load: RawLoad): Silence | undefined {
-  const [longest] = longestFirst(load);
-  const [, second] = phasesOf(load);
-  if (longest === undefined || second === undefined) return undefined;
-  const hasFailure = load.writes.some(({ ok, intendedMs, endMs }) => !ok && intendedMs >= longest.fromMs && endMs <= longest.toMs);
-  const usual = load.writes.map(({ intendedMs, endMs, floorMs }) => (endMs < second.fromMs ? endMs - intendedMs : (floorMs ?? 0)));
-  return hasFailure && longest.toMs - longest.fromMs > Math.max(...usual) ? longest : undefined;
+/** The manual's definition of an outage. */
+function isOutage(load: RawLoad, silence: Silence): boolean {
+  const { fromMs, toMs, isOpen } = silence;
+  const within = load.writes.filter(({ intendedMs, endMs }) => intendedMs >= fromMs && endMs <= toMs);
+  if (isOpen || (within.some(({ ok }) => !ok) && within.some(({ ok }) => ok))) return true;
+  const medianMs = percentileOf(load.writes, 50);
+  const isOverdue = ({ intendedMs, endMs, floorMs }: Write): boolean =>
+    endMs > fromMs && toMs - Math.max(fromMs, intendedMs + (floorMs ?? medianMs)) >= 500;
+  return load.writes.some(isOverdue) && eventsIn(load, silence).length > 0;
+}
+
+/** Returns the longest outage that ended in each phase, and the outage that did not end. */
+function mustReport(load: RawLoad): Silence[] {
+  if (!hasPhases(load)) return [];
+  const outages = longestFirst(load).filter((silence) => isOutage(load, silence));
+  const byEnd = Map.groupBy(outages, ({ toMs, isOpen }) => isOpen || phasesOf(load).findLastIndex(({ fromMs }) => fromMs <= toMs));
+  return [...byEnd.values()].flatMap((alike) => alike.slice(0, 1));
 }
 
 function labelsOf({ step, quorum, delay, concurrency, down }: RawLoad): Cells {
@@ -221,10 +230,9 @@ export function checkTables(run: RawRun, tables: readonly PrintedTable[]): strin
     if (title.startsWith('Stale') && rows.length !== run.staleQuorums.length) problems.push(`${title} has ${rows.length} rows`);
   }
   for (const load of run.loads) {
-    const longest = mustReport(load);
     if (!shown.has(load)) problems.push(`no table has ${load.name}`);
-    if (longest !== undefined && !outages.has(`${load.name} ${longest.fromMs}`))
-      problems.push(`no table has the longest outage of ${load.name}`);
+    for (const { fromMs } of mustReport(load))
+      if (!outages.has(`${load.name} ${fromMs}`)) problems.push(`no table has the outage of ${load.name} from ${fromMs} ms`);
   }
   return problems;
 }

@@ -15,9 +15,11 @@ export interface Reading {
 
 /** Returns null if the scenario has no figure. */
 export function measuredHeadline(loads: readonly LabelledLoad[], staleShares: readonly Reading[]): string | null {
+  // A load without events has no outage, even if all its writes failed.
+  const doOutagesCoverFailures = loads.every(({ rows, timeline }) => totalOf(rows, 'fails') === 0 || timeline?.outages.length);
   const harms = [
     { subject: 'The number of lost writes', readings: loads.flatMap(lostWrites) },
-    { subject: 'The longest outage', readings: loads.flatMap(longestOutage) },
+    { subject: 'The longest outage', readings: doOutagesCoverFailures ? loads.flatMap(longestOutage) : [] },
     { subject: 'The number of failed writes', readings: loads.flatMap(failedWrites) },
   ];
   const harm = harms.find(({ readings }) => readings.some(({ value }) => value > 0));

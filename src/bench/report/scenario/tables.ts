@@ -1,4 +1,5 @@
 /** The tables of a scenario's loads: outages and phases of the loads during which something happened, and latencies of the others. */
+import { partAt } from '../../analysis/boundary.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { BenchResult, Outage, Phase } from '../../analysis/result-schema.ts';
 import type { Load } from '../columns.ts';
@@ -12,7 +13,8 @@ import { eventsText, type LabelledLoad, labelColumns, ofStep, sharedCluster, sta
 /** The table of phases says when actions finished if one took at least this long. */
 const SLOW_ACTION_MS = 500;
 
-const EVENTS_NOTE = 'An outage lasts until a write is acknowledged. Its events are those since the last successful write was due.';
+const EVENTS_NOTE = 'An outage lists the events since the last acknowledged write was due.';
+const LONGEST_NOTE = 'Of several outages between the same two events, only the longest is shown.';
 const UNCOUNTED_NOTE = "Lost writes are counted only on kvctl's own store, and if the load ends with a leader.";
 const DUE_NOTE = 'A write counts in the phase in which it was due.';
 const UNFINISHED_NOTE = 'A load ended before an action was done: use a longer load.';
@@ -57,7 +59,7 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
     { heading: 'events', isList: true, value: outageEvents },
   ];
   const isUncounted = loads.some((load) => lostIn(load) === undefined);
-  const notes = [EVENTS_NOTE, ...onlyIf(isUncounted, UNCOUNTED_NOTE)];
+  const notes = [EVENTS_NOTE, LONGEST_NOTE, ...onlyIf(isUncounted, UNCOUNTED_NOTE)];
   return { title: titleWithWorkload(`Outages${ofStep(loads)}`, sweepsOf(loads)), table: tableOf(columns, lines, notes) };
 }
 
@@ -122,7 +124,8 @@ export function isUnreliable(load: LabelledLoad, phase: Phase): boolean {
 
 /** Judges the row in which the phase begins. */
 function isRowReliable({ row: first, rows }: LabelledLoad, phase: Phase): boolean {
-  return rows.findLast((row) => Math.floor(row.began_ms - first.began_ms) <= phase.from_ms)?.verdict === 'ok';
+  const startsMs = rows.map((row) => row.began_ms - first.began_ms);
+  return rows[partAt(startsMs, phase.from_ms)]?.verdict === 'ok';
 }
 
 /** Returns the sweeps of these loads without their other rows. An action can come too late for some rows of a sweep. */
