@@ -14,6 +14,8 @@ const MIN_DISTANCE_MS = 0.01;
 export function samplingErrors(row: QuorumResult): number {
   const { model_ms: model, floor_ms: drawn, quorum } = row;
   if (model === null || drawn === null || row.fails > 0 || Math.abs(drawn - model) < MIN_DISTANCE_MS) return 0;
+  // The spread below is that of all followers.
+  if (row.parity_at_last_ack.unreachable > 0 || row.cut_off) return 0;
   const delays = listDelays(recordedDelays(row.delay), followersOf(row));
   if (quorum > delays.length) return 0;
   const quantiles = Array.from({ length: QUANTILES }, (_, index) => quantileKth(delays, quorum, (index + 0.5) / QUANTILES));

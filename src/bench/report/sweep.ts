@@ -139,10 +139,14 @@ export function workloadParts(sweep: BenchResult): string[] {
 
 /** Returns a title like `Phases: 3 s per row, on 10 keys`, with only those parts of the workload that all rows share. */
 export function titleWithWorkload(subject: string, sweeps: readonly BenchResult[]): string {
+  const workload = sharedWorkload(sweeps);
+  return workload === '' ? subject : `${subject}: ${workload}`;
+}
+
+export function sharedWorkload(sweeps: readonly BenchResult[]): string {
   const amountOf = (sweep: BenchResult): string => (sweeps.length === 1 ? amountText(sweep) : `${sizeText(sweep.workload)} per load`);
   const [first = [], ...others] = sweeps.map((sweep) => unsweptWorkload(sweep, amountOf(sweep)));
-  const shared = first.filter((part) => others.every((parts) => parts.includes(part)));
-  return shared.length === 0 ? subject : `${subject}: ${shared.join(', ')}`;
+  return first.filter((part) => others.every((parts) => parts.includes(part))).join(', ');
 }
 
 function unsweptWorkload(sweep: BenchResult, amount: string): string[] {

@@ -34,8 +34,7 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '500'], each: (delay) => ({ delay }) })] }),
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '50'], each: (delay) => ({ delay }) })] }),
   ],
-  [/^The scenario ran to its end, and met 1 expectation\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ sweeps: [], steps })],
-  [/^The scenario ran to its end\.$/, run({ sweeps: [], steps }), run({ sweeps: [], steps, expectations: [met] })],
+  [/^The scenario ran to its end\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ steps })],
   [
     /^Expectation not met: mean<9 at a, which got 12\.$/,
     run({ expectations: [{ ...met, got: 12, is_met: false }] }),

@@ -191,3 +191,10 @@ test.each([
   const { input } = makeBenchRun({ quorums: [1], override: () => ({ floor_ms: drawn }) });
   expect(/Quorum 1 drew.*/.exec(markdownOf(input))?.[0]).toBe(line);
 });
+
+test('the sweep of a scenario has that line too, with a flag that `run` takes', () => {
+  const { input, result } = makeRun({ sweeps: [quorumSweep({ values: ['1', '2'] })] });
+  const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => ({ ...row, floor_ms: 300 })) }));
+  const line = 'The load at quorum 1 drew long delays by chance: the model expects 167 ms. Try another --seed.';
+  expect(markdownOf({ ...input, result: { ...result, sweeps } })).toContain(line);
+});

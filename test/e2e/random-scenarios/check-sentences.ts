@@ -38,7 +38,7 @@ function leadingFigure(run: RawRun, tables: readonly PrintedTable[]): readonly [
   const outageRows = tables.find(({ title }) => title.startsWith('Outages'))?.rows ?? [];
   const rowsOf = (load: RawLoad) => outageRows.filter((row) => loadOf(row, phased) === load);
   const lost = phased.flatMap((load) => {
-    const value = Number(rowsOf(load)[0]?.['lost']);
+    const value = Number(rowsOf(load)[0]?.['lost']?.replace('at least ', ''));
     return Number.isNaN(value) ? [] : { value, words: value === 0 ? '0' : 'at least #', where: whereOf(load, run) };
   });
   const outages = phased.map((load) => {

@@ -20,7 +20,7 @@ type Row = Readonly<Record<string, string>>;
 /** A number is compared as far as it is printed, and NaN is `-`. A function accepts a cell. */
 type Cells = Readonly<Record<string, string | number | ((cell: string) => boolean)>>;
 
-export const OUTAGE = 'no write succeeded';
+export const OUTAGE = 'no write acknowledged';
 
 export interface PrintedTable {
   readonly title: string;
@@ -183,12 +183,15 @@ function phaseCells(load: RawLoad, index: number): Cells {
 
 function outageCells(load: RawLoad, isFirst: boolean, row: Row): Cells {
   const silence = silenceOf(load, row[OUTAGE]);
+  const earlier = phasesOf(load).filter(({ fromMs }) => silence !== undefined && fromMs <= silence.fromMs);
+  const downBefore = earlier.flatMap((_, index) => `${phaseCells(load, index)['down']}`.split(' '));
   return {
     ...labelsOf(load),
     writes: isFirst ? load.writes.length : '',
     failed: isFirst ? failuresIn(load.writes) : '',
-    lost: (cell) => (isFirst ? Number(cell === '-' ? 0 : cell) >= provenLosses(load) : cell === ''),
+    lost: (cell) => (isFirst ? Number(cell === '-' ? 0 : cell.replace('at least ', '')) >= provenLosses(load) : cell === ''),
     [OUTAGE]: (cell) => cell === '-' || silence !== undefined,
+    'already down': (cell) => cell === '-' || cell.split(' ').every((id) => downBefore.includes(id)),
     events: (silence && eventsIn(load, silence).join('; ')) || '-',
   };
 }
@@ -206,7 +209,7 @@ export function checkTables(run: RawRun, tables: readonly PrintedTable[]): strin
   const outages = new Set<string>();
   for (const { title, rows } of tables.filter((table) => /^(Latency|Phases|Outages|Stale reads:)/.test(table.title))) {
     const candidates = run.loads.filter((load) => hasPhases(load) !== title.startsWith('Latency'));
-    if (!title.startsWith('Stale')) problems.push(...unsharedParts(title.split(': ')[1] ?? '', candidates, run));
+    if (!title.startsWith('Stale')) problems.push(...unsharedParts(title.replace(/\)$/, '').split(': ')[1] ?? '', candidates, run));
     const lines = new Map<RawLoad, number>();
     for (const [index, row] of rows.entries()) {
       const load = loadOf(row, candidates);

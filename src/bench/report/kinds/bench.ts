@@ -45,7 +45,8 @@ function measurementsOf(
   const shown = mainChart(input, sweep);
   const showsProtection = answer === undefined || !hasSettingsTable(answer);
   const sentences = explainDetails(sweep);
-  const legend = [...quorumLegend(sweep), ...explainChance(factsOf(sweep))];
+  const chances = factsOf(sweep).measured.flatMap((row) => explainChance(row, `Quorum ${row.quorum}`, '--runs 5'));
+  const legend = [...quorumLegend(sweep), ...chances.slice(0, 1)];
   const failover = answer === undefined || !showsProtection ? [] : [failoverTable(answer)];
   return {
     parts: sweepParts(result, sweep, [

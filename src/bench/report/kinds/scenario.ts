@@ -2,7 +2,6 @@
  * The report of `run`: one headline, and then charts and tables. The loads during which something happened come first, then stale reads,
  * and then the other loads.
  */
-import { count } from '../../../lib/text.ts';
 import type { BenchResult, RunResult, StaleReads } from '../../analysis/result-schema.ts';
 import type { Chart } from '../charts/chart.ts';
 import { timeChart } from '../charts/time.ts';
@@ -49,35 +48,58 @@ export function scenarioReport(recorded: RunResult): ReportKind {
 }
 
 function headlineOf(result: RunResult, loads: readonly LabelledLoad[]): Headline {
-  const { shows, steps, expectations, verdict } = result;
+  const { shows, steps, verdict } = result;
   const failures = failureSentences(result);
   if (failures.length > 0) return { ...headlineFrom(failures), isBad: verdict !== 'interrupted' };
-  const areAllMet = expectations.every((each) => !each.is_inconclusive);
   if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows]);
   const measured = measuredHeadline(loads, staleShares(result));
   if (measured !== null) return headlineFrom([measured]);
   if (steps.length === 0) return headlineFrom([]);
-  const met = expectations.length === 0 || !areAllMet ? '' : `, and met ${count(expectations.length, 'expectation')}`;
-  return headlineFrom([`The scenario ran to its end${met}.`]);
+  return headlineFrom(['The scenario ran to its end.']);
+}
+
+/** Returns the tables of the loads with events: those that the report begins with, and those that are details. */
+function eventTables(loads: readonly LabelledLoad[]): { shown: Block[]; details: Block[] } {
+  const phased = loads.filter(({ timeline }) => timeline !== undefined);
+  const phases = phasesTable(phased);
+  if (phases === null) return { shown: [], details: [] };
+  const outages = outageTable(phased);
+  if (outages === null) return { shown: titledBlocks(withLoadNotes(phases, phased)), details: [] };
+  const first = withLoadNotes(outages, phased);
+  if (phases.table.rows.length > MAX_SHOWN_PHASES) return { shown: titledBlocks(first), details: titledBlocks(phases) };
+  return { shown: titledBlocks(first, phases), details: [] };
+}
+
+/** Returns the loads that are drawn over time. */
+function timedLoads(result: RunResult, loads: readonly LabelledLoad[]): readonly LabelledLoad[] {
+  // A lone load has nothing to be compared with.
+  if (loads.length === 1 && result.stale_reads.length === 0) return loads;
+  // A sweep is drawn as a whole, even if its actions came too late for some rows.
+  const withEvents = sweepsOf(loads.filter(({ timeline }) => timeline !== undefined));
+  return loads.filter(({ sweep }) => withEvents.includes(sweep));
 }
 
 /** Returns the charts and tables with which the report begins, and the table of phases if it is too long for that. */
 function measurementsOf({ result, requests }: ReportInput, loads: readonly LabelledLoad[]): { shown: Block[]; details: Block[] } {
-  const { phased = [], steady = [] } = Object.groupBy(loads, ({ timeline }) => (timeline === undefined ? 'steady' : 'phased'));
-  // A sweep is drawn as a whole, even if its actions came too late for some rows. A lone load has nothing to be compared with.
-  const isLone = loads.length === 1 && result.stale_reads.length === 0;
-  const timedSweeps = sweepsOf(isLone ? loads : phased);
-  const { timed = [], compared = [] } = Object.groupBy(loads, ({ sweep }) => (timedSweeps.includes(sweep) ? 'timed' : 'compared'));
-  const [first = null, second = null] = [outageTable(phased), phasesTable(phased)].filter((table) => table !== null);
-  const isSecondShown = (second?.table.rows.length ?? 0) <= MAX_SHOWN_PHASES;
+  const timed = timedLoads(result, loads);
+  const compared = loads.filter((load) => !timed.includes(load));
+  const steady = loads.filter(({ timeline }) => timeline === undefined);
+  const tables = eventTables(loads);
   const shown = [
     ...chartBlocks([timelineChart(timed, requests)]),
-    ...titledBlocks(first && withLoadNotes(first, phased), isSecondShown ? second : null),
+    ...tables.shown,
     ...staleBlocks(result),
     ...latencyCharts(result, compared).flatMap((chart) => chartBlocks([chart])),
     ...titledBlocks(steadyTable(steady)),
   ];
-  return { shown, details: isSecondShown ? [] : titledBlocks(second) };
+  return { shown, details: tables.details };
+}
+
+/** Returns the sweep of a scenario that has no other measurement, and no action. */
+function plainSweep(result: RunResult): BenchResult | undefined {
+  const sweeps = measuredSweeps(result);
+  const isPlain = sweeps.length === 1 && result.marks.length === 0 && result.stale_reads.length === 0;
+  return isPlain ? sweeps[0] : undefined;
 }
 
 function bodyOf(input: ReportInput, loads: readonly LabelledLoad[]): ReportBody {
@@ -87,8 +109,10 @@ function bodyOf(input: ReportInput, loads: readonly LabelledLoad[]): ReportBody 
   const { shown, details } = measurementsOf(input, loads);
   const charts = shown.flatMap((block) => (block.kind === 'charts' ? block.charts : []));
   const measurements = [...shown, ...listBlocks([...inheritedQuorumNotes(result), ...lossAdvice(result)]), ...readsBlocks(result)];
-  const [plain] = measured.length === 1 && marks.length === 0 && stale.length === 0 ? measured : [];
-  const parts = plain?.sweep.parameter === 'quorum' && plain.results.length > 1 ? sweepParts(result, plain, measurements) : [];
+  const plain = plainSweep(result);
+  // The report of `bench` has parts, which hold the measurements, the parity and their explanations in place of the summary.
+  const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
+  const parts = isLikeBench ? sweepParts(result, plain, measurements) : [];
   const hasParts = parts.length > 0;
   const sentencesOf = (sweep: BenchResult): string[] => [
     workloadText(sweep),

@@ -2,7 +2,7 @@
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import { latencyText, ms } from '../format.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { eventsText, type LabelledLoad, whereOf } from './labels.ts';
+import { eventsText, type LabelledLoad, lostText, whereOf } from './labels.ts';
 import { isUnreliable } from './tables.ts';
 
 /** One value of a figure. */
@@ -39,7 +39,7 @@ function extremesOf(subject: string, readings: readonly Reading[]): string | nul
 function lostWrites(load: LabelledLoad): Reading[] {
   const lost = lostIn(load);
   if (lost === undefined) return [];
-  return [{ value: lost, text: lost === 0 ? '0' : `at least ${lost}`, where: whereOf(load) }];
+  return [{ value: lost, text: lostText(lost), where: whereOf(load) }];
 }
 
 function longestOutage(load: LabelledLoad): Reading[] {

@@ -63,17 +63,6 @@ export function differencesOf(all: readonly Settings[]): SettingName[] {
   return ORDER.filter((name) => new Set(all.map((settings) => settings[name]).filter((value) => value !== undefined)).size > 1);
 }
 
-/** Returns these settings in words, like `n4 down, delay 0-100 ms`. */
-function describeSettings(settings: Settings, names: readonly SettingName[]): string {
-  const phrases = names.flatMap((name) => {
-    const value = settings[name];
-    if (value == null) return [];
-    if (name === 'faults') return value === NO_FAULT ? 'no fault' : value;
-    return name === 'duration' ? `duration ${value}` : nameValues(name, [value]);
-  });
-  return phrases.join(', ');
-}
-
 /** Returns a line with the settings of the cluster that all measurements share. */
 export function clusterNote(all: readonly Settings[]): string {
   const [first = {}] = all;
@@ -82,7 +71,12 @@ export function clusterNote(all: readonly Settings[]): string {
   const shared = (['followers', 'store', 'failover', 'quorum', 'delay', 'loss', 'faults'] as const).filter(
     (name) => !isUsual(name) && all.every((settings) => settings[name] === first[name]),
   );
-  return describeSettings(first, shared);
+  const phrases = shared.flatMap((name) => {
+    const value = first[name];
+    if (value == null) return [];
+    return name === 'faults' ? value : nameValues(name, [value]);
+  });
+  return phrases.join(', ');
 }
 
 export function settingColumn<Row>(name: SettingName, pick: (row: Row) => string | null | undefined): ColumnDefinition<Row> {

@@ -3,12 +3,14 @@ import { partAt } from '../../analysis/boundary.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { BenchResult, Outage, Phase } from '../../analysis/result-schema.ts';
 import type { Load } from '../columns.ts';
+import { explainChance } from '../explain/model.ts';
 import { latencyCell } from '../format.ts';
 import { buildLatencyTable, loadNotes } from '../latency-tables.ts';
 import { QUORUM_COLUMN, quorumLegend } from '../quorum-tables.ts';
-import { titleWithWorkload } from '../sweep.ts';
+import { sharedWorkload, titleWithWorkload } from '../sweep.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
-import { eventsText, type LabelledLoad, labelColumns, ofStep, sharedCluster, startNote, sweepsOf } from './labels.ts';
+import { eventsText, type LabelledLoad, labelColumns, lostText, ofStep, sharedCluster, startNote, sweepsOf, whereOf } from './labels.ts';
+import { isSwept } from './settings.ts';
 
 /** The table of phases says when actions finished if one took at least this long. */
 const SLOW_ACTION_MS = 500;
@@ -26,7 +28,9 @@ export function steadyTable(loads: readonly LabelledLoad[]): TitledTable | null 
   const byRow = new Map(loads.flatMap((load) => load.rows.map(({ row }) => [row, load] as const)));
   const labels = labelColumns(loads, ({ row }: Load) => byRow.get(row?.row ?? ''));
   const sweeps = withOnly(loads);
-  const legend = [`Cluster: ${sharedCluster(loads)}.`, ...quorumLegend(sweeps[0] as BenchResult)];
+  const swept = loads.filter(({ sweep }) => isSwept(sweep));
+  const chances = swept.flatMap((load) => explainChance(load.row, `The load${whereOf(load)}`, 'another --seed'));
+  const legend = [`Cluster: ${sharedCluster(loads)}.`, ...quorumLegend(sweeps[0] as BenchResult), ...chances.slice(0, 1)];
   const table = buildLatencyTable(sweeps, labels.length > 0 ? labels : [QUORUM_COLUMN], { legend }, loadNotes(sweeps));
   return { title: titleWithWorkload(`Latency${ofStep(loads)} in ms`, sweeps), table };
 }
@@ -45,22 +49,39 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
     return [{ load, outage: first, isFirst: true }, ...others.map((outage) => ({ load, outage, isFirst: false }))];
   });
   if (lines.every(({ load, outage }) => outage === undefined && !lostIn(load))) return null;
-  const counted = (heading: string, countOf: (load: LabelledLoad) => number | undefined): ColumnDefinition<OutageLine> => ({
+  const counted = (heading: string, textOf: (load: LabelledLoad) => string | null): ColumnDefinition<OutageLine> => ({
     heading,
     isNumber: true,
-    value: ({ load, isFirst }) => (isFirst ? (countOf(load)?.toString() ?? null) : ''),
+    value: ({ load, isFirst }) => (isFirst ? textOf(load) : ''),
   });
+  const down: ColumnDefinition<OutageLine> = { heading: 'already down', wrapAt: 7, priority: 'lowest', value: alreadyDown };
   const columns: readonly ColumnDefinition<OutageLine>[] = [
     ...labelColumns(loads, (line: OutageLine) => line.load),
-    { ...counted('writes', ({ rows }) => totalOf(rows, 'requests')), priority: 'low' },
-    { ...counted('failed', ({ rows }) => totalOf(rows, 'fails')), isBrief: true },
-    { ...counted('lost', lostIn), isBrief: true, isBad: ({ load, isFirst }) => isFirst && (lostIn(load) ?? 0) > 0 },
-    { heading: 'no write succeeded', wrapAt: 12, isBrief: true, value: outageTimes },
+    { ...counted('writes', ({ rows }) => `${totalOf(rows, 'requests')}`), priority: 'low' },
+    { ...counted('failed', ({ rows }) => `${totalOf(rows, 'fails')}`), isBrief: true },
+    { ...counted('lost', lostCell), isBrief: true, isBad: ({ load, isFirst }) => isFirst && (lostIn(load) ?? 0) > 0 },
+    { heading: 'no write acknowledged', wrapAt: 12, isBrief: true, value: outageTimes },
+    ...onlyIf(lines.some(alreadyDown), down),
     { heading: 'events', isList: true, value: outageEvents },
   ];
   const isUncounted = loads.some((load) => lostIn(load) === undefined);
   const notes = [EVENTS_NOTE, LONGEST_NOTE, ...onlyIf(isUncounted, UNCOUNTED_NOTE)];
-  return { title: titleWithWorkload(`Outages${ofStep(loads)}`, sweepsOf(loads)), table: tableOf(columns, lines, notes) };
+  const workload = sharedWorkload(sweepsOf(loads));
+  const under = workload === '' ? '' : ` (load: ${workload})`;
+  return { title: `Outages${ofStep(loads)}${under}`, table: tableOf(columns, lines, notes) };
+}
+
+function lostCell(load: LabelledLoad): string | null {
+  const lost = lostIn(load);
+  return lost === undefined ? null : lostText(lost);
+}
+
+/** Returns the nodes that were down both in the first phase of the outage and before it. */
+function alreadyDown({ load, outage }: OutageLine): string | null {
+  if (outage === undefined) return null;
+  const before = load.timeline?.phases[Math.max(0, outage.began_in - 1)];
+  const first = load.timeline?.phases[outage.began_in];
+  return before?.down.filter((id) => first?.down.includes(id)).join(' ') || null;
 }
 
 function outageTimes({ outage }: OutageLine): string | null {

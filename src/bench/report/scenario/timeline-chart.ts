@@ -49,7 +49,8 @@ export function timelineChart(loads: readonly LabelledLoad[], requests: readonly
     const rules = { data: { values: events }, mark: { type: 'rule', color: COLORS.text } };
     const title = strip === strips.at(-1) ? 'time since the load began, s' : null;
     const x = onAxis('s', [0, scale.endMs / 1000], { title, tickCount: 10, labelPadding: 3 });
-    return [headerView(strip.heading, events, scale), { height, spec: { encoding: { x }, layer: [rules, ...layer] } }];
+    const notice = axes[strip.op].scale['type'] === 'log' ? '; logarithmic axis' : '';
+    return [headerView(strip.heading + notice, events, scale), { height, spec: { encoding: { x }, layer: [rules, ...layer] } }];
   });
   const alt = `${TITLE}. ${strips.map(({ heading }) => heading).join('; ')}.`;
   const subtitle = all.every(({ ok }) => ok) ? startNote(loads) : [startNote(loads), FAILED_LEGEND];

@@ -24,11 +24,14 @@ export function scenarioVerdict(result: RunResult): Line | null {
   return verdict === 'failed' && steps.some(({ status }) => status === 'failed') ? null : verdictLine(result);
 }
 
-/** Returns true if the run has shown what its `shows` says: at most a mean is in doubt, whatever `accept_inconclusive` lets pass. */
+/** Returns true if the scenario's `shows` may be the headline. Of all doubts about a run, only an unreliable mean permits that. */
 export function hasShownClaim({ verdict, findings }: RunResult): boolean {
+  // Older versions stored only the verdict.
   if (findings === undefined) return verdict === 'ok';
-  const tolerated = findings.filter(({ accepted_by: rule }) => rule === 'accept_inconclusive');
-  return [...openFindings(findings), ...tolerated].every(({ kind }) => kind === 'unreliable_mean');
+  // `accept_inconclusive` changes the exit code, but removes no doubt.
+  const tolerated = findings.filter((finding) => finding.accepted_by === 'accept_inconclusive');
+  const doubts = [...openFindings(findings), ...tolerated];
+  return doubts.every(({ kind }) => kind === 'unreliable_mean');
 }
 
 /** Returns the line that makes lost writes a result; nothing unless they are a violation. */

@@ -38,8 +38,12 @@ layer:
       values:
         - x: 1
           ms: 84.7323
+          isOpen: false
+          mark: ""
         - x: 3
           ms: 217.422
+          isOpen: false
+          mark: ""
     mark:
       type: line
       color: "#0072B2"
@@ -48,8 +52,12 @@ layer:
       values:
         - x: 1
           ms: 84.7323
+          isOpen: false
+          mark: ""
         - x: 3
           ms: 217.422
+          isOpen: false
+          mark: ""
     mark:
       type: point
       filled: true
@@ -60,8 +68,12 @@ layer:
       values:
         - x: 1
           ms: 84.7323
+          isOpen: false
+          mark: ""
         - x: 3
           ms: 217.422
+          isOpen: false
+          mark: ""
     mark:
       type: line
       color: "#E69F00"
@@ -70,8 +82,12 @@ layer:
       values:
         - x: 1
           ms: 84.7323
+          isOpen: false
+          mark: ""
         - x: 3
           ms: 217.422
+          isOpen: false
+          mark: ""
     mark:
       type: point
       filled: true

@@ -1,0 +1,102 @@
+/** Draws one figure of several sweeps of the same parameter, with a line for each sweep. */
+import { fromZero, sweptAxis } from '../charts/axes.ts';
+import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
+import { lines, namesBeside, type Point, type Series } from '../charts/series.ts';
+import { short } from '../format.ts';
+import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
+import { CAVEAT_MARK } from '../table.ts';
+import type { Figure } from './figures.ts';
+import { type LabelledLoad, labelOf, sharedCluster } from './labels.ts';
+
+/** Longest label of a line, in characters. */
+const MAX_LABEL = 32;
+
+interface Line extends Series {
+  readonly rows: readonly SweptRow[];
+}
+
+export function linesPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
+  const { sweep: result } = loads[0] as LabelledLoad;
+  const series = linesOf(loads, figure);
+  const rows = axisRows(series);
+  const points = series.flatMap((line) => line.points.map((point) => ({ ...point, color: line.color })));
+  const open = points.filter(({ isOpen }) => isOpen);
+  const unreliable = points.filter(({ mark }) => mark);
+  const signs = [
+    { legend: '× every write failed', layers: crosses(series) },
+    { legend: '△ longer: the load ended first', layers: hollowPoints(open, 'triangle-up') },
+    { legend: `${CAVEAT_MARK} or a hollow point: a mean that is not reliable`, layers: hollowPoints(unreliable, 'circle') },
+  ].filter(({ layers }) => layers.length > 0);
+  const legend = signs.map((sign) => sign.legend).join(' · ');
+  const title = `${figure.title} by ${PARAMETERS[result.sweep.parameter].noun}`;
+  const values = points.map((point) => point.ms);
+  const { top, encoding: y } = fromZero(values, figure.axis);
+  const names = series.flatMap((line) => nameOf(line, rows.at(-1) as SweptRow, figure));
+  return {
+    title,
+    subtitle: [sharedCluster(loads), legend].filter((text) => text !== ''),
+    alt: `${title}. ${series.map((line) => describeLine(line, figure)).join('; ')}.`,
+    draw: (width, height) => ({
+      encoding: { x: sweptAxis({ rows, result }, width), y },
+      layer: [...lines(series), ...signs.flatMap(({ layers }) => layers), ...namesBeside(names, { top, height })],
+    }),
+  };
+}
+
+function linesOf(loads: readonly LabelledLoad[], figure: Figure): Line[] {
+  const steps = new Map(loads.map(({ sweep, step }) => [sweep, step]));
+  // The sweeps share an axis, which has numbers only if all their values are numbers.
+  const isNumeric = [...steps.keys()].flatMap(rowsInAxisOrder).every(({ x }) => typeof x === 'number');
+  return [...steps].map(([sweep, step], index) => {
+    const label = labelOf({ step, swept: sweep.sweep.fixed ?? {} }) || sweep.name;
+    const rows = rowsInAxisOrder(sweep).map((row) => (isNumeric ? row : { ...row, x: row.value }));
+    const points = rows.flatMap((row) => pointOf(row, figure) ?? []);
+    return { label: short(label, MAX_LABEL), color: lineColor(index), style: 'strong', rows, points };
+  });
+}
+
+/** The layers of all line charts read the vertical position from `ms`, whatever its unit is. */
+function pointOf(row: SweptRow, { measure }: Figure): Point | null {
+  const measured = measure(row);
+  if (measured === null) return null;
+  return { x: row.x, ms: measured.value, isOpen: measured.isOpen === true, mark: measured.isUnreliable ? CAVEAT_MARK : '' };
+}
+
+/** Returns one row for each position on the horizontal axis, from left to right. */
+function axisRows(series: readonly Line[]): SweptRow[] {
+  const all = series.flatMap(({ rows }) => rows);
+  const distinct = [...new Map(all.map((row) => [row.x, row])).values()];
+  return all.every(({ x }) => typeof x === 'number') ? distinct.sort((a, b) => Number(a.x) - Number(b.x)) : distinct;
+}
+
+/** A name stands at the right edge, where it crosses no line, at the height of its line's last point. */
+function nameOf(line: Line, edge: SweptRow, { format }: Figure): (Line & Point)[] {
+  const end = line.points.at(-1);
+  if (end === undefined) return [];
+  const bound = end.isOpen ? '>' : '';
+  const where = end.x === edge.x ? '' : ` at ${end.x}`;
+  return [{ ...line, x: edge.x, ms: end.ms, label: `${line.label}: ${bound}${format(end.ms)}${end.mark}${where}` }];
+}
+
+function describeLine({ label, points }: Line, { format }: Figure): string {
+  const values = points.map((point) => {
+    const bound = point.isOpen ? 'more than ' : '';
+    return `${bound}${format(point.ms)} at ${point.x}`;
+  });
+  return `${label}: ${values.join(', ')}`;
+}
+
+function hollowPoints(values: readonly Point[], shape: string): ChartSpec[] {
+  const mark = { type: 'point', shape, fill: 'white', strokeWidth: 2.5, opacity: 1, size: 150 };
+  return values.length === 0 ? [] : [{ data: { values }, mark, encoding: { stroke: COLOR } }];
+}
+
+/** Marks the rows in which every write failed. Crosses at the same position are stacked on the axis. */
+function crosses(series: readonly Line[]): ChartSpec[] {
+  const hasFailed = ({ successes, requests }: SweptRow): boolean => successes === 0 && requests > 0;
+  const failed = series.flatMap(({ rows, color }) => rows.filter(hasFailed).map(({ x }) => ({ x, ms: 0, color })));
+  const stacks = [...Map.groupBy(failed, ({ x }) => x).values()];
+  const values = stacks.flatMap((stack) => stack.map((cross, level) => ({ ...cross, dy: -4 - 15 * level })));
+  const mark = { type: 'text', text: '×', baseline: 'bottom', dy: { expr: 'datum.dy' }, fontSize: 18, fontWeight: 'bold' };
+  return values.length === 0 ? [] : [{ data: { values }, mark, encoding: { color: COLOR } }];
+}
