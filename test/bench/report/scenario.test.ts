@@ -85,7 +85,8 @@ const run = command({
     );
     const { headline, verdict } = document;
     const sentences = `${headline.text} ${headline.reason}`.trim().split(/(?<=\.) (?=[A-Z\d])/);
-    return [...tables, ...sentences, ...advice, verdict?.text ?? 'ok', `chart: ${chartsOf(document)[0]?.name}`].join('\n');
+    const charts = chartsOf(document).map(({ name }) => name);
+    return [...tables, ...sentences, ...advice, verdict?.text ?? 'ok', `charts: ${charts.join(', ')}`].join('\n');
   },
 });
 

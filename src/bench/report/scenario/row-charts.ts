@@ -48,10 +48,12 @@ function situationsChart(loads: readonly LabelledLoad[]): Chart[] {
   return [chart('situations', linesPanel(ofQuorums, figure))];
 }
 
+/** An outage or a loss takes no file away, because a script cannot know whether a run will have one. */
 function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
-  if (loads.some((load) => lostIn(load))) return ['lost'];
-  if (loads.some(({ timeline }) => timeline?.outages.length)) return ['outage'];
-  return ['latency', 'throughput'];
+  const figures: FigureName[] = ['latency', 'throughput'];
+  if (loads.some(({ timeline }) => timeline !== undefined)) figures.push('outage');
+  if (loads.some((load) => lostIn(load))) figures.push('lost');
+  return figures;
 }
 
 /** Groups the loads of all sweeps with several rows by the parameter that they vary. */
