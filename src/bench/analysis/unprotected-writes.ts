@@ -26,7 +26,7 @@ export function countUnprotected(writes: readonly Sample[], load: LoadHistory): 
   const promotions = marks.filter((mark) => mark.is_forced).map((mark) => ({ doneMs: endOf(mark), epoch: epochBefore(mark, load) }));
   const unprotected = writes.filter((write) => {
     const span = spanOf(write, load);
-    // A replaced leader can acknowledge writes until it learns of the promotion.
+    // A forced promotion may lose every earlier write, and those that the replaced leader acknowledges before it learns of it.
     const isReplaced = promotions.some(({ doneMs, epoch }) => span.fromMs <= doneMs || epochOf(write) === epoch);
     return isReplaced || quorumsDuring(span, load.quorum, changes).includes(0);
   });
@@ -34,6 +34,7 @@ export function countUnprotected(writes: readonly Sample[], load: LoadHistory): 
 }
 
 function spanOf({ phase, startMs, endMs }: Sample, { beganMs }: LoadHistory): Span {
+  // The warm-up has a clock of its own, and precedes every action of the load.
   if (phase === 'warmup') return { fromMs: Number.NEGATIVE_INFINITY, toMs: Number.NEGATIVE_INFINITY };
   return { fromMs: beganMs + startMs, toMs: beganMs + endMs };
 }

@@ -17,7 +17,7 @@ interface Gap {
   readonly ms: Ms;
   /** The write that ended the gap; undefined if the load ended first. */
   readonly success: Sample | undefined;
-  /** True if a write was due and failed within the gap, and no write from before the gap ended it; or if only failures followed. */
+  /** True if writes failed in the gap, and none was on its way to success all that time. */
   readonly isFailing: boolean;
   /** When the newest write was due that had succeeded before the gap. */
   readonly servedUntilMs: Ms;
@@ -93,11 +93,12 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
   let hasFailure = false;
   let servedUntilMs = 0;
   for (const write of byResponse) {
+    const isDueInGap = write.intendedMs >= fromMs;
     if (!write.ok) {
-      hasFailure ||= write.intendedMs >= fromMs;
+      hasFailure ||= isDueInGap;
       continue;
     }
-    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && write.intendedMs >= fromMs, servedUntilMs };
+    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && isDueInGap, servedUntilMs };
     while (oldestWaiting < byDue.length && (byDue[oldestWaiting] as Sample).endMs <= write.endMs) oldestWaiting++;
     const wanted = byDue[oldestWaiting];
     if (wanted === undefined) return;

@@ -32,6 +32,7 @@ export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[])
 export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
   const groups = byParameter(loads);
   if (groups.length === 0) {
+    // No sweep has several rows. A sweep of one value is then compared with the loads that have no events.
     const comparable = loads.filter(({ sweep, timeline }) => isSwept(sweep) || timeline === undefined);
     return latencyCharts(result, comparable);
   }
@@ -58,8 +59,8 @@ function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
 
 /** Groups the loads of all sweeps with several rows by the parameter that they vary. */
 function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
-  const swept = loads.filter(({ sweep, rows }) => sweep.results.length > rows.length);
-  return [...Map.groupBy(swept, ({ sweep }) => sweep.sweep.parameter).values()];
+  const withSiblings = loads.filter(({ sweep, rows }) => sweep.results.length > rows.length);
+  return [...Map.groupBy(withSiblings, ({ sweep }) => sweep.sweep.parameter).values()];
 }
 
 function figureChart(result: RunResult, loads: readonly LabelledLoad[], name: FigureName): Chart {
