@@ -118,7 +118,10 @@ test('a submission gets no variable of the caller, and Docker chooses its addres
 });
 
 test('after kill -9 `doctor` reports the submission, and the next check removes it and none that is still graded', async () => {
-  const [graded, killed, next] = ['graded', 'killed', 'next'].map((name) => handIn(name, HONEST)) as [string, string, string];
+  const graded = handIn('graded', HONEST);
+  const next = handIn('next', HONEST);
+  // Its check keeps waiting for a response. With working servers it would soon remove the containers itself, to restart them.
+  const killed = handIn('killed', 'command: [sleep, infinity]');
   const isUp = (directory: string) =>
     leftByCheck(directory, home.path).filter((each) => each.startsWith('container ')).length === SERVICES.length;
   const doctor = async () => {
