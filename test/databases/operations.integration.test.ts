@@ -1,6 +1,6 @@
 /** Goes through the table of operations: each mistake in a request is obeyed, refused with the state unchanged, or reported. */
 import { isDeepStrictEqual } from 'node:util';
-import { brotliCompressSync, gzipSync } from 'node:zlib';
+import { brotliCompressSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import * as api from '../../src/store/api/api.ts';
 import { ALL_OPERATIONS, OPERATIONS, type Operation, type SchemaName } from '../../src/store/api/operations.ts';
@@ -105,17 +105,27 @@ test('a gateway drops no part of a request', async (context) => {
   await expectReadsToReport(send);
 });
 
-test('a compressed body is searched for conditions, or refused', async () => {
-  await using cluster = await startHere({ followers: 1, quorum: 1 });
+test('an unused body is refused for a condition, and never for its size or encoding', async () => {
+  await using cluster = await startHere({ followers: 1, quorum: 1, environment: { MAX_VALUE_BYTES: '1', REQUEST_TIMEOUT: '60' } });
   const send = senderFor(cluster, TOKEN);
-  const statusOf = async (coding: string, body: Buffer) => (await send('DELETE', '/kv/a', body, { 'content-encoding': coding })).status;
+  const outcomeOf = async (body: string | Buffer, headers: object): Promise<string> => {
+    const { ignored, message } = JSON.parse((await send('DELETE', '/kv/a', body, headers)).text);
+    return message ?? `ignored ${ignored}`;
+  };
   const condition = '{"if_version":"9.9"}';
-  expect(await statusOf('gzip', gzipSync(condition))).toBe(400);
-  expect(await statusOf('br', brotliCompressSync(condition))).toBe(400);
-  expect(await statusOf('compress', Buffer.from([0x1f, 0x9d]))).toBe(415);
-  expect(await statusOf('gzip', gzipSync(Buffer.alloc(2 ** 23)))).toBe(415);
-  expect(await statusOf('gzip', gzipSync('{"reason":"old"}'))).toBe(200);
-  expect(await statusOf('identity', Buffer.from('{}'))).toBe(200);
+  for (const [coding, compress] of Object.entries({ gzip: gzipSync, br: brotliCompressSync, zstd: zstdCompressSync, identity: String })) {
+    expect(await outcomeOf(compress(condition), { 'content-encoding': coding })).toMatch(/^the condition if_version/);
+    expect(await outcomeOf(compress('{"reason":"old"}'), { 'content-encoding': coding })).toBe('ignored reason');
+  }
+  const padding = ' '.repeat(2 ** 22);
+  expect(await outcomeOf(Buffer.from([0x1f, 0x9d]), { 'content-encoding': 'compress' })).toBe('ignored body');
+  expect(await outcomeOf(gzipSync(padding), { 'content-encoding': 'gzip' })).toBe('ignored body');
+  for (const headers of [{}, { 'transfer-encoding': 'chunked' }]) {
+    expect(await outcomeOf(padding, headers)).toBe('ignored body');
+    expect(await outcomeOf(condition + padding, headers)).toMatch(/^the condition if_version/);
+    expect(await outcomeOf(padding + condition, headers)).toMatch(/^the condition if_version/);
+  }
+  expect(JSON.parse((await send('GET', '/health', padding + condition)).text).ignored).toEqual(['body']);
 });
 
 test('a hold that fails does not end an overlapping hold', async (context) => {

@@ -619,12 +619,6 @@
       facts:
         - status 200
       today: refused with status 400
-    - releases: eb9cb45
-      steps:
-        - 'quick/conditions c5857850: *'
-      facts:
-        - status 200
-      today: refused with status 415
 
 - kind: corrected result
   reason: A request for a dry run promoted the node.

@@ -33,7 +33,7 @@ export function call(
   { method = 'GET', path, headers = {}, body, agent = keptAlive, timeoutMs = WAIT_MS }: Call,
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
-    const length = body === undefined ? {} : { 'content-length': `${Buffer.byteLength(body)}` };
+    const length = body === undefined || 'transfer-encoding' in headers ? {} : { 'content-length': `${Buffer.byteLength(body)}` };
     const sent = request(
       { host: '127.0.0.1', port, method, path, agent, timeout: timeoutMs, headers: { ...length, ...headers } },
       (response) => {

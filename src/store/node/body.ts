@@ -5,15 +5,13 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { decodeLeniently, decodeText } from '../../lib/decode.ts';
+import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { decompress } from './decompress.ts';
+import { decodeUnused, Excerpt } from './unused-body.ts';
 
 const LINE_FEED = 10;
 /** The first byte of the mark with which some programs begin UTF-8. */
 const UTF8_MARK = 0xef;
-
-type Done = (text: string, error: KvctlError | null) => void;
 
 export class Bodies {
   readonly #maxBytes: number;
@@ -31,29 +29,39 @@ export class Bodies {
     });
   }
 
-  /** Like `text`, for a body of any media type and encoding, or none. The body of a read is not decompressed, because it has no effect. */
-  anyText(request: IncomingMessage, maxBytes: number): Promise<string> {
-    const { 'content-length': length = '0', 'transfer-encoding': transfer, 'content-encoding': coding } = request.headers;
+  /** Like `text`, for a body that its operation does not use, or none. Of one that is over a limit, only an excerpt is kept. */
+  unusedText(request: IncomingMessage, maxBytes: number): Promise<string> {
+    const { 'content-length': length = '0', 'transfer-encoding': transfer } = request.headers;
     if (length === '0' && transfer === undefined) return Promise.resolve('');
+    // A read ignores conditions, so its body is not worth decompressing.
     const isRead = request.method === 'GET' || request.method === 'HEAD';
-    const decode = coding === undefined || isRead ? decodeLeniently : (bytes: Buffer) => decompress(bytes, coding, maxBytes);
-    return new Promise((resolve, reject) => {
-      this.#collect(request, maxBytes, decode, (text, error) => (error === null ? resolve(text) : reject(error)));
+    const coding = isRead ? undefined : request.headers['content-encoding'];
+    return new Promise((resolve) => {
+      this.#collect(request, maxBytes, (chunks, refusal) => {
+        if (refusal === null) return resolve(decodeUnused(Buffer.concat(chunks), coding, maxBytes));
+        resolve(readExcerpt(chunks, request));
+      });
     });
   }
 
   /** Calls back once, with the text or with an error, but not if the client has disconnected. */
-  read(request: IncomingMessage, maxBytes: number, done: Done): void {
-    const refusal = mediaTypeError(request);
-    if (refusal === null) this.#collect(request, maxBytes, textOf, done);
-    else done('', refusal);
+  read(request: IncomingMessage, maxBytes: number, done: (text: string, error: KvctlError | null) => void): void {
+    const wrongType = mediaTypeError(request);
+    if (wrongType !== null) return done('', wrongType);
+    this.#collect(request, maxBytes, (chunks, refusal) => {
+      if (refusal !== null) return done('', refusal);
+      const text = textOf(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
+      if (text === null) done('', notUtf8());
+      else done(text, null);
+    });
   }
 
-  #collect(request: IncomingMessage, maxBytes: number, decode: (bytes: Buffer) => string | KvctlError, done: Done): void {
+  /** Calls back with the whole body, or with its beginning and the reason why the rest was not read. */
+  #collect(request: IncomingMessage, maxBytes: number, done: (chunks: readonly Buffer[], refusal: KvctlError | null) => void): void {
     const announced = Number(request.headers['content-length'] ?? 0);
     const refusal = this.#refusal(announced, maxBytes, this.#bytes + announced);
     if (refusal !== null) {
-      done('', refusal);
+      done([], refusal);
       return;
     }
     const { socket } = request;
@@ -65,6 +73,11 @@ export class Bodies {
       chunks = [];
       socket.off('close', release);
     };
+    const finish = (error: KvctlError | null) => {
+      const received = chunks;
+      release();
+      done(received, error);
+    };
     const onData = (chunk: Buffer) => {
       // The client may disconnect before the end of the body, and the request does not always report that.
       if (bytes === 0 && chunk.length !== announced) socket.once('close', release);
@@ -73,18 +86,11 @@ export class Bodies {
       this.#bytes += chunk.length;
       const error = this.#refusal(bytes, maxBytes, this.#bytes);
       if (error === null) return;
-      release();
       request.off('data', onData);
       request.off('end', onEnd);
-      done('', error);
+      finish(error);
     };
-    const onEnd = () => {
-      const whole = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
-      release();
-      const text = decode(whole);
-      if (typeof text === 'string') done(text, null);
-      else done('', text);
-    };
+    const onEnd = () => finish(null);
     request.on('data', onData);
     request.on('end', onEnd);
   }
@@ -138,12 +144,19 @@ export class Bodies {
   }
 }
 
-/** Returns an error for bytes that are not valid text. */
-function textOf(bytes: Buffer): string | KvctlError {
+function readExcerpt(beginning: readonly Buffer[], rest: IncomingMessage): Promise<string> {
+  const excerpt = new Excerpt();
+  for (const chunk of beginning) excerpt.add(chunk);
+  rest.on('data', (chunk: Buffer) => excerpt.add(chunk));
+  return new Promise((resolve) => rest.once('end', () => resolve(excerpt.text)));
+}
+
+/** Returns null for bytes that are not valid text. */
+function textOf(bytes: Buffer): string | null {
   // Nearly every body is UTF-8 without a mark, and this is the fastest way to read it.
   if (bytes[0] !== UTF8_MARK && isUtf8(bytes)) return bytes.toString();
   const text = decodeText(bytes);
-  return text.ok ? text.value : notUtf8();
+  return text.ok ? text.value : null;
 }
 
 function notUtf8(): KvctlError {

@@ -88,7 +88,7 @@ export class DialectRoutes {
     const { bodies, config, log } = this.#node;
     const run = async () => {
       const maxBytes = maxBodyBytes(config);
-      const body = await (call.body === undefined ? bodies.anyText(request, maxBytes) : bodies.text(request, maxBytes));
+      const body = await (call.body === undefined ? bodies.unusedText(request, maxBytes) : bodies.text(request, maxBytes));
       const values = matchRequest(call, { path, query, body });
       if (method !== 'GET') {
         // The labs' APIs have no conditions, and their responses have no place for other input that is ignored.

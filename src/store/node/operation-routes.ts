@@ -94,7 +94,7 @@ export function addOperations(router: Router, handlers: Handlers, rules: Request
 async function readBody(operation: Operation, context: Koa.Context, rules: RequestRules): Promise<Checked<unknown>> {
   const { body } = operation;
   const { bodies, maxBodyBytes, maxValueBytes } = rules;
-  if (body === undefined) return checkUnusedBody(operation, await bodies.anyText(context.req, maxBodyBytes));
+  if (body === undefined) return checkUnusedBody(operation, await bodies.unusedText(context.req, maxBodyBytes));
   if (body === 'value') return checkValueBody(await bodies.text(context.req, maxBodyBytes), maxValueBytes);
   const { text, parsed } = await parseJsonBody(context);
   if (body === 'empty') return checkUnusedBody(operation, text);
