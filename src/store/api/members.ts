@@ -40,7 +40,7 @@ export function describeMemberChange(change: MemberChange, compose?: string): st
     'To change the members, do the same first, stop your clients, and then:',
     `1. Export the keys with ${suggest('list -o ndjson > keys.ndjson')}.`,
     `2. Only if the export has succeeded, and the file has your keys, run \`${compose} down --volumes\`.`,
-    `3. Edit the Compose file again, and run \`${compose} up -d\`.`,
+    `3. Edit the Compose file again, with at least WRITE_QUORUM followers, and run \`${compose} up -d\`.`,
     `4. Import the keys with ${suggest('put --from keys.ndjson')}.`,
   ].join('\n');
 }

@@ -92,10 +92,13 @@ export interface NodeConfig {
 /** The placeholder name of a follower until its leader has contacted it. */
 const UNNAMED = 'unnamed';
 
-/** Returns the configuration, or one line for each error: the variable, the expected value and the actual one. */
-export function parseEnvironment(given: Environment): { readonly config: NodeConfig } | { readonly errors: readonly string[] } {
+/** `errors` has one line for each: the variable, the expected value and the actual one. */
+type ParsedEnvironment = { readonly config: NodeConfig } | { readonly errors: readonly string[]; readonly dataDir: string | null };
+
+/** @param storedFollowers the number of followers in the node's data, which count even if the environment no longer names them */
+export function parseEnvironment(given: Environment, storedFollowers = 0): ParsedEnvironment {
   const translated = translateEnvironment(given);
-  if (!translated.isClear) return { errors: translated.errors };
+  if (!translated.isClear) return { errors: translated.errors, dataDir: null };
   const reader = new EnvironmentReader(translated.environment, translated.givenAs, translated.errors);
   const role = reader.oneOf('ROLE', ['leader', 'follower'], null);
   const host = reader.text('HOST', '127.0.0.1');
@@ -116,7 +119,7 @@ export function parseEnvironment(given: Environment): { readonly config: NodeCon
     reader.addError('NODE_ID', 'a name that none of FOLLOWER_URLS has', nodeId);
   const followers = members.length - 1;
   if (followers > MAX_FOLLOWERS) reader.addError('NODES', `at most ${MAX_FOLLOWERS} followers`, `${followers}`);
-  const quorum = reader.quorum(followers, listedNodes !== null || role === 'leader');
+  const quorum = reader.quorum(Math.max(followers, storedFollowers), listedNodes !== null || role === 'leader');
   const store = reader.oneOf('STORE', ['sqlite', 'memory'], 'sqlite');
   const directoryName = label ?? (isUnnamed ? `follower-${port}` : nodeId);
   const dataDir = store === 'memory' ? null : reader.text('DATA_DIR', join('data', directoryName));
@@ -153,7 +156,7 @@ export function parseEnvironment(given: Environment): { readonly config: NodeCon
     limits: reader.limits(),
     failoverMs: reader.setting('FAILOVER_MS'),
   };
-  return reader.errors.length === 0 ? { config } : { errors: reader.errors };
+  return reader.errors.length === 0 ? { config } : { errors: reader.errors, dataDir };
 }
 
 /** Variables whose names are specific to kvctl, so a variable with a similar name is a typing mistake. */

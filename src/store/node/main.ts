@@ -9,14 +9,23 @@ import { setInvocation } from '../../lib/suggested-command.ts';
 import { parseEnvironment } from './config.ts';
 import { startNode } from './node.ts';
 import { disableFsync } from './store/fsync.ts';
+import { HardStateFile } from './store/hard-state.ts';
 import { damageOf } from './store/store-error.ts';
 
 // Koa asks whether each body is a `Response`, and Node would load all of fetch to answer. Defining the property instead would
 // load it, too.
 globalThis.Response = class {} as typeof Response;
 
-async function main(): Promise<void> {
+/** If followers were removed from the environment, WRITE_QUORUM may fit only the stored ones. The node starts, and reports the removal. */
+async function readEnvironment(): Promise<ReturnType<typeof parseEnvironment>> {
   const parsed = parseEnvironment(process.env);
+  if ('config' in parsed || parsed.dataDir === null) return parsed;
+  const stored = await new HardStateFile(parsed.dataDir).load().catch(() => null);
+  return stored === null ? parsed : parseEnvironment(process.env, stored.members.length - 1);
+}
+
+async function main(): Promise<void> {
+  const parsed = await readEnvironment();
   if ('errors' in parsed) {
     for (const message of parsed.errors) process.stderr.write(`kvctl node: ${message}\n`);
     process.exitCode = 2;

@@ -33,7 +33,7 @@ async function type(line: string): Promise<string> {
   return stdout;
 }
 
-function writeComposeFile(nodes: number): void {
+function writeComposeFile(nodes: number, quorum = 1): void {
   const ids = Array.from({ length: nodes }, (_, index) => `n${index + 1}`);
   const services = ids.map(
     (id, index) => `
@@ -47,7 +47,7 @@ function writeComposeFile(nodes: number): void {
       PORT: "8000"
       NODES: "${ids.map((each) => `${each}=http://${each}:8000`)}"
       PUBLIC_URLS: "${ids.map((each, offset) => `${each}=http://127.0.0.1:${firstPort + offset}`)}"
-      WRITE_QUORUM: "1"
+      WRITE_QUORUM: "${quorum}"
       DELAY: "0"
       LOG_LEVEL: debug`,
   );
@@ -107,9 +107,10 @@ test.for([
   { before: 3, after: 4, finding: 'the added n4 gets no data' },
   { before: 4, after: 2, finding: 'the removed n3, n4 still count as members' },
 ])('commands say that $finding, and both ways out keep all keys', SLOW, async ({ before, after, finding }) => {
-  writeComposeFile(after);
+  // After the removal, this quorum fits only the stored followers.
+  writeComposeFile(after, 2);
   await type('docker compose up -d --remove-orphans');
-  for (const line of ['status', 'parity', 'put a 2 --quorum 3', 'logs n1']) {
+  for (const line of ['status', 'parity', 'put a 2 --quorum 3', 'get a', 'get a --node all', 'list', 'logs n1']) {
     const { stdout, stderr } = await kvctl(line);
     expect(stdout + stderr, line).toContain(finding);
     expect(stdout + stderr, line).not.toMatch(/restart n|--force/);

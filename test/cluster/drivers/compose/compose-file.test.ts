@@ -105,7 +105,7 @@ test.each([{ MAX_DELAY: 'long' }, { MAX_DELAY: '50', MAX_DELAY_MS: '60' }])(
   'with %o, a node of docker-compose.yml names the wrong variable',
   (variables) => {
     const environment = read(PACKAGE_FILE, variables).services['n1']?.environment as Record<string, string>;
-    expect(parseEnvironment(environment)).toEqual({ errors: [expect.stringMatching(/^MAX_DELAY: expected /)] });
+    expect(parseEnvironment(environment)).toMatchObject({ errors: [expect.stringMatching(/^MAX_DELAY: expected /)] });
   },
 );
 
