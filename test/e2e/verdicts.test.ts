@@ -112,3 +112,11 @@ expect: { l from=0s: [failed>0], l from=500ms: [failed==0] }`,
   expect(result.findings?.filter(({ kind }) => kind === 'failed_writes').map(({ row }) => row)).toEqual(['l from=0s']);
   expect(result.findings?.some(({ kind }) => kind === 'unchecked')).toBe(after?.fails !== 0);
 });
+
+test('a load that begins without a leader is an error, whose advice fits a scenario', async () => {
+  const home = homeOfTest();
+  const file = join(home.path, 'test.yaml');
+  writeFileSync(file, 'name: test\ncluster: { followers: 1, quorum: 1 }\nsteps: [{ kill: leader }, { load: { writes: 1 } }]');
+  const { exitCode, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--no-report']);
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('kvctl: the leader n1 is down: add a step before this one')]);
+});

@@ -5,6 +5,7 @@
 
 import { ClusterControl } from '../../../cluster/faults/control.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
+import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
@@ -84,6 +85,16 @@ export class ClusterTestbed implements Testbed {
       noteWrites: (samples) => this.#noteWrites(samples),
     };
     await control.leadership.refresh();
+    const { leader } = context.cluster;
+    const isLeaderDown = control.faults.unavailable.has(leader.id);
+    return this.#runStep(step, context).catch((error: unknown) => {
+      if (!isLeaderDown || !(error instanceof KvctlError) || error.code !== 'unreachable') throw error;
+      const message = `the leader ${leader.id} is down: add a step before this one that brings it back, or that promotes a follower`;
+      throw new KvctlError(error.code, message, error.detail, error);
+    });
+  }
+
+  async #runStep(step: Exclude<Step, RebuildStep>, context: StepContext): Promise<StepOutcome | null> {
     switch (step.kind) {
       case 'measure':
         await applySettings(context, step);
@@ -104,10 +115,10 @@ export class ClusterTestbed implements Testbed {
       case 'del':
         return runDataStep(context, step);
       case 'wait':
-        run.progress({ phase: 'waiting', text: step.title });
+        context.progress({ phase: 'waiting', text: step.title });
         return runWaitStep(context, step);
       default:
-        run.progress({ phase: 'acting', text: step.title });
+        context.progress({ phase: 'acting', text: step.title });
         return runActStep(context, step);
     }
   }
