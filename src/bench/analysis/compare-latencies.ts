@@ -1,14 +1,14 @@
 /**
- * Computes by how much the latencies of one row differ between two runs, or between two series of runs.
+ * Computes by how much the latencies of one row differ between two sides: the baseline a, and b. A side is a run, or a series of runs.
  *
- * Two runs of one seed draw the same random delays. Where the data confirm this, each write is compared with the same write of
- * the other run, so the noise of the delays cancels out, and a change of 1 ms is visible under delays of hundreds. The method is
- * called common random numbers (A. M. Law, Simulation Modeling and Analysis, 5th ed., section 11.2).
+ * Two things make a change uncertain. Chance gives it a 95 % interval. A disturbance widens that interval, because an undisturbed side
+ * might have been faster (compare-bounds.ts).
  */
 import { Prng } from '../../lib/prng.ts';
 import { bootstrap, type Interval, pairedInterval, welch } from '../stats/confidence-intervals.ts';
 import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
 import type { Doubt } from './compare-bounds.ts';
+import { haveSameRandomDelays } from './compare-pairing.ts';
 
 /** The figures of latency, each with the smallest number of successful writes for which its interval can be trusted. */
 export const LATENCY_FIGURES = [
@@ -25,20 +25,24 @@ export interface TimedRow {
   readonly doubt: Doubt;
 }
 
-/** The change of one figure, b minus a. */
-export interface Difference {
-  readonly a: number | null;
-  readonly b: number | null;
-  readonly isPaired: boolean;
-  /** Covers chance and disturbances; null if there are too few writes or runs. */
+/** The range of a change, for each of its three uses. An end is infinite if the runs set no bound. */
+interface Uncertainty {
+  /** For the table: covers chance and disturbances. Null if there are too few writes or runs. */
   readonly ci95: Interval | null;
-  /** The same, with an infinite end where the runs set no bound. */
+  /** For the verdict, and to break a limit: `ci95`, without an end that missing writes or other conditions put in doubt. */
   readonly bounds: Interval;
-  /** The upper end with which a limit is met. */
+  /** To meet a limit: the upper end of `bounds`, except that a reliable baseline counts as it was measured. */
   readonly atMost: number;
 }
 
-export const NO_INTERVAL = { ci95: null, bounds: [-Infinity, Infinity], atMost: Infinity } as const;
+export const NO_INTERVAL: Uncertainty = { ci95: null, bounds: [-Infinity, Infinity], atMost: Infinity };
+
+/** The change of one figure, b minus a. */
+export interface Difference extends Uncertainty {
+  readonly a: number | null;
+  readonly b: number | null;
+  readonly isPaired: boolean;
+}
 
 /** What varies by chance: the writes within two single runs, or the runs of two series. */
 export type SamplingUnit = 'write' | 'run';
@@ -47,39 +51,51 @@ type LatencyDifference = Difference & { readonly figure: (typeof LATENCY_FIGURES
 /** The latencies of each run. */
 type Latencies = readonly (readonly number[])[];
 
-/** `a` and `b` have the same row of each of their runs. */
-export function compareLatencies(a: readonly TimedRow[], b: readonly TimedRow[], unit: SamplingUnit): LatencyDifference[] {
-  const before = sideOf(a);
-  const after = sideOf(b);
-  const counts = [...before.measured, ...after.measured].map(({ length }) => length);
-  if (counts.length === 0) return [];
-  const isPaired = a.length === b.length && a.every((run, i) => haveSameRandomDelays(run, b[i] as TimedRow));
-  const intervals = unit === 'run' ? intervalsOfRuns : intervalsOfWrites;
-  const asMeasured = intervals(before.measured, after.measured, isPaired);
-  const withFastestB = after.fastest === null ? asMeasured : intervals(before.measured, after.fastest, isPaired);
-  const withFastestA = before.fastest === null ? asMeasured : intervals(before.fastest, after.measured, isPaired);
-  const hasLow = !before.isOpenAbove && !after.isOpenBelow;
-  const hasHigh = !before.isOpenBelow && !after.isOpenAbove;
-  return LATENCY_FIGURES.map(({ figure, field, minWrites }, i) => {
-    const average = ({ summaries }: Side): number | null => (summaries.length === 0 ? null : mean(summaries.map((run) => run[field])));
-    const values = { figure, a: average(before), b: average(after), isPaired };
-    const measured = asMeasured[i];
-    if (measured == null || Math.min(...counts) < minWrites) return { ...values, ...NO_INTERVAL };
-    // The change is smallest if only b was disturbed, and largest if only a was.
-    const low = Math.min(measured[0], (withFastestB[i] ?? measured)[0]);
-    const high = Math.max(measured[1], (withFastestA[i] ?? measured)[1]);
-    // A limit refers to the baseline as it was reported. Otherwise, a run on a busy machine could miss a limit against its own copy.
-    const atMost = before.isMarked ? high : measured[1];
-    const bounds: Interval = [hasLow ? low : -Infinity, hasHigh ? high : Infinity];
-    return { ...values, ci95: [low, high], bounds, atMost: hasHigh ? atMost : Infinity };
-  });
-}
-
 interface Side extends Omit<Doubt, 'overheadShare'> {
   readonly measured: Latencies;
   readonly summaries: readonly LatencySummary[];
   /** The latencies without the overhead that is in doubt; null if none is. */
   readonly fastest: Latencies | null;
+}
+
+/** Each side gives the same row of each of its runs. */
+export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): LatencyDifference[] {
+  const a = sideOf(runsA);
+  const b = sideOf(runsB);
+  const writeCounts = [...a.measured, ...b.measured].map(({ length }) => length);
+  if (writeCounts.length === 0) return [];
+  const isPaired = runsA.length === runsB.length && runsA.every(({ writes }, i) => haveSameRandomDelays(writes, runsB[i]?.writes ?? []));
+
+  // Each of these lists has an interval for each of LATENCY_FIGURES.
+  const intervalsOf = unit === 'run' ? intervalsOfRuns : intervalsOfWrites;
+  const asMeasured = intervalsOf(a.measured, b.measured, isPaired);
+  const withFastestA = a.fastest === null ? asMeasured : intervalsOf(a.fastest, b.measured, isPaired);
+  const withFastestB = b.fastest === null ? asMeasured : intervalsOf(a.measured, b.fastest, isPaired);
+
+  return LATENCY_FIGURES.map(({ figure, field, minWrites }, i) => {
+    const values = { figure, a: averageOf(a, field), b: averageOf(b, field), isPaired };
+    const measured = asMeasured[i];
+    if (measured == null || Math.min(...writeCounts) < minWrites) return { ...values, ...NO_INTERVAL };
+    // The change is smallest if only b was disturbed, and largest if only a was.
+    const [smallest] = withFastestB[i] ?? measured;
+    const [, largest] = withFastestA[i] ?? measured;
+    const ci95: Interval = [Math.min(smallest, measured[0]), Math.max(largest, measured[1])];
+    const bounds = withOpenEnds(ci95, a, b);
+    // If a reliable baseline counted as faster than measured, a run on a busy machine could miss a limit against its own copy.
+    const [, atMost] = a.isMarked ? bounds : withOpenEnds(measured, a, b);
+    return { ...values, ci95, bounds, atMost };
+  });
+}
+
+/** If a side may be slower or faster by any amount, b minus a has no bound in that direction. */
+function withOpenEnds([low, high]: Interval, a: Side, b: Side): Interval {
+  const mayBeLower = a.isOpenAbove || b.isOpenBelow;
+  const mayBeHigher = a.isOpenBelow || b.isOpenAbove;
+  return [mayBeLower ? -Infinity : low, mayBeHigher ? Infinity : high];
+}
+
+function averageOf({ summaries }: Side, field: (typeof LATENCY_FIGURES)[number]['field']): number | null {
+  return summaries.length === 0 ? null : mean(summaries.map((run) => run[field]));
 }
 
 function sideOf(runs: readonly TimedRow[]): Side {
@@ -117,27 +133,4 @@ function intervalsOfRuns(a: Latencies, b: Latencies, isPaired: boolean): (Interv
     const figureOf = (run: LatencySummary): number => run[field];
     return intervalOf(before.map(figureOf), after.map(figureOf));
   });
-}
-
-/** Delays that were drawn with the same seed correlate at least this much, even from different distributions. */
-const MIN_CORRELATION = 0.9;
-
-/**
- * Returns true if write i met the same random numbers in both runs: the delays are equal, or rise and fall together. With
- * simulated loss, the delays are unknown. Writes that wait for no delay (quorum 0, existing databases) have drawn none.
- */
-function haveSameRandomDelays({ writes: a }: TimedRow, { writes: b }: TimedRow): boolean {
-  if (a.length !== b.length || a.length === 0) return false;
-  const pairs = a.map(({ delayMs }, i) => [delayMs, b[i]?.delayMs ?? null] as const);
-  const known = pairs.flatMap(([x, y]) => (x === null || y === null ? [] : [[x, y] as const]));
-  if (known.length < pairs.length || known.every(([x]) => x === 0)) return false;
-  return known.every(([x, y]) => x === y) || correlation(known) >= MIN_CORRELATION;
-}
-
-/** Returns Pearson's coefficient; 0 if one of the two does not vary. */
-function correlation(pairs: readonly (readonly [number, number])[]): number {
-  const [meanX, meanY] = [mean(pairs.map(([x]) => x)), mean(pairs.map(([, y]) => y))];
-  const sum = (of: (x: number, y: number) => number) => pairs.reduce((total, [x, y]) => total + of(x - meanX, y - meanY), 0);
-  const spread = Math.sqrt(sum((x) => x * x) * sum((_, y) => y * y));
-  return spread === 0 ? 0 : sum((x, y) => x * y) / spread;
 }
