@@ -8,7 +8,7 @@ import { suggest } from '../lib/suggested-command.ts';
 import type { Sample } from '../store/client/sample.ts';
 import { addTradeoffs } from './analysis/add-tradeoffs.ts';
 import type { RunResult } from './analysis/result-schema.ts';
-import { hasMeasurements } from './analysis/run-verdict.ts';
+import { hasMeasurements, withLateInterrupt } from './analysis/run-verdict.ts';
 import { addTimelines } from './analysis/timeline.ts';
 import { type ExecuteOptions, type ExperimentEvent, executePlan, type PlanOutcome, type Testbed } from './execute/execute-plan.ts';
 import { requireHostSupport } from './execute/host-support.ts';
@@ -16,7 +16,7 @@ import { clusterAfter, type ExperimentPlan } from './plan/plan.ts';
 import { withHeadline } from './report/report.ts';
 import { RUN_FILES } from './run-folder/layout.ts';
 import { type WrittenReport, writeReport } from './run-folder/write-report.ts';
-import { keepNodeLogs, keepStep, openFolder, type RunFolder } from './run-folder/writer.ts';
+import { type FolderOptions, keepNodeLogs, keepStep, openFolder, type RunFolder } from './run-folder/writer.ts';
 import { type OpenOptions, startTemporaryCluster } from './testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from './testbeds/cluster/testbed.ts';
 
@@ -39,7 +39,7 @@ export interface RunContext {
   readonly signal: AbortSignal;
 }
 
-export interface Experiment {
+export interface Experiment extends FolderOptions {
   readonly plan: ExperimentPlan;
   /** The plan in words, one line per fact. */
   readonly description: readonly string[];
@@ -47,8 +47,6 @@ export interface Experiment {
   readonly openTestbed?: ((plan: ExperimentPlan, options: OpenOptions) => Promise<Testbed>) | undefined;
   /** How long nodes may take to be ready, in ms. */
   readonly waitTimeout?: number | undefined;
-  /** The directory for the run; by default a new one below `runs/`. */
-  readonly out?: string | undefined;
   /** False if only the data is to be kept. */
   readonly report?: boolean | undefined;
 }
@@ -73,7 +71,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   const { out, observer, signal } = context;
   requireHostSupport(plan);
   warnOfLeftOverClusters(out);
-  const folder = await openFolder(plan, experiment.out, context.command);
+  const folder = await openFolder(plan, experiment, context.command);
   out.note(experiment.description.join('\n'));
 
   const samples: SamplesByRow = new Map();
@@ -92,22 +90,27 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   await observer.onEnd('done');
 
   const { error, remarks, isInterrupted } = outcome;
-  const result = withHeadline(addTimelines(addTradeoffs(outcome.result, samples), samples));
-  const exitCode = exitCodeOf(result, error);
-  // The result is stored before anything is drawn, because drawing may fail.
-  await folder.finish(result, isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });
   for (const remark of remarks) out.warn(remark);
-
-  const wantsReport = experiment.report !== false && hasMeasurements(result);
-  const report = wantsReport ? await tryWriteReport(context, folder, result, samples) : null;
-  return {
-    result: report?.result ?? result,
-    folder: folder.run.dir,
-    hasReport: report !== null,
-    plot: report?.plot ?? null,
-    exitCode,
-    error,
+  const storeAndReport = async (concluded: RunResult): Promise<FinishedRun> => {
+    const result = withHeadline(concluded);
+    const exitCode = exitCodeOf(result, error);
+    // The result is stored before anything is drawn, because drawing may fail.
+    await folder.finish(result, isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });
+    const wantsReport = experiment.report !== false && hasMeasurements(result);
+    const report = wantsReport ? await tryWriteReport(context, folder, result, samples) : null;
+    return {
+      result: report?.result ?? result,
+      plot: report?.plot ?? null,
+      folder: folder.run.dir,
+      hasReport: report !== null,
+      exitCode,
+      error,
+    };
   };
+  const analysed = addTimelines(addTradeoffs(outcome.result, samples), samples);
+  const finished = await storeAndReport(analysed);
+  // Ctrl-C decides the exit code even after the last step, and the files must agree with it.
+  return signal.aborted && !isInterrupted ? storeAndReport(withLateInterrupt(analysed)) : finished;
 }
 
 /** Such a cluster still uses the processors, which disturbs the measurement. */

@@ -30,7 +30,7 @@ function fileCommands({ home }: CliFixture): Commands {
         dropped: number.optional(),
         seed: number.optional(),
         writes: number.optional(),
-        state: z.enum(['killed', 'interrupted', 'older', 'damaged', 'busy', 'other-machine', 'no-fsync']).optional(),
+        state: z.enum(['killed', 'interrupted', 'first-of-three', 'damaged', 'busy', 'other-machine', 'no-fsync']).optional(),
       },
       run: async ({ name, quorums, delay, overhead, others = null, dropped = 0, seed = 1, writes = 100, state }) => {
         const run = makeBenchRun({
@@ -49,7 +49,7 @@ function fileCommands({ home }: CliFixture): Commands {
           ...(state === 'no-fsync' && { result: { ...run.result, sweeps: unsynced } }),
           ...(state === 'killed' && { outcome: { ending: 'running' } }),
           ...(state === 'interrupted' && { outcome: { ending: 'interrupted' } }),
-          ...(state === 'older' && { outcome: { started_at: '2001-01-01T00:00:00.000Z' } }),
+          ...(state === 'first-of-three' && { outcome: { runs: 3 } }),
           ...(state === 'damaged' && { samples: quorums.map((quorum) => ({ row: `quorum=${quorum}` })) }),
           ...(state === 'other-machine' && { environment: OTHER_MACHINE }),
         });

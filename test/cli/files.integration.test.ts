@@ -1,5 +1,5 @@
 /** Commands that write or list files. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Spread } from '../../src/bench/analysis/run-variance.ts';
@@ -22,6 +22,14 @@ test('--runs keeps each run in a directory of its own, and reports their spread'
   expect(spread).toMatchObject([
     { row: 'quorum=1', mean_ms: (one + two) / 2, lowest_ms: Math.min(one, two), highest_ms: Math.max(one, two) },
   ]);
+
+  const series = join(home.path, 'runs');
+  const compare = async () => (await runHere(home, ['compare', series, series, '--expect', 'failed<1%'])).exitCode;
+  expect(await compare()).toBe(0);
+  rmSync(join(series, '2', 'summary.json'));
+  expect(await compare(), 'run 2 ended before it had results').toBe(5);
+  rmSync(join(series, '2'), { recursive: true });
+  expect(await compare(), 'run 2 did not begin').toBe(5);
 });
 
 test('commands with --leader leave the state directory empty', async () => {

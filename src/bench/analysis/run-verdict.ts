@@ -4,7 +4,7 @@ import { loadsOf } from './loads.ts';
 import type { ExpectationResult, RunResult } from './result-schema.ts';
 import { metricsIn } from './threshold-metrics.ts';
 import { chaosFindings } from './verdict/chaos-findings.ts';
-import { decide, decidingFindings, type Policy } from './verdict/decide.ts';
+import { decide, decidingFindings, type Policy, worstFirst } from './verdict/decide.ts';
 import { describeFinding, type Finding, findingAt, type Place, runFinding } from './verdict/finding.ts';
 import { loadFindings } from './verdict/load-findings.ts';
 import { partialValues } from './verdict/partial-values.ts';
@@ -47,6 +47,14 @@ export function conclude(run: Measured, ending: Ending, accepted: Accepted, reco
   if (first === undefined) return { verdict, reason: describeSuccess(run), findings };
   const more = others.length === 0 ? '' : `, and ${count(others.length, 'similar finding')}`;
   return { verdict, reason: describeFinding(first) + more, findings };
+}
+
+/** Adds an interrupt that came after the run was concluded. */
+export function withLateInterrupt(run: RunResult): RunResult {
+  const interrupt = runFinding('interrupted', `the run had already ended as "${run.verdict}", so no measurement was cut short`);
+  const findings = [...(run.findings ?? []), interrupt].sort(worstFirst);
+  const isWorst = decidingFindings(findings).includes(interrupt);
+  return isWorst ? { ...run, verdict: 'interrupted', reason: interrupt.text, findings } : { ...run, findings };
 }
 
 function policyOf(run: Measured, accepted: Accepted): Policy {

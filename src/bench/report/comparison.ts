@@ -37,9 +37,10 @@ function valueText({ unit, a, b }: Change, value: number | null): string | null 
   return value === 0 ? '0' : (value * scale).toFixed(decimalsFor(Math.max(a ?? 0, b ?? 0) * scale));
 }
 
-function intervalText({ unit, ci95_low: low, ci95_high: high }: Change): string {
+function intervalText({ unit, change, ci95_low: low, ci95_high: high }: Change): string | null {
+  if (change === null) return null;
   const scale = unit === 'share' ? 100 : 1;
-  return low === null || high === null ? 'too few writes' : `${signed(low * scale)} to ${signed(high * scale)}`;
+  return low === null || high === null ? 'too little data' : `${signed(low * scale)} to ${signed(high * scale)}`;
 }
 
 /** Longest list of rows in the sentence. */
@@ -97,7 +98,7 @@ export function limitWarning({ limit, change, verdict }: LimitResult): string {
 /** Returns why a change has no verdict; null if only the width of its interval is the reason. */
 function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: Change): string | null {
   if (a === null || b === null) return `no write of run ${a === null ? 'a' : 'b'} succeeded`;
-  if (low === null) return 'there are too few writes';
+  if (low === null) return 'there are too few writes or runs';
   if (run === null) return null;
   return run === 'both' ? 'both runs are unreliable' : `run ${run} is unreliable`;
 }

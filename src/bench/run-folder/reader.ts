@@ -26,6 +26,7 @@ export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' 
   /** The absolute path, in which links such as `runs/latest` are resolved. */
   readonly dir: string;
   readonly ending: z.infer<typeof outcomeSchema>['ending'];
+  readonly runsOfSeries: number | undefined;
   /** The requests by the name of their row or step; empty if the file is missing. */
   readonly samples: ReadonlyMap<string, readonly RowSample[]>;
   /** The trials of a durability run, in the order in which they were made. */
@@ -90,7 +91,7 @@ async function newestRun(): Promise<string | null> {
 /** Reads the whole run into memory. A million requests take some hundred MB. */
 export async function readRun(dir: string): Promise<SavedRun> {
   // This file comes first because it contains the format of all others.
-  const { ending, started_at: startedAt, command } = await readDocument(dir, RUN_FILES.outcome, outcomeSchema);
+  const { ending, started_at: startedAt, command, runs: runsOfSeries } = await readDocument(dir, RUN_FILES.outcome, outcomeSchema);
   const remarks = ending === 'running' ? ['this run has not ended, or was killed: what it had measured by then is shown'] : [];
   const environment = await readDocument(dir, RUN_FILES.environment, environmentSchema);
   const summary = await readJson(dir, RUN_FILES.summary);
@@ -106,7 +107,7 @@ export async function readRun(dir: string): Promise<SavedRun> {
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);
   }
-  return { dir, ending, environment, startedAt, command, result, samples, trials, remarks };
+  return { dir, ending, runsOfSeries, environment, startedAt, command, result, samples, trials, remarks };
 }
 
 /** Reads a JSON file that every run has. */
@@ -219,6 +220,8 @@ const outcomeSchema = z.object({
   ending: z.enum(['running', 'complete', 'interrupted', 'failed']),
   started_at: z.string(),
   command: z.string(),
+  /** The value of `--runs`; absent in a single run, and in runs of older versions. */
+  runs: z.int().min(1).optional(),
 });
 
 const environmentSchema = z.record(z.string(), z.string());

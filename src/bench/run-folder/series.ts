@@ -7,6 +7,8 @@ import { readRun, type SavedRun } from './reader.ts';
 export interface Series {
   readonly dir: string;
   readonly runs: readonly [SavedRun, ...SavedRun[]];
+  /** More than `runs` has if the series ended early. */
+  readonly plannedRuns: number;
   /** Messages for people about incomplete data. */
   readonly remarks: readonly string[];
 }
@@ -20,19 +22,26 @@ export function hasRuns(dir: string): boolean {
 export async function readSeries(dir: string): Promise<Series> {
   if (isRun(dir) || !hasRuns(dir)) {
     const run = await readRun(dir);
-    return { dir, runs: [run], remarks: run.remarks };
+    return { dir, runs: [run], plannedRuns: 1, remarks: run.remarks };
   }
   const first = await readRun(join(dir, '1'));
   const runs: [SavedRun, ...SavedRun[]] = [first];
-  const leftOut: string[] = [];
-  for (let number = 2; existsSync(join(dir, `${number}`)); number++) {
-    const run = await readRun(join(dir, `${number}`));
-    // A series that replaces a longer one leaves the last runs of that one in the folder.
-    if (run.startedAt < first.startedAt) leftOut.push(`run ${number} is left out, because it is older than run 1`);
-    else runs.push(run);
-  }
+  // Older versions did not store the number of runs.
+  const plannedRuns = first.runsOfSeries ?? countBegunRuns(dir);
+  const hasResults = (number: number): boolean => existsSync(join(dir, `${number}`, RUN_FILES.summary));
+  for (let number = 2; number <= plannedRuns && hasResults(number); number++) runs.push(await readRun(join(dir, `${number}`)));
   const remarks = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
-  return { dir, runs, remarks: [...remarks, ...leftOut] };
+  return { dir, runs, plannedRuns, remarks };
+}
+
+export function isComplete({ runs, plannedRuns }: Series): boolean {
+  return runs.length === plannedRuns && runs.every(({ ending }) => ending === 'complete');
+}
+
+function countBegunRuns(dir: string): number {
+  let count = 0;
+  while (existsSync(join(dir, `${count + 1}`))) count++;
+  return count;
 }
 
 function isRun(dir: string): boolean {

@@ -29,18 +29,30 @@ export interface RunFolder extends Pick<ReportInput, 'startedAt' | 'environment'
 
 type RunEnding = 'running' | 'complete' | 'interrupted' | 'failed';
 
-/**
- * Creates the folder. Throws `io` if this is not possible.
- * @param out the directory that the user named; undefined for a new one below `runs/`
- */
-export async function openFolder(plan: ExperimentPlan, out: string | undefined, command: string): Promise<RunFolder> {
+export interface FolderOptions {
+  /** The directory for the run; by default a new one below `runs/`. */
+  readonly out?: string | undefined;
+  /** The planned number of runs, if this run is one of a series. */
+  readonly runsOfSeries?: number | undefined;
+}
+
+/** Creates the folder. Throws `io` if this is not possible. */
+export async function openFolder(plan: ExperimentPlan, { out, runsOfSeries }: FolderOptions, command: string): Promise<RunFolder> {
   const now = new Date();
   const startedAt = now.toISOString();
   if (out !== undefined) mustTakeReport(out);
   const run = await openRun({ root: 'runs', out: out ?? null, name: plan.name, now });
   const environment = environmentOf();
   const writeOutcome = (ending: RunEnding, more: object = {}) =>
-    run.writeJson(RUN_FILES.outcome, { format: RUN_FORMAT, ending, command, started_at: startedAt, error: null, ...more });
+    run.writeJson(RUN_FILES.outcome, {
+      format: RUN_FORMAT,
+      ending,
+      command,
+      runs: runsOfSeries,
+      started_at: startedAt,
+      error: null,
+      ...more,
+    });
   await run.writeJson(RUN_FILES.spec, plain(plan));
   await run.writeJson(RUN_FILES.environment, environment);
   // If the run is killed, the file keeps saying this.

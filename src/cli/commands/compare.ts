@@ -17,7 +17,7 @@ import {
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { programsText } from '../../bench/report/program.ts';
 import { findRun, type SavedRun } from '../../bench/run-folder/reader.ts';
-import { readSeries, type Series } from '../../bench/run-folder/series.ts';
+import { isComplete, readSeries, type Series } from '../../bench/run-folder/series.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, markdownText, visible } from '../../lib/text.ts';
 import { describeStore } from '../../store/api/store.ts';
@@ -115,22 +115,19 @@ export async function run(context: Context, { minChange, failOn }: Options, name
 
 /** A single run does not show the spread between runs, by which a series is judged. */
 function requireSameUnit(a: Series, b: Series): void {
-  const [series, other] = [a, b].filter(({ runs }) => runs.length > 1);
+  const [series, other] = [a, b].filter(({ plannedRuns }) => plannedRuns > 1);
   if (series === undefined || other !== undefined) return;
   throw usage(
-    `a single run cannot be compared with ${series.runs.length} runs: measure both with --runs, or name one run, such as ${series.runs[0].dir}`,
+    `a single run cannot be compared with ${series.plannedRuns} runs: measure both with --runs, or name one run, such as ${series.runs[0].dir}`,
   );
-}
-
-function isComplete({ runs }: Series): boolean {
-  return runs.every(({ ending }) => ending === 'complete');
 }
 
 function resultsOf({ runs }: Series): SavedRun['result'][] {
   return runs.map(({ result }) => result);
 }
 
-function describeFolder({ dir, runs }: Series): string {
+function describeFolder({ dir, runs, plannedRuns }: Series): string {
+  if (runs.length < plannedRuns) return `${dir} (only ${runs.length} of ${plannedRuns} runs)`;
   return runs.length === 1 ? dir : `${dir} (average of ${count(runs.length, 'run')})`;
 }
 

@@ -50,7 +50,7 @@ export async function runRepeatedly(
     const folder = options.out === undefined ? undefined : join(options.out, `${run}`);
     try {
       const plan = { ...options.plan, seed: seedOfRun(options.plan.seed, run) };
-      const experiment = { ...options, plan, description: describe(plan.seed), out: folder };
+      const experiment = { ...options, plan, description: describe(plan.seed), out: folder, runsOfSeries: times };
       const measured = await runExperiment(experiment, createRunContext(context, plan, options.args));
       runs.push(measured);
       for (const warning of runWarnings(measured.result)) out.warn(`run ${run}: ${warning}`);

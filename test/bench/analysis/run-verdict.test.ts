@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ChaosResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
-import { conclude, type Ending } from '../../../src/bench/analysis/run-verdict.ts';
+import { conclude, type Ending, withLateInterrupt } from '../../../src/bench/analysis/run-verdict.ts';
 import { judge } from '../../../src/bench/analysis/threshold.ts';
 import { rowMetrics } from '../../../src/bench/analysis/threshold-metrics.ts';
 import { parseRowLimit } from '../../../src/cli/options/fail-on.ts';
@@ -80,6 +80,16 @@ test.each<[string, RunResult, Ending, string]>([
   ],
 ])('%s', (_name, found, ending, text) => {
   expect(textOf(found, ending)).toBe(text);
+});
+
+test('an interrupt after the last step hides no violation', () => {
+  const verdictOf = (run: RunResult) =>
+    withLateInterrupt({ ...run, ...conclude(run, DONE, { failures: false, inconclusive: false }) }).verdict;
+  expect([withRow({ lost: 1 }), withRow({ lost: 1, lost_unprotected: 1 }), failing].map(verdictOf)).toEqual([
+    'violation',
+    'interrupted',
+    'interrupted',
+  ]);
 });
 
 test('what the plan accepts is not a fault of the run, but saves no expectation', () => {

@@ -1,12 +1,15 @@
-/** `kvctl chaos` and `kvctl bench --durability` within the test process, on nodes that are processes: what a run finds that does not depend on the speed of the machine. */
-import { expect, test } from 'vitest';
+/** Runs within the test process, on nodes that are processes: what a run finds that does not depend on the speed of the machine. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { planChaos } from '../../../src/bench/plan/command-plans.ts';
+import { runExperiment } from '../../../src/bench/run-experiment.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
 import type { HistoryEvent } from '../../../src/history/event.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { HELD } from '../../support/gate.ts';
 import { Home } from '../kvctl.ts';
-import { benchWith, watch } from './watched.ts';
+import { benchWith, watch, watchedContext } from './watched.ts';
 
 /** Leaves out measured times, and what depends on them. */
 const varies = (name: string) => /^(?!for_ms|model_ms).*_ms$|^(reads|version|held_by|recovered)$/.test(name);
@@ -56,3 +59,20 @@ test.for([
     await expect(steady(found)).toMatchFileSnapshot(`${golden}.json`);
   },
 );
+
+test('after Ctrl-C between the last step and the end of the report, the exit code, the files and the page agree', async () => {
+  using home = new Home();
+  vi.stubEnv('KVCTL_HOME', home.path);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const interrupt = new AbortController();
+  const { context } = watchedContext(interrupt.signal);
+  const words = `--followers 1 --writes 2 --delay 0 --initial-warmup 0 --port ${await freePorts(2)}`;
+  const experiment = { ...(await benchWith(words.split(' '))(context)), out: join(home.path, 'run') };
+  const observer = { onStart() {}, onEvent() {}, onEnd: async () => interrupt.abort() };
+  const { exitCode, folder } = await runExperiment(experiment, { ...context, observer, command: 'kvctl bench', isWide: false });
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+  expect(exitCode).toBe(105);
+  expect(JSON.parse(read('outcome.json'))).toMatchObject({ exit_code: 105, ending: 'complete' });
+  expect(JSON.parse(read('summary.json')).verdict).toBe('interrupted');
+  expect(read('report.html')).toContain('interrupted: the run had already ended');
+});

@@ -107,7 +107,7 @@ export function worstRuns<Run extends Pick<Decision, 'findings'>>(runs: readonly
   return runs.filter(({ findings }) => findings.some((finding) => deciding.has(finding)));
 }
 
-function worstFirst(a: Finding, b: Finding): number {
+export function worstFirst(a: Finding, b: Finding): number {
   return FINDING_KINDS.indexOf(a.kind) - FINDING_KINDS.indexOf(b.kind);
 }
 
