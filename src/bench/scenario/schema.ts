@@ -110,7 +110,7 @@ const load = z
       .optional()
       .describe('The share of all requests that are reads (default 0). The reads are sent in addition to `writes`.'),
     rate: z.number().gt(0).max(MAX_RATE).optional().describe('Requests per second.'),
-    duration: duration.optional().describe('How long the load runs (default 5s if it has no other limit).'),
+    duration: duration.optional().describe('How long the load runs.'),
     start: z
       .number()
       .min(0)

@@ -28,7 +28,7 @@ export function describe(command: Command): void {
       'kvctl bench --durability --quorums 0-5',
       'kvctl bench --database postgres://bench@db1.internal/test --dry-run',
     ) +
-      '\n\nBenchmarks the running cluster, or a temporary one if none is running.' +
+      '\n\nBenchmarks the running cluster, or a temporary one if none runs that fits the options.' +
       '\nWith --durability, it always uses a temporary cluster.' +
       '\nCtrl-C ends it early, and reports what was measured until then.' +
       '\nA running cluster gets its quorum and delays back at the end. If the run was killed, --restore does that.' +
