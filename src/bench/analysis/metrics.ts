@@ -117,6 +117,10 @@ export function isUntimed(row: QuorumResult): boolean {
   return row.successes > 0 && row.avg_latency_ms === null;
 }
 
+export function hasOnlyFailures({ requests, successes }: QuorumResult): boolean {
+  return requests > 0 && successes === 0;
+}
+
 /** Returns the writes per second; null if they are not known. The member of the row is always a number. */
 export function throughputIn(row: QuorumResult): number | null {
   return isUntimed(row) ? null : row.writes_per_s;

@@ -24,7 +24,7 @@ interface Gap {
 }
 
 /** Writes have stalled once an acknowledgement is overdue by this time. */
-const STALL_MS: Ms = 500;
+export const STALL_MS: Ms = 500;
 
 /**
  * Returns null if no write succeeded: then all that is known is that the load was too short.

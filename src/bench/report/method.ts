@@ -2,6 +2,7 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { BenchResult, RunResult } from '../analysis/result-schema.ts';
+import { STALL_MS } from '../analysis/write-outage.ts';
 import type { Terms } from './document.ts';
 
 /** Returns the terms of loads on a cluster that kvctl has started. */
@@ -80,14 +81,15 @@ const OUTAGE: Terms = {
   Phase:
     'the time from the beginning of an action, or a change of leader, to the next one. A request counts in the phase in which it was due.',
   Outage:
-    'a time in which writes were due and none succeeded. It counts if a write failed in it, or if an action fell into it and it lasted at least ' +
-    '500 ms and twice the slowest write before the first action. The report lists the events of an outage, and names no cause.',
+    'a time in which writes were due and none succeeded. It counts if a write that was due in it failed, unless an earlier write ended it. ' +
+    `It also counts if it lasted to the end of the load, or if it has an event and an acknowledgement was ${STALL_MS} ms overdue. ` +
+    'A write is expected to take its simulated delay, or else the median latency. The report lists the events of an outage, and names no cause.',
   'Longest outage':
     'longest time without a successful write, from the beginning of a load to its last response. ' +
     'Times without a scheduled write do not count. It is gap_ms in summary.csv, and gap in expectations.',
 };
 export const TIME_TERMS: Terms = {
-  Time: 'counts from the beginning of the first step, on one monotonic clock. A mark shows when an action had taken effect.',
+  Time: 'counts from the beginning of the first step, on one monotonic clock. A mark shows when an action began; if that is unknown, when it had taken effect.',
 };
 
 export const DURABILITY_TERMS: Terms = {

@@ -100,6 +100,13 @@ describe('the time chart', () => {
     expect(JSON.stringify(spec)).toContain('{"s":0.2,"to":2,');
   });
 
+  test('says when its axis is logarithmic', () => {
+    const { result, input } = makeRun({ sweeps: [singleLoad('load')] });
+    const withOutlier = input.requests.with(0, { ...input.requests[0]!, latency_ms: 100_000 });
+    expect(JSON.stringify(timeChart(result, withOutlier))).toContain('latency of a write, ms; logarithmic axis');
+    expect(JSON.stringify(timeChart(result, input.requests))).not.toContain('logarithmic');
+  });
+
   test('ten thousand requests are thinned, no outlier is lost, and the picture says so', () => {
     const { result, input } = makeRun({ sweeps: [singleLoad('load', { writes: 10_000, concurrency: 50, delay: '0-100' })] });
     const outlier = { ...input.requests[5_000]!, latency_ms: 400 };

@@ -147,6 +147,16 @@ test('several sweeps of the quorum, and each step of stale reads, have chart fil
   expect(names).toEqual([...new Set(names)]);
 });
 
+test('the description of a chart of several sweeps names unreliable means, and rows in which every write failed', () => {
+  const values = ['1', '2'];
+  const sweeps = [
+    quorumSweep({ name: 'a', values, override: ({ quorum }) => ({ verdict: quorum === 1 ? 'inconclusive' : 'ok' }) }),
+    quorumSweep({ name: 'b', values, failShare: (quorum) => quorum - 1 }),
+  ];
+  const [chart] = chartsOf(documentOf(makeRun({ sweeps }).input));
+  expect(chart?.alt).toMatch(/a: \d+ ms \(not reliable\) at 1, \d+ ms at 2; b: \d+ ms at 1, every write failed at 2\.$/);
+});
+
 test('the page and the Markdown begin with the tables of latency and parity, outside of any closed section', () => {
   const { input } = makeBenchRun();
   const titles = /Latency in ms: 100 writes per quorum.*Parity: keys that were out of date/s;

@@ -76,7 +76,8 @@ interface RequestsPanel {
 
 /** Draws the latencies, and above the end of their axis the failed requests. `most` limits the points of each kind. */
 export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, axis: LatencyAxis, most = MAX_POINTS): RequestsPanel {
-  const { title, height } = axis;
+  const { height } = axis;
+  const title = axis.title === null ? null : withScale(axis.title, axis);
   const successful = points.filter((point) => point.ok);
   const failed = points.filter((point) => !point.ok);
   const xOf = (point: TimePoint) => (point.at_ms / scale.endMs) * scale.width;
@@ -152,6 +153,11 @@ export function latencyAxis(title: string | null, points: readonly TimePoint[], 
   }
   const at = (share: number) => (share / end) * top;
   return { title, height, scale: { domain: [0, at(1)], nice: false }, ticks: ticksTo(top), at, share: (value) => (value / top) * end };
+}
+
+/** Adds to the heading of a plot that its axis is logarithmic, if it is. */
+export function withScale(heading: string, { scale }: LatencyAxis): string {
+  return scale['type'] === 'log' ? `${heading}; logarithmic axis` : heading;
 }
 
 export function outcomeText(points: readonly TimePoint[], noun: string): string {

@@ -51,7 +51,7 @@ function conclusion(facts: Facts): string {
   }
 }
 
-/** Returns `86.0 ms at quorum 1`. An unreliable mean has a mark, unless the whole statement is called inconclusive. */
+/** Returns `86.0 ms at quorum 1`. An unreliable mean has a mark, unless the whole statement begins with "Unreliable". */
 function meanText({ isUnreliable, name }: Facts, row: MeasuredRow): string {
   const mark = row.verdict === 'ok' || isUnreliable ? '' : ` (${CAVEAT_MARK})`;
   return `${latencyText(row.avg_latency_ms)}${mark} at ${name([row])}`;

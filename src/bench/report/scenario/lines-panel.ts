@@ -1,4 +1,5 @@
 /** Draws one figure of several sweeps of the same parameter, with a line for each sweep. */
+import { hasOnlyFailures } from '../../analysis/metrics.ts';
 import { fromZero, sweptAxis } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import { lines, namesBeside, type Point, type Series } from '../charts/series.ts';
@@ -78,12 +79,14 @@ function nameOf(line: Line, edge: SweptRow, { format }: Figure): (Line & Point)[
   return [{ ...line, x: edge.x, ms: end.ms, label: `${line.label}: ${bound}${format(end.ms)}${end.mark}${where}` }];
 }
 
-function describeLine({ label, points }: Line, { format }: Figure): string {
+function describeLine({ label, points, rows }: Line, { format }: Figure): string {
   const values = points.map((point) => {
     const bound = point.isOpen ? 'more than ' : '';
-    return `${bound}${format(point.ms)} at ${point.x}`;
+    const caveat = point.mark ? ' (not reliable)' : '';
+    return `${bound}${format(point.ms)}${caveat} at ${point.x}`;
   });
-  return `${label}: ${values.join(', ')}`;
+  const failures = rows.filter(hasOnlyFailures).map(({ x }) => `every write failed at ${x}`);
+  return `${label}: ${[...values, ...failures].join(', ')}`;
 }
 
 function hollowPoints(values: readonly Point[], shape: string): ChartSpec[] {
@@ -93,8 +96,7 @@ function hollowPoints(values: readonly Point[], shape: string): ChartSpec[] {
 
 /** Marks the rows in which every write failed. Crosses at the same position are stacked on the axis. */
 function crosses(series: readonly Line[]): ChartSpec[] {
-  const hasFailed = ({ successes, requests }: SweptRow): boolean => successes === 0 && requests > 0;
-  const failed = series.flatMap(({ rows, color }) => rows.filter(hasFailed).map(({ x }) => ({ x, ms: 0, color })));
+  const failed = series.flatMap(({ rows, color }) => rows.filter(hasOnlyFailures).map(({ x }) => ({ x, ms: 0, color })));
   const stacks = [...Map.groupBy(failed, ({ x }) => x).values()];
   const values = stacks.flatMap((stack) => stack.map((cross, level) => ({ ...cross, dy: -4 - 15 * level })));
   const mark = { type: 'text', text: '×', baseline: 'bottom', dy: { expr: 'datum.dy' }, fontSize: 18, fontWeight: 'bold' };

@@ -17,7 +17,8 @@ const SLOW_ACTION_MS = 500;
 
 const EVENTS_NOTE = 'An outage lists the events since the last acknowledged write was due.';
 const LONGEST_NOTE = 'Of several outages between the same two events, only the longest is shown.';
-const UNCOUNTED_NOTE = "Lost writes are counted only on kvctl's own store, and if the load ends with a leader.";
+const UNCOUNTED_NOTE =
+  "Lost writes are counted only on kvctl's own store. Without a leader at the end, kvctl can prove some losses, but cannot rule them out.";
 const DUE_NOTE = 'A write counts in the phase in which it was due.';
 const UNFINISHED_NOTE = 'A load ended before an action was done: use a longer load.';
 const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a sixth of this mean: use longer delays.`;

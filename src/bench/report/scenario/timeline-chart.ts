@@ -1,7 +1,7 @@
 /** One small timeline for each load, with its events and its requests. All have the same axes, which begin with the load. */
 import { lostIn } from '../../analysis/loads.ts';
 import { type Chart, type ChartSpec, COLORS, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
-import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel } from '../charts/time.ts';
+import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } from '../charts/time.ts';
 import { lanesOf, type TimeScale } from '../charts/time-marks.ts';
 import { short } from '../format.ts';
 import type { RawRequest } from '../input.ts';
@@ -49,8 +49,8 @@ export function timelineChart(loads: readonly LabelledLoad[], requests: readonly
     const rules = { data: { values: events }, mark: { type: 'rule', color: COLORS.text } };
     const title = strip === strips.at(-1) ? 'time since the load began, s' : null;
     const x = onAxis('s', [0, scale.endMs / 1000], { title, tickCount: 10, labelPadding: 3 });
-    const notice = axes[strip.op].scale['type'] === 'log' ? '; logarithmic axis' : '';
-    return [headerView(strip.heading + notice, events, scale), { height, spec: { encoding: { x }, layer: [rules, ...layer] } }];
+    const heading = withScale(strip.heading, axes[strip.op]);
+    return [headerView(heading, events, scale), { height, spec: { encoding: { x }, layer: [rules, ...layer] } }];
   });
   const alt = `${TITLE}. ${strips.map(({ heading }) => heading).join('; ')}.`;
   const subtitle = all.every(({ ok }) => ok) ? startNote(loads) : [startNote(loads), FAILED_LEGEND];
