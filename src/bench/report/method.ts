@@ -72,6 +72,7 @@ const WITHOUT_FSYNC: Terms = {
 const STALE: Terms = {
   'Stale read':
     'a read at a follower that misses a write although the client had its acknowledgement before it sent the read. ' +
+    'At quorum k, only k followers must have a write when it is acknowledged. The others return the old value until they get it. ' +
     'The model predicts a stale read if the follower’s delay for this write had not passed when the read was sent.',
 };
 const EXPECTATION: Terms = {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { requestRows, runRecords, runRows } from '../../../src/bench/report/csv.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
-import { explainDetails, explainStale, explainSteps } from '../../../src/bench/report/explain/run.ts';
+import { explainDetails, explainSteps } from '../../../src/bench/report/explain/run.ts';
 import { reportFiles, reportHtml } from '../../../src/bench/report/files.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
@@ -23,12 +23,7 @@ describe.each(Object.entries(RUNS))('%s', (_, story) => {
     for (const text of texts) expect(text.replaceAll(/"[^"]*null[^"]*"|:null/g, '')).not.toMatch(/NaN|undefined|Infinity|\bnull\b/);
     expect(requestRows(input.requests)).toHaveLength(input.requests.length);
     expect(runRecords(result).filter(({ kind }) => kind === 'mark')).toHaveLength(result.marks.length);
-    const sentences = [
-      headlineOf(result).text,
-      ...explainSteps(result),
-      ...result.sweeps.flatMap((sweep) => explainDetails(sweep)),
-      ...result.stale_reads.flatMap(explainStale),
-    ];
+    const sentences = [headlineOf(result).text, ...explainSteps(result), ...result.sweeps.flatMap((sweep) => explainDetails(sweep))];
     for (const text of sentences) expect(text).toMatch(/^\P{Ll}.*[.]$/u);
     expect(`${headlineOf(result).text}\n${headlineOf(result).reason}`).not.toMatch(/^ | {2}| $/m);
   });
@@ -104,18 +99,10 @@ describe('tables', () => {
   });
 });
 
-describe('sentences', () => {
-  test('stale reads are explained by the quorum, and held against the model', () => {
-    const say = (story: Parameters<typeof makeStale>[0]) => explainStale(makeStale(story).stale);
-    expect(say({})[1]).toContain('at least 1 of 5 followers has it');
-    expect(say({})[2]).toMatch(/at most \d\.\d percentage points from the measured one, everywhere within its 95 % interval\.$/);
-    expect(say({ quorum: 5 })[1]).toContain('only when each of them has it');
-    const { stale } = makeStale();
-    for (const model of [0.01, 0.99]) {
-      const points = stale.points.map((point) => (point.after_ms === 100 ? { ...point, model } : point));
-      expect(explainStale({ ...stale, points })[2]).toContain('outside of its 95 % interval 100 ms after the ack');
-    }
-  });
+test('the only step of stale reads has its table once, and names the followers that it read', () => {
+  const markdown = markdownOf(makeRun({ sweeps: [], staleReads: [{ ...makeStale().stale, nodes: ['n3'] }] }).input);
+  expect(markdown.match(/\| after the ack/g)).toHaveLength(1);
+  expect(markdown).toContain('Read at n3.');
 });
 
 test('Markdown keeps text from outside text', () => {

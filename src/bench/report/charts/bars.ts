@@ -1,10 +1,12 @@
-/** Bar charts of throughput, of the state of the replicas at the last answer, and of how long no write succeeded. */
-import { followersOf, isUntimed } from '../../analysis/metrics.ts';
-import { figure, ms } from '../format.ts';
+/** The bar charts of a sweep: one figure of each row, and the state of the replicas at the last acknowledgement. */
+
+import { capitalised } from '../../../lib/text.ts';
+import { followersOf, hasOnlyFailures } from '../../analysis/metrics.ts';
 import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { barWidth, fromZeroWithFigures, sweptBands } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE, widthOf } from './chart.ts';
+import type { Figure } from './figures.ts';
 
 /** Narrower bars have no room for words, in px with the gap beside them. */
 const MIN_WORDED_BAR = 66;
@@ -13,32 +15,23 @@ const ALWAYS_LABELLED = 6;
 const FONT_SIZE = 11.5;
 const TEXT_GAP = 2;
 
-export function throughput(facts: Facts): Panel {
-  const textOf = (row: SweptRow): string => (isUntimed(row) ? '-' : figure(row.writes_per_s));
-  const bars = facts.rows.map((row) => ({ x: row.x, height: row.writes_per_s, text: textOf(row), color: COLORS.measured }));
+export function barsPanel(facts: Facts, figure: Figure): Panel {
+  const bars = facts.rows.map((row) => barOf(row, figure));
   return {
-    title: `Throughput by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
+    title: `${figure.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
     subtitle: [workloadText(facts.result)],
-    alt: altOf('Acknowledged writes per second', facts, textOf),
-    draw: (width) => barChart(facts, width, bars, 'acknowledged writes per second'),
+    alt: altOf(capitalised(figure.axis), facts, (row) => barOf(row, figure).text),
+    draw: (width) => barChart(facts, width, bars, figure.axis),
   };
 }
 
-/** The longest time without a successful write in each row. If it lasted until the end of the load, its figure has a sign. */
-export function gaps(facts: Facts): Panel {
-  const bars = facts.rows.flatMap(({ x, gap }): Bar[] => {
-    if (gap == null) return [{ x, height: 0, text: '× all failed', color: COLORS.bad }];
-    const sign = gap.is_over ? '' : '> ';
-    return [{ x, height: gap.ms / 1000, text: `${sign}${ms(gap.ms)}`, color: COLORS.measured }];
-  });
-  return {
-    title: 'Longest time without a successful write',
-    subtitle: [workloadText(facts.result)],
-    alt: altOf('Longest time without a successful write', facts, ({ gap }) =>
-      gap == null ? 'no write succeeded' : `${gap.is_over ? '' : 'more than '}${ms(gap.ms)}`,
-    ),
-    draw: (width) => barChart(facts, width, bars, 'longest time without a successful write, s'),
-  };
+function barOf(row: SweptRow, { measure, format }: Figure): Bar {
+  const { x } = row;
+  const measured = measure(row);
+  if (measured === null && hasOnlyFailures(row)) return { x, height: 0, text: '× all failed', color: COLORS.bad };
+  if (measured === null) return { x, height: 0, text: '-', color: COLORS.measured };
+  const bound = measured.isOpen ? '> ' : '';
+  return { x, height: measured.value, text: bound + format(measured.value), color: COLORS.measured };
 }
 
 interface Bar {

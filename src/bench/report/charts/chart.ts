@@ -39,8 +39,6 @@ export interface Panel {
 
 export const COLORS = {
   measured: '#0072B2',
-  /** Measured values in the background. */
-  measuredPale: '#8FBBD9',
   /** The slowest requests. */
   tail: '#B0578A',
   /** What the delays alone predict. */
@@ -151,7 +149,7 @@ export function chart(name: string, panel: Panel, height: number = SIZE.height):
   return { name, alt, spec, onPage: [small], large: pictureOf(`${name}-large`, panel, LARGE) };
 }
 
-function pictureOf(name: string, { title, subtitle, alt, draw }: Panel, size: typeof LARGE | { width: number; height: number }): Picture {
+function pictureOf(name: string, { title, subtitle, alt, draw }: Panel, size: { width: number; height: number }): Picture {
   const spec = { $schema: SCHEMA, description: alt, ...size, ...draw(size.width, size.height), config: { ...CONFIG, padding: 4 } };
   return { name, title, subtitle, alt, spec };
 }

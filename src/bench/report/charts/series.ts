@@ -69,7 +69,7 @@ export function errorBars(values: readonly (Point & { readonly high: number })[]
   ];
 }
 
-interface Plot {
+export interface Plot {
   readonly top: number;
   /** Height of the plot, in px. */
   readonly height: number;
@@ -85,9 +85,7 @@ interface Plot {
 export function endLabels(all: readonly Series[], { top, height, places, figureOf = figure, separator = ' ' }: Plot): ChartSpec[] {
   const ends = all.flatMap(({ points, label, ...line }) => {
     const end = points.at(-1);
-    return end === undefined
-      ? []
-      : [{ ...line, ...end, label: `${label}${separator}${end.isOpen ? '>' : ''}${figureOf(end.ms)}${end.mark ?? ''}` }];
+    return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${figureOf(end.ms)}${end.mark ?? ''}` }];
   });
   const right = places.findLast((place) => ends.some((end) => end.x === place));
   return namesBeside(
@@ -121,7 +119,7 @@ export function namesBeside(
       align: 'left',
       baseline: 'middle',
       dx,
-      color: color === COLORS.measuredPale ? COLORS.quiet : color,
+      color,
       fontWeight: style === 'strong' ? 'bold' : 'normal',
     },
   }));

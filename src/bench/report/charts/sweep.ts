@@ -4,8 +4,9 @@ import { slug } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import { gaps, parityAtLastAck, throughput } from './bars.ts';
+import { barsPanel, parityAtLastAck } from './bars.ts';
 import { type Chart, chart, overviewOf } from './chart.ts';
+import { FIGURES } from './figures.ts';
 import { latencyVsQuorum, meanVsModel } from './latency.ts';
 import { latencyDistribution } from './latency-distribution.ts';
 
@@ -43,11 +44,11 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
   const histograms: readonly Drawn[] =
     distribution === null ? [] : [[`${prefix}latency-distribution`, distribution, Math.max(LOW / 2, ROW_HEIGHT * distributions.length)]];
   if (sweep.results.length < 2) return histograms.map((each) => chart(...each));
-  if (hasSuccessor(sweep)) return [chart(`${prefix}${mainChartName(sweep)}`, gaps(facts), LOW)];
+  if (hasSuccessor(sweep)) return [chart(`${prefix}${mainChartName(sweep)}`, barsPanel(facts, FIGURES.outage), LOW)];
   const panels: readonly Drawn[] = [
     [`${prefix}${mainChartName(sweep)}`, latencyVsQuorum(facts)],
     ...histograms,
-    [`${prefix}throughput`, throughput(facts), LOW],
+    [`${prefix}throughput`, barsPanel(facts, FIGURES.throughput), LOW],
     ...(facts.followers === 0 ? [] : [[`${prefix}parity-at-last-ack`, parityAtLastAck(facts), LOW] as const]),
   ];
   const title = `Latency, throughput and parity by ${PARAMETERS[sweep.sweep.parameter].noun}`;

@@ -2,31 +2,21 @@
  * The report of `run`: one headline, and then charts and tables. The loads during which something happened come first, then stale reads,
  * and then the other loads.
  */
-import type { BenchResult, RunResult, StaleReads } from '../../analysis/result-schema.ts';
-import type { Chart } from '../charts/chart.ts';
+import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { staleReadsChart } from '../charts/stale-reads.ts';
 import { timeChart } from '../charts/time.ts';
-import {
-  type Block,
-  chartBlocks,
-  type Headline,
-  headlineFrom,
-  listBlocks,
-  type Section,
-  tableBlock,
-  textBlocks,
-  titledBlocks,
-} from '../document.ts';
+import { type Block, chartBlocks, type Headline, headlineFrom, listBlocks, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
-import { explainDetails, explainLatency, explainStale } from '../explain/run.ts';
+import { explainDetails, explainLatency } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
 import { loadsTable } from '../latency-tables.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
-import { marksTable, responsesTable, staleTable, stepsTable } from '../run-tables.ts';
+import { marksTable, responsesTable, stepsTable } from '../run-tables.ts';
 import { measuredHeadline } from '../scenario/headline.ts';
 import { type LabelledLoad, labelledLoads, sweepsOf } from '../scenario/labels.ts';
 import { fileCharts, latencyCharts } from '../scenario/row-charts.ts';
-import { staleBlocks, staleChart, staleShares } from '../scenario/stale-reads.ts';
+import { staleBlocks, staleSections, staleShares } from '../scenario/stale-reads.ts';
 import { outageTable, phasesTable, steadyTable, withLoadNotes } from '../scenario/tables.ts';
 import { timelineChart } from '../scenario/timeline-chart.ts';
 import { failureSentences, hasShownClaim, lossAdvice, scenarioVerdict, withoutFailureCaveats } from '../scenario/verdict.ts';
@@ -140,7 +130,7 @@ function bodyOf(input: ReportInput, loads: readonly LabelledLoad[]): ReportBody 
       },
       raceSection(result, { isExplained: hasParts }),
       ...measured.map((sweep) => sweepSection(input, sweep, { title: sweepTitle(sweep), sentences: sentencesOf(sweep), shown: charts })),
-      ...stale.map((reads) => staleSection(reads, charts)),
+      ...staleSections(result),
       {
         title: 'Steps',
         level: 'detail',
@@ -149,7 +139,7 @@ function bodyOf(input: ReportInput, loads: readonly LabelledLoad[]): ReportBody 
       },
       expectationSection(result),
     ],
-    fileCharts: [...fileCharts(result, loads), ...stale.map(staleChart)].filter((each) => each !== null),
+    fileCharts: [...fileCharts(result, loads), ...stale.map(staleReadsChart)].filter((each) => each !== null),
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
   };
 }
@@ -173,14 +163,4 @@ function timeSection({ result, requests }: ReportInput): Section {
 /** Returns a heading like `one-down: by write quorum`, or only the name if the sweep has a single value. */
 function sweepTitle({ name, sweep }: BenchResult): string {
   return sweep.values.length > 1 ? `${name}: by ${PARAMETERS[sweep.parameter].noun}` : name;
-}
-
-function staleSection(reads: StaleReads, shown: readonly Chart[]): Section {
-  const chart = reads.points.length > 1 ? staleChart(reads) : null;
-  const blocks = [
-    ...chartBlocks(shown.some(({ name }) => name === chart?.name) ? [] : [chart]),
-    ...textBlocks(...explainStale(reads)),
-    tableBlock(staleTable(reads), `Stale reads of ${reads.name}, one row per time after the acknowledgement`),
-  ];
-  return { title: `${reads.name}: reads after the acknowledgement`, level: 'detail', blocks };
 }

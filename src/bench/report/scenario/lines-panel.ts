@@ -2,11 +2,11 @@
 import { hasOnlyFailures } from '../../analysis/metrics.ts';
 import { fromZero, sweptAxis } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
+import type { Figure } from '../charts/figures.ts';
 import { lines, namesBeside, type Point, type Series } from '../charts/series.ts';
 import { short } from '../format.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import type { Figure } from './figures.ts';
 import { type LabelledLoad, labelOf, sharedCluster } from './labels.ts';
 
 /** Longest label of a line, in characters. */

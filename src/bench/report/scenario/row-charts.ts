@@ -2,15 +2,14 @@
 import { lostIn } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
-import { barChart } from '../charts/bars.ts';
-import { type Chart, COLORS, chart, type Panel, TEXT } from '../charts/chart.ts';
+import { barsPanel } from '../charts/bars.ts';
+import { type Chart, COLORS, chart, TEXT } from '../charts/chart.ts';
+import { FIGURES, type FigureName } from '../charts/figures.ts';
 import { latencyVsQuorum } from '../charts/latency.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
 import { latencyText, short, slug } from '../format.ts';
-import { workloadText } from '../sweep.ts';
-import { type Facts, factsOf } from '../sweep-analysis.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { FIGURES, type Figure, type FigureName } from './figures.ts';
 import { type LabelledLoad, labelOf, sharedCluster, sweepsOf } from './labels.ts';
 import { linesPanel } from './lines-panel.ts';
 import { isSwept } from './settings.ts';
@@ -70,16 +69,6 @@ function figureChart(result: RunResult, loads: readonly LabelledLoad[], name: Fi
   const prefix = chartPrefix(result, first);
   if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyVsQuorum(factsOf(first)));
   return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(factsOf(first), FIGURES[name]));
-}
-
-function barsPanel(facts: Facts, { title, axis, format, measure }: Figure): Panel {
-  const bars = facts.rows.map((row) => {
-    const point = measure(row);
-    const bound = point?.isOpen ? '> ' : '';
-    return { x: row.x, height: point?.value ?? 0, text: point === null ? '-' : bound + format(point.value), color: COLORS.measured };
-  });
-  const alt = `${title}. ${bars.map(({ x, text }) => `${x}: ${text}`).join('; ')}.`;
-  return { title, subtitle: [workloadText(facts.result)], alt, draw: (width) => barChart(facts, width, bars, axis) };
 }
 
 function meansChart(loads: readonly LabelledLoad[]): Chart {

@@ -1,9 +1,9 @@
 /** The stale reads of a scenario: a row for each step and quorum, with the settings in which the rows differ. */
 import { list } from '../../../lib/text.ts';
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/result-schema.ts';
-import { staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
-import { type Block, chartBlocks, titledBlocks } from '../document.ts';
-import { figure, slug } from '../format.ts';
+import { shareText, staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
+import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from '../document.ts';
+import { figure } from '../format.ts';
 import { staleTable } from '../run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
 import type { Reading } from './headline.ts';
@@ -37,7 +37,7 @@ export function staleShares(result: RunResult): Reading[] {
   return rows.flatMap((row) => {
     const points = row.reads.points.toSorted((a, b) => a.after_ms - b.after_ms);
     const readings = points.flatMap(({ share, after_ms: afterMs }) =>
-      share === null ? [] : { value: share, text: `${figure(share * 100)} %`, where: ` after ${afterMs} ms${whereOf(row)}` },
+      share === null ? [] : { value: share, text: shareText(share), where: ` after ${afterMs} ms${whereOf(row)}` },
     );
     return rows.length === 1 ? readings : readings.slice(0, 1);
   });
@@ -52,9 +52,10 @@ export function staleBlocks(result: RunResult): Block[] {
   const settings = rows.map((row) => row.settings);
   const cluster = clusterNote(settings);
   const times = [...new Set(all.flatMap(({ points }) => points.map(({ after_ms: afterMs }) => afterMs)))].sort((a, b) => a - b);
-  if (all.length === 1 && times.length > 1) {
-    const table = { ...staleTable(first), notes: [`Cluster: ${cluster}.`] };
-    return [...chartBlocks([staleChart(first)]), ...titledBlocks({ title: TITLE, table })];
+  if (isSingleCurve(all)) {
+    const place = first.nodes === undefined ? [] : [`Read at ${placeOf(first)}.`];
+    const table = { ...staleTable(first), notes: [...place, `Cluster: ${cluster}.`] };
+    return [...chartBlocks([staleReadsChart(first)]), ...titledBlocks({ title: TITLE, table })];
   }
   const others = differencesOf(settings).filter((name) => name !== 'quorum');
   const columns: readonly ColumnDefinition<StaleRow>[] = [
@@ -69,16 +70,22 @@ export function staleBlocks(result: RunResult): Block[] {
   return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
 }
 
-export function staleChart(reads: StaleReads): ReturnType<typeof staleReadsChart> {
-  return staleReadsChart(`${slug(reads.name)}-stale-reads`, reads);
+/** Returns the chart and all figures of each row, unless the report begins with them. */
+export function staleSections({ stale_reads: all }: RunResult): Section[] {
+  if (isSingleCurve(all)) return [];
+  return all.map((reads) => {
+    const chart = reads.points.length > 1 ? staleReadsChart(reads) : null;
+    const table = tableBlock(staleTable(reads), `Stale reads of ${reads.name}, one row per time after the acknowledgement`);
+    return { title: `${reads.name}: reads after the acknowledgement`, level: 'detail', blocks: [...chartBlocks([chart]), table] };
+  });
+}
+
+function isSingleCurve(all: readonly StaleReads[]): boolean {
+  return all.length === 1 && all.every(({ points }) => points.length > 1);
 }
 
 function placeOf({ nodes }: StaleReads): string {
   return nodes === undefined ? 'followers' : list(nodes);
-}
-
-function pointAt({ reads }: StaleRow, afterMs: number | undefined): StalePoint | undefined {
-  return reads.points.find((point) => point.after_ms === afterMs);
 }
 
 /** Has the counts and the model if there is one time, and else the share at each time. */
@@ -98,7 +105,7 @@ function tableByTime(
     unit,
     isNumber: true,
     value: (row) => {
-      const point = pointAt(row, afterMs);
+      const point = row.reads.points.find((each) => each.after_ms === afterMs);
       return point === undefined ? null : textOf(point);
     },
   });

@@ -1,6 +1,6 @@
-alt: "Longest time without a successful write, by write quorum. quorum 1: 900 ms; quorum 3: more than 2.70 s."
+alt: "Longest time without a successful write, ms, by write quorum. quorum 1: 900 ms; quorum 3: > 2.70 s."
 title:
-  text: Longest time without a successful write
+  text: Longest time without a successful write by write quorum
   subtitle:
     - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
 width: 600
@@ -8,11 +8,11 @@ height: 240
 data:
   values:
     - x: 1
-      height: 0.9
+      height: 900
       text: 900 ms
       color: "#0072B2"
     - x: 3
-      height: 2.7
+      height: 2700
       text: "> 2.70 s"
       color: "#0072B2"
 encoding:
@@ -36,10 +36,10 @@ encoding:
     scale:
       domain:
         - 0
-        - 3
+        - 3000
       nice: false
     axis:
-      title: longest time without a successful write, s
+      title: longest time without a successful write, ms
       tickCount: 5
       labels: true
   color:

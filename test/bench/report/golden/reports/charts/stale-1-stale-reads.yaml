@@ -1,9 +1,9 @@
-alt: "Share of reads at a follower that did not see the acknowledged write, by the time after its ack. 0.000 ms: 79 % (model 79 %); 200 ms:
-  33 % (model 33 %)."
+alt: "79.2 % of the reads at a follower miss the write right after its ack, and still 33.3 % after 200 ms. measured: 79.2 % at 0 ms, 33.3 %
+  at 200 ms."
 title:
   text:
-    - 79 % of the reads at a follower miss the write right after its ack, and still 33
-    - "% after 200 ms"
+    - 79.2 % of the reads at a follower miss the write right after its ack, and still
+    - 33.3 % after 200 ms
   subtitle:
     - quorum 1 of 5 followers · delay 0-400 ms
     - "shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes"

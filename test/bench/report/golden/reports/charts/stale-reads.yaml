@@ -1,4 +1,4 @@
-alt: "Stale reads 0 ms after the acknowledgement, by write quorum. at-1: 79 % at quorum 1; at-3: 38 % at quorum 3."
+alt: "Stale reads 0 ms after the acknowledgement, by write quorum. at-1: 79.2 % at quorum 1; at-3: 38.3 % at quorum 3."
 title:
   text: Stale reads 0 ms after the acknowledgement, by write quorum
   subtitle:
@@ -86,7 +86,7 @@ layer:
           ms: 0.791667
     mark:
       type: text
-      text: "at-1: 79 %"
+      text: "at-1: 79.2 %"
       align: left
       baseline: middle
       dx: 12
@@ -98,7 +98,7 @@ layer:
           ms: 0.383333
     mark:
       type: text
-      text: "at-3: 38 %"
+      text: "at-3: 38.3 %"
       align: left
       baseline: middle
       dx: 12

@@ -1,4 +1,5 @@
-/** The figures by which charts compare whole loads of a scenario. */
+/** The figures by which charts compare whole loads. */
+import { isUntimed } from '../../analysis/metrics.ts';
 import { figure, latencyText, ms } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
 
@@ -37,7 +38,7 @@ export const FIGURES: Readonly<Record<FigureName, Figure>> = {
     title: 'Throughput',
     axis: 'acknowledged writes per second',
     format: figure,
-    measure: ({ writes_per_s: rate }) => ({ value: rate }),
+    measure: (row) => (isUntimed(row) ? null : { value: row.writes_per_s }),
   },
   latency: {
     title: 'Mean latency of a write',
