@@ -92,7 +92,6 @@ export function mainBlocks({ parts, summary }: ReportDocument, isExplained = tru
 
 /** Returns all charts, the main one first. */
 export function chartsOf(document: ReportDocument): readonly Chart[] {
-  const chartsIn = (blocks: readonly Block[]): Chart[] => blocks.flatMap((block) => (block.kind === 'charts' ? block.charts : []));
   // Only the charts above the sections need their variant for wide screens.
   const shown = [
     ...chartsIn(mainBlocks(document)),
@@ -100,6 +99,10 @@ export function chartsOf(document: ReportDocument): readonly Chart[] {
   ];
   const others = (document.fileCharts ?? []).filter(({ name }) => !shown.some((chart) => chart.name === name));
   return [...shown, ...others.map(({ name, alt, spec }) => ({ name, alt, spec }))];
+}
+
+export function chartsIn(blocks: readonly Block[]): Chart[] {
+  return blocks.flatMap((block) => (block.kind === 'charts' ? block.charts : []));
 }
 
 /** Returns the first sentence as the headline, and the others as its reason. */

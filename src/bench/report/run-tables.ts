@@ -12,6 +12,7 @@ import type {
   StepResult,
 } from '../analysis/result-schema.ts';
 import { marksInOrder } from './charts/time-marks.ts';
+import { type Block, tableBlock } from './document.ts';
 import { figure, measuredText, short } from './format.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
@@ -73,7 +74,7 @@ function tookSeconds({ began_ms, ended_ms }: StepResult): string | null {
 }
 
 /** Returns what was done to the cluster. The numbers are those of the chart over time. */
-export function marksTable({ marks }: RunResult): Table {
+export function marksBlocks({ marks }: RunResult): Block[] {
   const rows = marksInOrder(marks).map((mark, i) => ({ ...mark, number: i + 1 }));
   const columns: readonly ColumnDefinition<Mark & { readonly number: number }>[] = [
     { heading: 'no.', isNumber: true, value: (row) => `${row.number}` },
@@ -82,7 +83,7 @@ export function marksTable({ marks }: RunResult): Table {
     { heading: 'until', unit: 's', isNumber: true, value: (row) => seconds(row.until_ms) },
     { heading: 'nodes', priority: 'high', value: (row) => row.nodes.join(' ') || null },
   ];
-  return tableOf(columns, rows);
+  return rows.length === 0 ? [] : [tableBlock(tableOf(columns, rows), 'What was done to the cluster, numbered as on the chart')];
 }
 
 export function staleTable({ points }: StaleReads): Table {

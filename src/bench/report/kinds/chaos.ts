@@ -7,7 +7,7 @@ import { type Block, chartBlocks, listBlocks, tableBlock, titledBlocks } from '.
 import type { ReportInput } from '../input.ts';
 import { TIME_TERMS } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
-import { everyFaultTable, faultsTable, localReadsText, marksTable, operationsTable } from '../run-tables.ts';
+import { everyFaultTable, faultsTable, localReadsText, marksBlocks, operationsTable } from '../run-tables.ts';
 import { verdictLine } from '../verdict.ts';
 import { clusterCircumstances, clusterText, type ReportBody, type ReportKind } from './kind.ts';
 
@@ -18,8 +18,6 @@ export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
 function bodyOf({ result, requests }: ReportInput, chaos: ChaosResult): ReportBody {
   const { faults, judgement } = chaos;
   const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', judgement }];
-  const actions =
-    result.marks.length === 0 ? [] : [tableBlock(marksTable(result), 'What was done to the cluster, numbered as on the chart')];
   return {
     title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${clusterText(chaos)}`,
     headlineAt: 'verdict',
@@ -34,7 +32,7 @@ function bodyOf({ result, requests }: ReportInput, chaos: ChaosResult): ReportBo
     verdict: verdictLine(result),
     circumstances: clusterCircumstances(result),
     sections: [
-      { title: 'What was done to the cluster', level: 'reference', blocks: actions, isOpen: true },
+      { title: 'What was done to the cluster', level: 'reference', blocks: marksBlocks(result), isOpen: true },
       { title: 'Faults', level: 'detail', blocks: [tableBlock(everyFaultTable(chaos), 'Every fault, in the order of its time')] },
     ],
     method: TIME_TERMS,

@@ -1,20 +1,28 @@
-/** The one sentence about what a scenario measured. It names the two extremes of one figure, and no cause. */
+/** The headline of a scenario: its failure, or else the claim of its file, or else what it measured. */
+
 import { lostIn, totalOf } from '../../analysis/loads.ts';
+import type { RunResult } from '../../analysis/result-schema.ts';
+import { type Headline, headlineFrom } from '../document.ts';
 import { latencyText, ms } from '../format.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { eventsText, type LabelledLoad, lostText, whereOf } from './labels.ts';
+import { eventsText, type LabelledLoad, lostText, type Reading, whereOf } from './labels.ts';
+import { staleShares } from './stale-reads.ts';
 import { isUnreliable } from './tables.ts';
+import { failureSentences, hasShownClaim } from './verdict.ts';
 
-/** One value of a figure. */
-export interface Reading {
-  readonly value: number;
-  readonly text: string;
-  /** Its label, as `whereOf` returns it. */
-  readonly where: string;
+export function scenarioHeadline(result: RunResult, loads: readonly LabelledLoad[]): Headline {
+  const { shows, steps, verdict } = result;
+  const failures = failureSentences(result);
+  if (failures.length > 0) return { ...headlineFrom(failures), isBad: verdict !== 'interrupted' };
+  if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows]);
+  const measured = measuredHeadline(loads, staleShares(result));
+  if (measured !== null) return headlineFrom([measured]);
+  if (steps.length === 0) return headlineFrom([]);
+  return headlineFrom(['The scenario ran to its end.']);
 }
 
-/** Returns null if the scenario has no figure. */
-export function measuredHeadline(loads: readonly LabelledLoad[], staleShares: readonly Reading[]): string | null {
+/** Names the two extremes of one figure, and no cause. Returns null if the scenario has no figure. */
+function measuredHeadline(loads: readonly LabelledLoad[], stale: readonly Reading[]): string | null {
   // A load without events has no outage, even if all its writes failed.
   const doOutagesCoverFailures = loads.every(({ rows, timeline }) => totalOf(rows, 'fails') === 0 || timeline?.outages.length);
   const harms = [
@@ -24,7 +32,7 @@ export function measuredHeadline(loads: readonly LabelledLoad[], staleShares: re
   ];
   const harm = harms.find(({ readings }) => readings.some(({ value }) => value > 0));
   if (harm !== undefined) return extremesOf(harm.subject, harm.readings);
-  return extremesOf('The share of stale reads', staleShares) ?? extremesOf('The mean latency', loads.flatMap(means));
+  return extremesOf('The share of stale reads', stale) ?? extremesOf('The mean latency', loads.flatMap(means));
 }
 
 function extremesOf(subject: string, readings: readonly Reading[]): string | null {

@@ -18,6 +18,14 @@ export interface LabelledLoad extends MeasuredLoad {
   readonly timeline: Timeline | undefined;
 }
 
+/** One value of a figure, for the headline. */
+export interface Reading {
+  readonly value: number;
+  readonly text: string;
+  /** Its label, as `whereOf` returns it. */
+  readonly where: string;
+}
+
 export function labelledLoads(result: RunResult): LabelledLoad[] {
   const hasSeveralSteps = new Set(result.sweeps.map(stepOf)).size > 1;
   return result.sweeps.flatMap((sweep) => {

@@ -6,8 +6,7 @@ import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from 
 import { figure } from '../format.ts';
 import { staleTable } from '../run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
-import type { Reading } from './headline.ts';
-import { labelOf, whereOf } from './labels.ts';
+import { labelOf, type Reading, whereOf } from './labels.ts';
 import { clusterNote, delayText, differencesOf, faultsText, type Settings, settingColumn } from './settings.ts';
 
 interface StaleRow {
