@@ -126,7 +126,7 @@ function faultRows({ chaos }: RunResult): FlatRow[] {
   }));
 }
 
-export function flatRows(result: BenchResult): readonly FlatRow[] {
+function flatRows(result: BenchResult): readonly FlatRow[] {
   return rowsInRunOrder(result).map((row) => ({ ...writesOf(result, row), ...readsOf(result, row) }));
 }
 

@@ -9,7 +9,7 @@ import { count } from '../../lib/text.ts';
 import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
-import { intervalBars, labelsBeside, lines, namesBeside, type Point, type Series } from './charts/series.ts';
+import { intervalBars, labelsBeside, lines, namesBeside, type Series } from './charts/series.ts';
 import { ms, percent } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { drawLines } from './terminal-chart.ts';
@@ -181,30 +181,25 @@ function panelOf(result: DurabilityResult, rows: readonly AcknowledgedRow[]): Pa
 
 function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec {
   const right = roundUp(Math.max(...rows.flatMap(({ avg_latency_ms, model_ms }) => [avg_latency_ms, model_ms])) * 1.05);
-  const latency = ({ avg_latency_ms }: AcknowledgedRow) => avg_latency_ms;
   const intervals = rows.flatMap(({ avg_latency_ms: x, alone: { ci95 } }) => (ci95 === null ? [] : [{ x, ms: ci95[0], high: ci95[1] }]));
   const promoted = rows.filter(({ safe }) => safe.trials > 0);
   const alone: Series = {
     label: 'unsafe promotion',
     color: COLORS.measured,
     style: 'strong',
-    points: pointsOf(rows, latency, ({ alone: { share } }) => share),
+    points: rows.flatMap(({ avg_latency_ms: x, alone: { share } }) => (share === null ? [] : [{ x, ms: share }])),
   };
   const expected: Series = {
     label: 'expected',
     color: COLORS.model,
     style: 'dashed',
-    points: pointsOf(
-      rows,
-      ({ model_ms }) => model_ms,
-      ({ alone: { expected: share } }) => share,
-    ),
+    points: rows.map((row) => ({ x: row.model_ms, ms: row.alone.expected })),
   };
   const safe: Series = {
     label: 'safe promotion',
     color: COLORS.kept,
     style: 'thin',
-    points: pointsOf(promoted, latency, ({ safe: { lost, trials } }) => lost / trials),
+    points: promoted.map((row) => ({ x: row.avg_latency_ms, ms: row.safe.lost / row.safe.trials })),
   };
   const ends = [alone, safe, expected].flatMap(({ points, ...line }) => {
     const end = points.at(-1);
@@ -231,18 +226,6 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
 
 function pointMarks({ points, color }: Series, mark: ChartSpec): ChartSpec {
   return { data: { values: points }, mark: { type: 'point', opacity: 1, color, ...mark } };
-}
-
-/** Returns a point for each row that has a share. */
-function pointsOf(
-  rows: readonly AcknowledgedRow[],
-  x: (row: AcknowledgedRow) => number,
-  share: (row: AcknowledgedRow) => number | null,
-): readonly Point[] {
-  return rows.flatMap((row) => {
-    const found = share(row);
-    return found === null ? [] : [{ x: x(row), ms: found }];
-  });
 }
 
 /** Labels each point with its quorum, on the side of the line where the expected share is not. */

@@ -1,10 +1,10 @@
 /** The table of `bench` with several engines: the mean latency of each store, with one row per quorum. */
 import type { BenchResult } from '../analysis/result-schema.ts';
 import { explainRowLocks } from './explain/engine.ts';
-import { explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
+import { explainCaveats, explainFailures } from './explain/load.ts';
 import { latencyCell } from './format.ts';
 import { factsOf } from './sweep-analysis.ts';
-import { CAVEAT_MARK, type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
+import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 export function enginesTable(sweeps: readonly BenchResult[]): TitledTable {
   const all = sweeps.map(factsOf);
@@ -32,6 +32,5 @@ export function enginesTable(sweeps: readonly BenchResult[]): TitledTable {
     const [locks, failures] = [explainRowLocks(facts), explainFailures(facts)];
     return [...(locks === null ? [] : [locks]), ...(failures === null ? [] : [`${facts.result.name}: ${failures}`])];
   });
-  const caveats = explainCaveatsOfSweeps(all).map((note) => `${CAVEAT_MARK} ${note}`);
-  return { title: 'Latency in ms: mean of each store', table: tableOf(columns, quorums, [...caveats, ...notes]) };
+  return { title: 'Latency in ms: mean of each store', table: tableOf(columns, quorums, [...explainCaveats(all), ...notes]) };
 }

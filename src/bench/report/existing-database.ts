@@ -2,14 +2,15 @@
 
 import { measuredLevelOf } from '../../databases/advice/evaluate.ts';
 import type { Advice } from '../../databases/advice/topology.ts';
-import { descriptorOf, levelNameOf, type MeasuredDescriptor, traitsOf } from '../../databases/traits.ts';
+import { descriptorOf, levelNameOf, traitsOf } from '../../databases/traits.ts';
 import { capitalised, count } from '../../lib/text.ts';
+import type { MeasuredStore } from '../../store/api/store.ts';
 import { existingLatency } from '../analysis/advice.ts';
 import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../analysis/result-schema.ts';
-import { type Headline, headlineFrom } from './document.ts';
+import { type Block, type Headline, headlineFrom, tableBlock } from './document.ts';
 import { explainExisting } from './explain/advice.ts';
 import { ms, percent, quorums } from './format.ts';
-import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+import { type ColumnDefinition, tableOf } from './table.ts';
 
 type Replica = DatabaseResult['replicas'][number];
 type Level = DatabaseResult['commit_levels'][number];
@@ -53,39 +54,28 @@ function distanceOf({ forecast_ms: forecast, waited_ms: waited }: Compared): num
   return Math.abs(forecast - waited) / waited;
 }
 
-export function databaseTables({ database, sweeps }: RunResult): readonly (readonly [title: string, Table])[] {
-  if (database === undefined) return [];
-  const { replicas, commit_levels: levels, compared } = database;
+export function databaseTables({ replicas, commit_levels: levels, compared }: DatabaseResult, store: MeasuredStore): Block[] {
   const hasStages = replicas.some(({ replayed_ms: replayed }) => replayed !== undefined);
   const columns = [
     ...REPLICA_COLUMNS,
     ...(replicas.some(({ lag_ms: lag }) => lag !== null) ? LAG_COLUMNS : []),
     ...(hasStages ? STAGE_COLUMNS : []),
   ];
-  const named: ColumnDefinition<Level> = { heading: levelNameOf(sweeps[0]?.cluster.store), value: ({ level }) => level };
-  return [
-    ...(replicas.length === 0 ? [] : [['Replicas', tableOf(columns, replicas, hasStages ? stageNotes(sweeps) : [])] as const]),
-    ...(compared.length === 0 ? [] : [['Forecast and measurement', tableOf(COMPARED_COLUMNS, compared)] as const]),
-    ...(levels.length === 0 ? [] : [['With the present settings of the server', tableOf([named, ...LEVEL_COLUMNS], levels)] as const]),
+  const stagesNote = hasStages ? descriptorOf(store)?.report.stages : null;
+  const named: ColumnDefinition<Level> = { heading: levelNameOf(store), value: ({ level }) => level };
+  const tables = [
+    { title: 'Replicas', table: tableOf(columns, replicas, stagesNote ? [stagesNote] : []) },
+    { title: 'Forecast and measurement', table: tableOf(COMPARED_COLUMNS, compared) },
+    { title: 'With the present settings of the server', table: tableOf([named, ...LEVEL_COLUMNS], levels) },
   ];
+  return tables.filter(({ table }) => table.rows.length > 0).map(({ title, table }) => tableBlock(table, title));
 }
 
-/** Returns the record of the database that a run measured; null for other runs. */
-function measuredRecord(sweeps: RunResult['sweeps']): MeasuredDescriptor | null {
-  return sweeps[0] === undefined ? null : descriptorOf(sweeps[0].cluster.store);
-}
-
-function stageNotes(sweeps: RunResult['sweeps']): readonly string[] {
-  const note = measuredRecord(sweeps)?.report.stages ?? null;
-  return note === null ? [] : [note];
-}
-
-/** Returns none for a run on another cluster. */
-export function explainDatabase({ database }: Pick<RunResult, 'database'>): readonly string[] {
-  const far = (database?.compared ?? []).filter((row) => distanceOf(row) > CLOSE).map(({ quorum }) => quorum);
+export function explainDatabase({ compared, limits }: DatabaseResult): readonly string[] {
+  const far = compared.filter((row) => distanceOf(row) > CLOSE).map(({ quorum }) => quorum);
   return [
     ...(far.length === 0 ? [] : [`At ${quorums(far)} the forecast differs from the measurement by more than 10 %.`]),
-    ...(database?.limits ?? []).map((text) => `${capitalised(text)}.`),
+    ...limits.map((text) => `${capitalised(text)}.`),
   ];
 }
 

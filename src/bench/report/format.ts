@@ -1,7 +1,6 @@
 /** Texts for figures, lists and counts that tables, charts and sentences share. */
 import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import type { ExpectationResult } from '../analysis/result-schema.ts';
 
 /** Formats a number with three significant digits and no unit. */
 export function figure(value: number): string {
@@ -79,11 +78,4 @@ export function slug(text: string): string {
       .replaceAll(/[^a-z0-9]+/g, '-')
       .replaceAll(/^-|-$/g, '') || 'unnamed'
   );
-}
-
-/** Uses as many digits as `describeGot`, so that 899.96 does not look like the 900 that it missed. */
-export function measuredText(got: ExpectationResult['got']): string {
-  if (got === null) return 'nothing';
-  if (typeof got === 'string') return got;
-  return `${Number(got.toPrecision(6))}`;
 }

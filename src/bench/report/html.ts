@@ -158,7 +158,6 @@ table { border-collapse: collapse; font-size: .88rem; font-variant-numeric: tabu
 .lines { margin: .4rem 0; padding: 0; list-style: none; overflow-wrap: anywhere; }
 .first h2 { margin: 1.4rem 0 .2rem; font-size: 1rem; }
 .first .answer h2 { font-size: 1.5rem; line-height: 1.25; }
-.answer p { margin: .5rem 0 0; color: var(--quiet); }
 .part { margin-bottom: 1.4rem; }
 .part + .part { border-top: 1px solid var(--rule); }
 .first .part > h2 { font-size: 1.3rem; line-height: 1.25; margin-top: .8rem; }

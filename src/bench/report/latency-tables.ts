@@ -11,12 +11,12 @@ import { rowOfReads } from '../analysis/metrics.ts';
 import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
 import { columnsOf, hasProtectionColumns, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
-import { explainCaveats, explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
+import { explainCaveats, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { rowsInRunOrder, sweptHeading, titleWithWorkload } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
-import { CAVEAT_MARK, type ColumnDefinition, type Table, THIN_MARK, type TitledTable, tableOf } from './table.ts';
+import { type ColumnDefinition, type Table, THIN_MARK, type TitledTable, tableOf } from './table.ts';
 
 export interface LatencyOptions {
   /** The faults and leader changes of the run. If one fell into a load, the table shows the longest outage. */
@@ -38,16 +38,14 @@ export function latencyTable(sweep: BenchResult, options: LatencyOptions = {}): 
 /** Explains row locks, failed writes and unreliable means. */
 export function loadNotes(sweeps: readonly BenchResult[]): string[] {
   const all = sweeps.map(factsOf);
-  const [only, other] = all;
-  const caveats = only !== undefined && other === undefined ? explainCaveats(only) : explainCaveatsOfSweeps(all);
   const remarks = [...new Set(all.map(explainRowLocks)), explainFailures({ rows: all.flatMap(({ rows }) => rows) })];
-  return [...remarks.filter((note) => note !== null), ...caveats.map((note) => `${CAVEAT_MARK} ${note}`)];
+  return [...remarks.filter((note) => note !== null), ...explainCaveats(all)];
 }
 
 /** Returns the loads of several sweeps in one table, in which each row has its whole name, like `one-down quorum=3`. */
 export function loadsTable(sweeps: readonly BenchResult[], options: LatencyOptions = {}): TitledTable {
   const name: ColumnDefinition<Load> = { heading: 'load', value: ({ row }) => row?.row ?? null };
-  const notes = explainCaveatsOfSweeps(sweeps.map(factsOf)).map((note) => `${CAVEAT_MARK} ${note}`);
+  const notes = explainCaveats(sweeps.map(factsOf));
   return { title: `Latency in ms: ${count(sweeps.length, 'load')}`, table: buildLatencyTable(sweeps, [name], options, notes) };
 }
 
@@ -128,17 +126,13 @@ function loadsOf(sweep: BenchResult): Load[] {
 /** Returns the swept value, and the settings that differ between the rows besides it. */
 function labelColumns(sweep: BenchResult): ColumnDefinition<Load>[] {
   const { parameter } = sweep.sweep;
+  const quorums = new Set(sweep.results.map(({ quorum }) => quorum));
   const delay: ColumnDefinition<Load> = { heading: 'delay', unit: 'ms', priority: 'medium', value: ({ row }) => row?.delay ?? null };
   return [
     { ...sweptHeading(sweep), value: ({ row }) => row?.value ?? null },
-    ...(parameter === 'quorum' || commonQuorum(sweep) !== null ? [] : [QUORUM_COLUMN]),
+    ...(parameter === 'quorum' || quorums.size === 1 ? [] : [QUORUM_COLUMN]),
     ...(parameter === 'from' ? [delay] : []),
   ];
-}
-
-function commonQuorum({ results }: BenchResult): number | null {
-  const [first, ...others] = new Set(results.map(({ quorum }) => quorum));
-  return others.length === 0 ? (first ?? null) : null;
 }
 
 /** The title of the table has the unit. */

@@ -9,6 +9,7 @@ import { totalOf } from '../analysis/loads.ts';
 import { followersOf } from '../analysis/metrics.ts';
 import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../analysis/result-schema.ts';
 import { INTERRUPTED } from '../analysis/run-verdict.ts';
+import { isCompared } from '../analysis/threshold-metrics.ts';
 import { ms } from './format.ts';
 import { raceOf } from './race.ts';
 import { rowsInRunOrder, sweptHeading } from './sweep.ts';
@@ -59,14 +60,14 @@ export function parityTable(result: RunResult, isByFollower: boolean = !hasManyF
     { heading: 'all in sync after', wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText },
   ];
   const table = tableOf(columns, loads);
-  const answer = outcomeNotes(loads);
+  const outcome = outcomeNotes(loads);
   const notes = [
     ...legendNotes(table, isByPosition),
     ...accuracyNotes(loads, isByPosition),
     ...spreadNotes(loads, isByPosition),
-    ...answer,
+    ...outcome,
   ];
-  return { title: titleOf(loads, isByPosition), table: { ...table, notes, answer } };
+  return { title: titleOf(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
 }
 
 /** Explains the row with the fewest followers in sync; null unless some lagged at its last acknowledgement, and then caught up. */
@@ -182,7 +183,7 @@ function summaryColumns(loads: readonly LoadParity[]): ColumnDefinition<LoadPari
     heading,
     isNumber: true,
     value: (load) => {
-      const keys = load.atLastAck.flatMap((row) => (row.status === 'unreachable' || row.status === 'unknown' ? [] : [keysOf(row)]));
+      const keys = load.atLastAck.filter(isCompared).map(keysOf);
       return hasAck(load) && keys.length > 0 ? `${pick(...keys) || IN_SYNC}` : null;
     },
   });
@@ -218,8 +219,7 @@ function loadCell(load: LoadParity, node: string): string | null {
   const wasCatchingUp = load.isInterrupted && final?.status === 'lag';
   if (final === undefined || hasCaughtUp(final) || wasCatchingUp) return initialText;
   const finalText = stateText(final);
-  const isUnknown = final.status === 'unreachable' || final.status === 'unknown';
-  return isUnknown && initialText === finalText ? initialText : `${initialText ?? '-'}→${finalText}`;
+  return !isCompared(final) && initialText === finalText ? initialText : `${initialText ?? '-'}→${finalText}`;
 }
 
 /** Returns null for a node that was not compared, such as the leader. */

@@ -11,16 +11,17 @@ import type {
   StaleReads,
   StepResult,
 } from '../analysis/result-schema.ts';
+import { describeGot } from '../analysis/run-verdict.ts';
 import { marksInOrder } from './charts/time-marks.ts';
 import { type Block, tableBlock } from './document.ts';
-import { figure, measuredText, short } from './format.ts';
+import { figure, short } from './format.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
 export function expectationsTable({ expectations }: RunResult): Table {
   const columns: readonly ColumnDefinition<ExpectationResult>[] = [
     { heading: 'of', value: (row) => row.step },
     { heading: 'expected', value: (row) => row.threshold },
-    { heading: 'got', isNumber: true, value: (row) => measuredText(row.got) },
+    { heading: 'got', isNumber: true, value: (row) => describeGot(row.got) },
     { heading: 'verdict', value: verdictOf, isBad: (row) => verdictOf(row) === 'not met' },
   ];
   return tableOf(columns, expectations);
@@ -70,7 +71,7 @@ function seconds(atMs: number | null): string | null {
 }
 
 function tookSeconds({ began_ms, ended_ms }: StepResult): string | null {
-  return began_ms === null || ended_ms === null ? null : ((ended_ms - began_ms) / 1000).toFixed(2);
+  return began_ms === null || ended_ms === null ? null : seconds(ended_ms - began_ms);
 }
 
 /** Returns what was done to the cluster. The numbers are those of the chart over time. */

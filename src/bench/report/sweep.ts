@@ -89,11 +89,6 @@ export function nameValues(parameter: Parameter, texts: readonly string[]): stri
   return `${parameter === 'quorum' ? 'quorum' : noun} ${values}${unit === '' ? '' : ` ${unit}`}`;
 }
 
-/** Returns the simulated probability that a replication message is lost, 0 to 1. */
-export function lossOf({ sweep, cluster }: BenchResult, row: SweptRow): number {
-  return sweep.parameter === 'loss' ? Number(row.value) : cluster.loss;
-}
-
 /** A row is named like `delay=0-100`. A row whose name has another form gets the value at its position in the list. */
 function sweptValue(row: QuorumResult, index: number, { parameter, values }: BenchResult['sweep']): string {
   if (parameter === 'quorum') return `${row.quorum}`;

@@ -11,8 +11,8 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
   /** Lines below the table. They explain its marks, and why a row cannot be trusted. */
   readonly notes: readonly string[];
-  /** The notes that are the result of the table. A page shows them before it, the first one as a heading. */
-  readonly answer?: readonly string[];
+  /** The one of `notes` that is the result of the table. A page shows it before the table. */
+  readonly answer?: string | undefined;
   /** Index of the row that a page highlights. */
   readonly chosenRow?: number;
 }

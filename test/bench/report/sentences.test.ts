@@ -238,7 +238,7 @@ function topologyOf({
 function existing(options: Database): string {
   const run = databaseRun(options);
   const { text: finding, reason } = headlineOf(run);
-  return [finding, reason, ...explainDatabase(run)].join('\n');
+  return [finding, reason, ...explainDatabase(run.database!)].join('\n');
 }
 
 function settings(options: Database): string {

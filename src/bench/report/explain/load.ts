@@ -3,6 +3,7 @@ import { capitalised, count, list } from '../../../lib/text.ts';
 import { shownReasons } from '../../analysis/caveats.ts';
 import { followersOf } from '../../analysis/metrics.ts';
 import type { Facts } from '../sweep-analysis.ts';
+import { CAVEAT_MARK } from '../table.ts';
 
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
   quorum_not_met: 'too few nodes stored them in time',
@@ -47,25 +48,18 @@ function missingFollowers(rows: Facts['rows']): string | null {
   return new Set(texts).size === 1 ? (texts[0] ?? null) : null;
 }
 
-/** Returns the reasons why rows are inconclusive, each with the rows that it concerns. */
-export function explainCaveats({ rows, name }: Facts): string[] {
+/** Returns the notes about unreliable means, with each reason once and the rows that it concerns. */
+export function explainCaveats(all: readonly Facts[]): string[] {
+  const rows = all.flatMap((facts) => facts.rows);
   const reasonsOf = shownReasons(rows);
-  const all = new Set(rows.flatMap(reasonsOf));
-  return [...all].map((reason) => `${capitalised(name(rows.filter((row) => reasonsOf(row).includes(reason))))}: ${reason}.`);
-}
-
-/** Explains the unreliable means of several sweeps, with each reason once and the rows that it concerns. */
-export function explainCaveatsOfSweeps(all: readonly Facts[]): string[] {
-  const reasonsOf = shownReasons(all.flatMap(({ rows }) => rows));
-  const reasons = new Set(all.flatMap(({ rows }) => rows.flatMap(reasonsOf)));
-  return [...reasons].map((reason) => {
-    const concerned = all.flatMap(({ rows, name, result }) => {
-      const own = rows.filter((row) => reasonsOf(row).includes(reason));
-      return own.length === 0 ? [] : [{ sweep: result.name, where: name(own) }];
+  return [...new Set(rows.flatMap(reasonsOf))].map((reason) => {
+    const concerned = all.flatMap((facts) => {
+      const own = facts.rows.filter((row) => reasonsOf(row).includes(reason));
+      return own.length === 0 ? [] : [{ sweep: facts.result.name, where: facts.name(own) }];
     });
-    const places = [...Map.groupBy(concerned, ({ where }) => where)].map(
-      ([where, own]) => `${list(own.map(({ sweep }) => sweep))} at ${where}`,
+    const places = [...Map.groupBy(concerned, ({ where }) => where)].map(([where, own]) =>
+      all.length === 1 ? capitalised(where) : `${list(own.map(({ sweep }) => sweep))} at ${where}`,
     );
-    return `${places.join('; ')}: ${reason}.`;
+    return `${CAVEAT_MARK} ${places.join('; ')}: ${reason}.`;
   });
 }

@@ -2,7 +2,6 @@
 import type { QuorumResult } from '../../analysis/result-schema.ts';
 import { samplingErrors } from '../../analysis/sampling.ts';
 import { latencyText, ms, msRange } from '../format.ts';
-import { lossOf } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 
 /** A row draws delays this many standard errors from the model with about one seed in 80. */
@@ -54,6 +53,7 @@ export function explainBelowFloor({ measured, name }: Facts): string | null {
 }
 
 export function explainLoss({ result, rows, followers }: Facts): string | null {
-  if (followers === 0 || rows.every((row) => lossOf(result, row) === 0)) return null;
+  const hasLoss = result.sweep.parameter === 'loss' ? rows.some(({ value }) => Number(value) !== 0) : result.cluster.loss > 0;
+  if (followers === 0 || !hasLoss) return null;
   return 'A lost message is sent again with a new delay. The model does not cover that, so rows with loss have no model and no overhead.';
 }

@@ -14,7 +14,7 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
   const { title, headline, headlineAt, parts, summary, advice, verdict, circumstances, sections } = document;
   const firstChart = summary.find(({ kind }) => kind === 'charts');
   const blocks = summary.map((block) => {
-    if (block.kind === 'table' && block.table.answer?.length) return answeredTable(block, pictures);
+    if (block.kind === 'table' && block.table.answer !== undefined) return answeredTable(block.table.answer, block, pictures);
     const html = block.kind === 'charts' ? summaryChart(block, pictures, block === firstChart) : blockHtml(block, pictures, 'h2');
     return `<div class="${block.kind}">${html}</div>`;
   });
@@ -55,16 +55,13 @@ function partHtml({ title, explanation, blocks }: Part, pictures: Pictures): str
 
 function withoutAnswer(block: Block): Block {
   if (block.kind !== 'table') return block;
-  const { answer = [], notes } = block.table;
-  return { ...block, table: { ...block.table, notes: notes.filter((note) => !answer.includes(note)) } };
+  const { answer, notes } = block.table;
+  return { ...block, table: { ...block.table, notes: notes.filter((note) => note !== answer) } };
 }
 
-function answeredTable(block: Extract<Block, { kind: 'table' }>, pictures: Pictures): string {
-  const [result = '', ...reasons] = block.table.answer ?? [];
-  return (
-    `<div class="answer"><h2>${escapeHtml(result)}</h2>${reasons.map((text) => paragraph(text)).join('')}</div>\n` +
-    `<div class="table">${blockHtml(withoutAnswer(block), pictures, 'h2')}</div>`
-  );
+function answeredTable(answer: string, block: Block, pictures: Pictures): string {
+  const html = blockHtml(withoutAnswer(block), pictures, 'h2');
+  return `<div class="answer"><h2>${escapeHtml(answer)}</h2></div>\n<div class="table">${html}</div>`;
 }
 
 /** On a wide screen, the charts are beside the tables if there are about as many of both, and if the tables are narrow. */

@@ -7,6 +7,7 @@
  */
 import type { Judgement, ShownOperation, ShownOperations, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
 import { capitalised, visible } from '../../../lib/text.ts';
+import { short } from '../format.ts';
 import { escapeHtml, figureElement, page, paragraph, section, table } from '../html.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
 import { findingText, wrongRead } from './finding.ts';
@@ -179,7 +180,7 @@ export function timelineSvg(
   const bottom = TOP_MARGIN_PX + lanes.length * LANE_PX;
   const width = Math.round(right + RIGHT_MARGIN_PX);
   const height = bottom + AXIS_PX;
-  const first = moments[0]?.time ?? 0;
+  const first = moments[0] ?? 0;
   return [
     `<svg class="operations" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" style="max-width:none">` +
       `<style>${STYLE}</style>`,
@@ -196,22 +197,18 @@ export function timelineSvg(
   ].join('');
 }
 
-/** A call or a completion. The members `call` and `end` of an operation are indexes into the list of moments. */
-interface Moment {
-  readonly time: number;
-}
-
 interface Clock {
   /** The time of the first moment, from which the displayed times count. */
   readonly first: number;
   readonly unit: Judgement['time_unit'];
 }
 
-function momentsOf(operations: readonly ShownOperation[]): Moment[] {
-  const moments: Moment[] = [];
+/** Returns the time of each call and completion. The members `call` and `end` of an operation are indexes into this list. */
+function momentsOf(operations: readonly ShownOperation[]): number[] {
+  const moments: number[] = [];
   for (const { call, end, invoked_at: called, completed_at: completed } of operations) {
-    moments[call] = { time: called };
-    if (end !== null) moments[end] = { time: completed ?? called };
+    moments[call] = called;
+    if (end !== null) moments[end] = completed ?? called;
   }
   return moments;
 }
@@ -258,12 +255,12 @@ function lanesOf(operations: readonly ShownOperation[]): Lane[] {
 
 function laneParts(name: string, isFirst: boolean, top: number, right: number): string[] {
   const line = `<line class="lane" x1="0" x2="${right}" y1="${top}" y2="${top}"/>`;
-  const text = `<text x="8" y="${top + LANE_PX / 2 + 4}">client ${escapeHtml(truncate(name, MAX_LANE_NAME_LENGTH))}</text>`;
+  const text = `<text x="8" y="${top + LANE_PX / 2 + 4}">client ${escapeHtml(short(name, MAX_LANE_NAME_LENGTH))}</text>`;
   return isFirst ? [line, text] : [];
 }
 
 function markParts(text: string, x: number, bottom: number): string {
-  const label = escapeHtml(visible(truncate(text, MAX_LABEL_LENGTH)));
+  const label = escapeHtml(labelOf(text));
   return (
     `<g><title>${escapeHtml(visible(text))}</title>` +
     `<line class="mark" x1="${x}" x2="${x}" y1="${TOP_MARGIN_PX - 6}" y2="${bottom}"/>` +
@@ -333,10 +330,10 @@ function detailsOf(operation: ShownOperation, { first, unit }: Clock): string {
   ].join('\n');
 }
 
-function axisParts(moments: readonly Moment[], x: (position: number) => number, bottom: number, { first, unit }: Clock): string[] {
+function axisParts(moments: readonly number[], x: (position: number) => number, bottom: number, { first, unit }: Clock): string[] {
   const parts: string[] = [`<line class="lane" x1="0" x2="${x(moments.length)}" y1="${bottom}" y2="${bottom}"/>`];
   let free = Number.NEGATIVE_INFINITY;
-  for (const [position, { time }] of moments.entries()) {
+  for (const [position, time] of moments.entries()) {
     const text = momentText(time, first, unit);
     const half = (text.length * CHARACTER_PX) / 2;
     if (x(position) - half < free) continue;
@@ -347,9 +344,5 @@ function axisParts(moments: readonly Moment[], x: (position: number) => number, 
 }
 
 function labelOf(text: string): string {
-  return visible(truncate(text, MAX_LABEL_LENGTH));
-}
-
-function truncate(text: string, length: number): string {
-  return text.length > length ? `${text.slice(0, length - 1)}…` : text;
+  return visible(short(text, MAX_LABEL_LENGTH));
 }

@@ -1,9 +1,10 @@
 /** The report of `bench --database`. A terminal begins with its headline, because an outage of the database matters more than any table. */
 import type { Advice } from '../../../databases/advice/topology.ts';
 import { existingAdvice } from '../../analysis/advice.ts';
-import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../analysis/result-schema.ts';
+import { isUntimed } from '../../analysis/metrics.ts';
+import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/result-schema.ts';
 import { ESTIMATE_MARK, estimateNote } from '../advice-tables.ts';
-import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, titledBlocks } from '../document.ts';
+import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../document.ts';
 import {
   databaseHeadline,
   databaseMethod,
@@ -37,11 +38,6 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
   return { headline, body: (input) => bodyOf(input, database, advice) };
 }
 
-/** True for a row whose estimate did not hold. */
-function isUntimed({ successes, avg_latency_ms: mean }: QuorumResult): boolean {
-  return successes > 0 && mean === null;
-}
-
 function bodyOf(input: ReportInput, database: DatabaseResult, advice: Advice | undefined): ReportBody {
   const { result } = input;
   const store = result.sweeps[0]?.cluster.store ?? 'postgres';
@@ -68,8 +64,8 @@ function bodyOf(input: ReportInput, database: DatabaseResult, advice: Advice | u
       ...readsBlocks(result),
       ...parityBlocks(timed),
       ...expectationBlocks(result),
-      ...databaseTables(result).map(([name, table]) => tableBlock(table, name)),
-      ...listBlocks(explainDatabase(result)),
+      ...databaseTables(database, store),
+      ...listBlocks(explainDatabase(database)),
     ],
     verdict: loadVerdict(result),
     circumstances: [...result.sweeps.flatMap(workloadParts), `seed ${result.seed}`],

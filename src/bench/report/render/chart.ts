@@ -95,10 +95,8 @@ function warningLogger(onWarning: (message: string) => void): vega.LoggerInterfa
   return logger;
 }
 
-interface PngOptions {
-  /** Pixels per SVG unit. 2 is sharp on paper and on high-resolution screens. */
-  readonly scale?: number;
-}
+/** Pixels per SVG unit. 2 is sharp on paper and on high-resolution screens. */
+const PNG_SCALE = 2;
 
 /** Returns false if the PNG library lacks its part for this machine, which npm leaves out with --omit=optional. */
 export function canRenderPng(): Promise<boolean> {
@@ -109,11 +107,11 @@ export function canRenderPng(): Promise<boolean> {
 }
 
 /** Returns the SVG as a PNG with a white background. Equal input gives equal bytes. */
-export async function renderPng(svg: string, { scale = 2 }: PngOptions = {}): Promise<Uint8Array> {
+export async function renderPng(svg: string): Promise<Uint8Array> {
   const { renderAsync } = await import('@resvg/resvg-js');
   const image = await renderAsync(svg, {
     background: 'white',
-    fitTo: { mode: 'zoom', value: scale },
+    fitTo: { mode: 'zoom', value: PNG_SCALE },
     font: {
       loadSystemFonts: false,
       fontFiles: Object.values(FONT_FILES),

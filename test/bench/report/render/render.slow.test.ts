@@ -83,10 +83,10 @@ describe('the font', () => {
   });
 });
 
-test('a PNG has the picture on white, at the scale that was asked for', async () => {
+test('a PNG has the picture on white, at twice the size of the SVG', async () => {
   const svg = (await picturesOf({ quorums: [1, 2] })).get('latency-vs-quorum')!;
   const [, width, height] = /viewBox="0 0 ([\d.]+) ([\d.]+)"/.exec(svg)!;
-  const png = await renderPng(svg, { scale: 2 });
+  const png = await renderPng(svg);
   expect([...png.subarray(0, 8)]).toEqual([137, 80, 78, 71, 13, 10, 26, 10]);
   const image = await pixelsOf(png);
   expect([image.width, image.height]).toEqual([Math.ceil(Number(width) * 2), Math.ceil(Number(height) * 2)]);
