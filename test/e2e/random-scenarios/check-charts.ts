@@ -18,7 +18,7 @@ interface Drawn {
 }
 
 const FIGURES =
-  'Latency|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Acknowledged writes that were lost';
+  'Latency|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost acknowledged writes';
 const MEAN = String.raw`([\d.]+ ms) at quorum (\d)`;
 const PREDICTION = String.raw`(?:, although the delays predict a change of [\d.]+ m?s)?`;
 

@@ -23,7 +23,7 @@ export type FigureName = 'lost' | 'outage' | 'throughput' | 'latency';
 
 export const FIGURES: Readonly<Record<FigureName, Figure>> = {
   lost: {
-    title: 'Acknowledged writes that were lost',
+    title: 'Lost acknowledged writes',
     axis: 'lost writes, at least',
     format: String,
     measure: ({ lost }) => (lost === undefined ? null : { value: lost }),
