@@ -1,5 +1,5 @@
 /** Reads the folder of `--runs N --out FOLDER`, which has the runs in the directories 1 to N. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { RUN_FILES } from './layout.ts';
 import { readRun, type SavedRun } from './reader.ts';
@@ -13,23 +13,19 @@ export interface Series {
   readonly remarks: readonly string[];
 }
 
-/** Returns true for the folder of a run, or of a series. */
-export function hasRuns(dir: string): boolean {
-  return isRun(dir) || isRun(join(dir, '1'));
-}
-
 /** The folder of a single run is a series of one. */
 export async function readSeries(dir: string): Promise<Series> {
-  if (isRun(dir) || !hasRuns(dir)) {
+  const numbers = isRun(dir) ? [] : runNumbersIn(dir);
+  if (numbers.length === 0) {
     const run = await readRun(dir);
     return { dir, runs: [run], plannedRuns: 1, remarks: run.remarks };
   }
-  const first = await readRun(join(dir, '1'));
+  const [firstDir = dir, ...laterDirs] = numbers.map((number) => join(dir, `${number}`));
+  const first = await readRun(firstDir);
   const runs: [SavedRun, ...SavedRun[]] = [first];
+  for (const later of laterDirs.filter(hasResults)) runs.push(await readRun(later));
   // Older versions did not store the number of runs.
-  const plannedRuns = first.runsOfSeries ?? countBegunRuns(dir);
-  const hasResults = (number: number): boolean => existsSync(join(dir, `${number}`, RUN_FILES.summary));
-  for (let number = 2; number <= plannedRuns && hasResults(number); number++) runs.push(await readRun(join(dir, `${number}`)));
+  const plannedRuns = Math.max(first.runsOfSeries ?? 1, ...numbers);
   const remarks = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
   return { dir, runs, plannedRuns, remarks };
 }
@@ -38,12 +34,20 @@ export function isComplete({ runs, plannedRuns }: Series): boolean {
   return runs.length === plannedRuns && runs.every(({ ending }) => ending === 'complete');
 }
 
-function countBegunRuns(dir: string): number {
-  let count = 0;
-  while (existsSync(join(dir, `${count + 1}`))) count++;
-  return count;
+/** Returns the numbers in ascending order; none if the directory cannot be listed. */
+function runNumbersIn(dir: string): number[] {
+  try {
+    const names = readdirSync(dir).filter((name) => /^[1-9]\d{0,5}$/.test(name) && isRun(join(dir, name)));
+    return names.map(Number).sort((a, b) => a - b);
+  } catch {
+    return [];
+  }
 }
 
-function isRun(dir: string): boolean {
+function hasResults(dir: string): boolean {
+  return existsSync(join(dir, RUN_FILES.summary));
+}
+
+export function isRun(dir: string): boolean {
   return existsSync(join(dir, RUN_FILES.outcome));
 }

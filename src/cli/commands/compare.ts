@@ -3,8 +3,8 @@ import { type Command, Option } from 'commander';
 import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare-limits.ts';
 import { compareParity } from '../../bench/analysis/compare-parity.ts';
-import { type ComparedRowData, compareRuns, rowsOfSamples, rowsOfTrials } from '../../bench/analysis/compare-runs.ts';
-import { isUntimed } from '../../bench/analysis/metrics.ts';
+import { type Change, type ComparedRowData, compareRuns, rowsOfSamples, rowsOfTrials } from '../../bench/analysis/compare-runs.ts';
+import { hasOnlyFailures, isUntimed } from '../../bench/analysis/metrics.ts';
 import type { QuorumResult } from '../../bench/analysis/result-schema.ts';
 import { classify } from '../../bench/report/classify.ts';
 import {
@@ -79,7 +79,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   const limits = failOn.flatMap((limit) => {
     const results = judgeLimit(limit, changes);
     // A limit that applies to no row must not look like a success.
-    if (results.length === 0) throw usage(`${limit.option}: no row has ${limit.text}; both runs have ${listRowNames(changes)}`);
+    if (results.length === 0) throw noRowError(limit, changes);
     return results;
   });
 
@@ -111,6 +111,12 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   });
   for (const result of limits) if (result.verdict !== 'ok') out.warn(limitWarning(result));
   return exitCodeOfLimits(limits, isComplete(seriesA) && isComplete(seriesB));
+}
+
+function noRowError({ option, text, figure }: Limit, changes: readonly Change[]): Error {
+  const measured = changes.filter((change) => change.figure === figure);
+  const where = measured.length === 0 ? 'in none of their common rows' : `only at ${listRowNames(measured)}`;
+  return usage(`${option}: ${text} applies to no row, because the runs can be compared by this figure ${where}`);
 }
 
 /** A single run does not show the spread between runs, by which a series is judged. */
@@ -153,7 +159,7 @@ function listRowNames(rows: readonly { readonly row: string }[]): string {
 
 const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: QuorumResult) => boolean])[] = [
   ['not compared, because not timed', isUntimed],
-  ['no latency to compare, because no write succeeded', ({ requests, successes }) => requests > 0 && successes === 0],
+  ['no latency to compare, because no write succeeded', hasOnlyFailures],
   ['slow writes followed each other, so intervals between single runs are too narrow', (row) => row.batch_ci95_ms !== undefined],
   ['writes that were never sent count as failed', ({ dropped }) => dropped > 0],
   ['the machine was busy, so the intervals extend over the whole overhead', (row) => hadBusyMachine(row) && doubtOf(row).overheadShare > 0],
@@ -169,7 +175,7 @@ function comparabilityWarnings(
 ): string[] {
   const unmatched = own.filter(({ row }) => !others.some((other) => other.row === row));
   const missing = unmatched.length === 0 ? [] : [`not compared, because the other run lacks ${listRowNames(unmatched)}`];
-  const early = isComplete(series) ? [] : ['the run was interrupted or ended with an error, so it cannot show that a limit is met'];
+  const early = isComplete(series) ? [] : ['a run is missing, was interrupted or ended with an error, so no limit counts as met'];
   const rows = resultsOf(series).flatMap(({ sweeps }) => sweeps.flatMap(({ results }) => results));
   const ofRows = ROW_REMARKS.flatMap(([remark, applies]) =>
     rows.some(applies) ? [`${remark}: ${listRowNames(rows.filter(applies))}`] : [],

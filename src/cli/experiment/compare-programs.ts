@@ -7,7 +7,7 @@ import { describePlan, planExperiment } from '../../bench/plan/command-plans.ts'
 import { LAB_LOAD } from '../../bench/plan/load.ts';
 import { runExperiment } from '../../bench/run-experiment.ts';
 import { findRun } from '../../bench/run-folder/reader.ts';
-import { hasRuns } from '../../bench/run-folder/series.ts';
+import { isRun } from '../../bench/run-folder/series.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseTemporarySpec } from '../../cluster/spec/spec.ts';
@@ -43,10 +43,10 @@ export async function runsOf(context: Context, names: readonly [string, string])
   return runs as unknown as readonly [string, string];
 }
 
-/** A run with this name comes first, as it always did. */
+/** A run with this name comes before a program, and a program before a series. */
 async function isProgram(name: string): Promise<boolean> {
-  const isRun = await findRun(name).then(hasRuns, () => false);
-  return !isRun && (name === KVCTL || isSubmission(name));
+  const namesRun = await findRun(name).then(isRun, () => false);
+  return !namesRun && (name === KVCTL || isSubmission(name));
 }
 
 /** Returns true for a directory with a Compose file, which may be in a subdirectory. */
