@@ -43,6 +43,15 @@ function markOf(line: string, beganMs: number, isOld: boolean): Mark {
   return { kind, text: words.join(' '), nodes: operand.split(','), ...operands, ...times, ...(isOld ? {} : { began_ms: atMs }) };
 }
 
+function marksOf(lines: readonly string[], beganMs: number, isOld: boolean): Mark[] {
+  const marks = lines.map((line) => markOf(line, beganMs, isOld));
+  return marks.map((mark, index) => {
+    const repairs = marks.slice(index).filter(({ kind }) => kind === 'restart' || kind === 'resume');
+    const repair = repairs.find(({ nodes }) => ['all', `${mark.nodes}`].includes(`${nodes}`));
+    return mark.until_ms === null || repair === undefined ? mark : { ...mark, until_ms: repair.at_ms };
+  });
+}
+
 const run = command({
   options: { lost: numbers.default([]), old: flag, expect: z.string().optional() },
   body: 'required',
@@ -51,7 +60,7 @@ const run = command({
     const made = makeRun({ sweeps: [quorumSweep({ name: 'load', values: rows.map((_, i) => `${i + 1}`), followers: 3, delay: '0-20' })] });
     const sweep = made.result.sweeps[0]!;
     const samples = new Map(sweep.results.map(({ row }, i) => [row, samplesOf(rows[i]![0]!, made.samples[0]!)]));
-    const marks = rows.flatMap(([, ...events], i) => events.map((line) => markOf(line, i * ROW_MS, old)));
+    const marks = rows.flatMap(([, ...events], i) => marksOf(events, i * ROW_MS, old));
     const results = sweep.results.map((row, i): QuorumResult => {
       const own = samples.get(row.row)!;
       const fails = own.filter(({ ok }) => !ok).length;
