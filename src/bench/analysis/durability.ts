@@ -84,7 +84,7 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
     ...(held !== null && held - quorum > MAX_SURPLUS
       ? [
           `${held.toFixed(1)} followers held a write on average, not ${quorum}: ` +
-            'delays lie too close to each other, so that records had left already',
+            'the delays differ so little that further followers got it before the leader crashed',
         ]
       : []),
     ...(isBeyond(alone) ? [`${alone.lost} of ${alone.trials} lost is far from the expected ${(alone.expected * 100).toFixed(0)} %`] : []),

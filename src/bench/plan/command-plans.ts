@@ -305,7 +305,7 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
     ...others,
     kind: 'chaos',
     step: 'chaos',
-    title: `chaos for ${forMs / 1000} s, ${schedule.value.episodes.length} faults`,
+    title: `chaos for ${forMs / 1000} s, ${count(schedule.value.episodes.length, 'fault')}`,
     schedule: schedule.value,
     namedKinds: faults,
     load: { clients, keys, rate, seed },

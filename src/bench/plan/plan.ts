@@ -308,9 +308,14 @@ export function describeCluster({ testbed: cluster, seed, delay: changed }: Clus
   return `"${view.name}", running: ${facts}. Afterwards its ${what} are restored, and the keys of the run are deleted`;
 }
 
-/** Returns the thresholds, each once, though it may apply to several rows. */
-export function describeThresholds({ expectations }: ExperimentPlan): string {
-  return [...new Set(expectations.map(({ threshold }) => threshold.text))].join(', ');
+/** Returns each threshold once, with its rows unless it applies to all. */
+export function describeThresholds(plan: ExperimentPlan): string {
+  const described = [...Map.groupBy(plan.expectations, ({ threshold }) => threshold.text)].map(([text, own]) => {
+    const subjects = new Set(own.map(({ subject }) => subject));
+    const appliesToAll = rowsOf(plan).every(({ step }) => subjects.has(step));
+    return appliesToAll ? text : `${text} (${[...subjects].join(', ')})`;
+  });
+  return described.join(', ');
 }
 
 /** Returns an estimated duration in whole seconds, rounded up. */

@@ -213,9 +213,10 @@ export class PostgresEngine implements Engine {
 
   whyQuorumUnsupported(quorum: number, clusterQuorum: number): string | null {
     if (quorum === clusterQuorum || quorum === 0) return null;
+    const expected = clusterQuorum === 0 ? '0' : `${clusterQuorum} or 0`;
     return (
       'PostgreSQL has one quorum for all writes (synchronous_standby_names): ' +
-      `expected ${clusterQuorum} or 0, got ${quorum}; ${suggest(`quorum ${quorum}`)} changes it`
+      `expected ${expected}, got ${quorum}; ${suggest(`quorum ${quorum}`)} changes it`
     );
   }
 

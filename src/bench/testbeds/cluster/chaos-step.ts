@@ -11,6 +11,7 @@ import { type Parity, tryCheckParity } from '../../../cluster/parity/check-parit
 import { traitsOf } from '../../../databases/traits.ts';
 import { judgeLocalReads } from '../../../history/local-reads.ts';
 import { KvctlError } from '../../../lib/errors.ts';
+import { count } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { ChaosResult } from '../../analysis/result-schema.ts';
@@ -84,7 +85,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   if (signal.aborted) return null;
   if (error !== null) throw error;
   expectParity(context, step, settling);
-  return `${faults.filter((fault) => fault.took_effect).length} of ${faults.length} faults took effect`;
+  return `${faults.filter((fault) => fault.took_effect).length} of ${count(faults.length, 'fault')} took effect`;
 }
 
 function expectParity({ recorder }: StepContext, { step }: ChaosStep, settling: Parity | null): void {

@@ -43,7 +43,7 @@ export function whyRefused(nodes: number, store: StoreName, down: number, quorum
 export async function perform(context: StepContext, action: Action, beganMs: Ms = context.nowMs()): Promise<string> {
   const detail = await attempt(context, action, PROMOTE_MS, beganMs);
   if (detail !== null) return detail;
-  const advice = 'Use `promote: { node: …, force: true }` to promote it anyway, or `expect: refused` there to expect this';
+  const advice = 'Use `promote: { node: …, force: true }` to promote it anyway. Outside of `during`, `expect: refused` there expects this';
   throw new KvctlError('not_ready', `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${refusalOf(context)}. ${advice}`);
 }
 
