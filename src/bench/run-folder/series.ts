@@ -20,14 +20,20 @@ export async function readSeries(dir: string): Promise<Series> {
     const run = await readRun(dir);
     return { dir, runs: [run], plannedRuns: 1, remarks: run.remarks };
   }
-  const [firstDir = dir, ...laterDirs] = numbers.map((number) => join(dir, `${number}`));
-  const first = await readRun(firstDir);
-  const runs: [SavedRun, ...SavedRun[]] = [first];
-  for (const later of laterDirs.filter(hasResults)) runs.push(await readRun(later));
+  const dirOf = (number: number): string => join(dir, `${number}`);
+  // If no run has results, reading the first one says so.
+  const [firstNumber = Math.min(...numbers), ...laterNumbers] = numbers.filter((number) => hasResults(dirOf(number)));
+  const first = await readRun(dirOf(firstNumber));
   // Older versions did not store the number of runs.
-  const plannedRuns = Math.max(first.runsOfSeries ?? 1, ...numbers);
+  const plannedRuns = first.runsOfSeries ?? Math.max(...numbers);
+  const runs: [SavedRun, ...SavedRun[]] = [first];
+  const leftOut: string[] = [];
+  for (const number of laterNumbers) {
+    if (number > plannedRuns) leftOut.push(`run ${number} is left out, because the series has only ${plannedRuns} runs`);
+    else runs.push(await readRun(dirOf(number)));
+  }
   const remarks = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
-  return { dir, runs, plannedRuns, remarks };
+  return { dir, runs, plannedRuns, remarks: [...remarks, ...leftOut] };
 }
 
 export function isComplete({ runs, plannedRuns }: Series): boolean {

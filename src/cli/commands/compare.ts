@@ -123,9 +123,7 @@ function noRowError({ option, text, figure }: Limit, changes: readonly Change[])
 function requireSameUnit(a: Series, b: Series): void {
   const [series, other] = [a, b].filter(({ plannedRuns }) => plannedRuns > 1);
   if (series === undefined || other !== undefined) return;
-  throw usage(
-    `a single run cannot be compared with ${series.plannedRuns} runs: measure both with --runs, or name one run, such as ${series.runs[0].dir}`,
-  );
+  throw usage(`a single run cannot be compared with a series: measure both with --runs, or name one run, such as ${series.runs[0].dir}`);
 }
 
 function resultsOf({ runs }: Series): SavedRun['result'][] {
