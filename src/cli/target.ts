@@ -4,7 +4,7 @@
  */
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
-import { accessTo, type Cluster, discover, failoverMsOf, memberWarnings, reach } from '../cluster/inspect/cluster-ref.ts';
+import { accessTo, type Cluster, commandsFor, discover, failoverMsOf, memberWarnings, reach } from '../cluster/inspect/cluster-ref.ts';
 import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
@@ -14,6 +14,7 @@ import type { ClusterState } from '../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
 import { loadState, readState } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
+import { setCurrentCluster } from '../lib/suggested-command.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';
 import { usage } from './options/parsers.ts';
@@ -48,6 +49,12 @@ interface Wanted {
  * default one. Throws `no_cluster`, and for a cluster elsewhere the errors of `discover`.
  */
 export async function clusterOf(context: Context, timeoutMs?: number, needs?: NeededNodes): Promise<Cluster> {
+  const cluster = await findCluster(context, timeoutMs, needs);
+  if (cluster.target === 'remote') setCurrentCluster(commandsFor(cluster));
+  return cluster;
+}
+
+async function findCluster(context: Context, timeoutMs?: number, needs?: NeededNodes): Promise<Cluster> {
   if (context.remote !== null) return discover(context.remote, timeoutMs);
   if (context.isClusterNamed) return loadState(context.clusterName);
   const state = readState(clusterPaths(context.clusterName));

@@ -23,6 +23,8 @@ export interface Invocation {
   /** Returns the option that selects the current cluster for this command, with a space before it, or an empty string. */
   readonly clusterOptionFor: (command: string) => string;
   readonly hasProcesses: boolean;
+  /** Set once the command has found a cluster that kvctl did not start. */
+  readonly foundCluster?: CommandsFor;
 }
 
 const PLAIN: Invocation = { program: 'kvctl', clusterOptionFor: () => '', hasProcesses: true };
@@ -34,8 +36,13 @@ export function setInvocation(given: Partial<Invocation> = {}): void {
   invocation = { ...PLAIN, ...given };
 }
 
+/** From now on, the next steps in the errors of nodes are worded for this cluster. */
+export function setCurrentCluster(foundCluster: CommandsFor): void {
+  invocation = { ...invocation, foundCluster };
+}
+
 export function currentCluster(): CommandsFor {
-  return { option: invocation.clusterOptionFor('status'), hasProcesses: invocation.hasProcesses };
+  return invocation.foundCluster ?? { option: invocation.clusterOptionFor('status'), hasProcesses: invocation.hasProcesses };
 }
 
 export function programName(): string {

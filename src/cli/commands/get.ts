@@ -15,7 +15,6 @@ import { commandLine } from '../../lib/suggested-command.ts';
 import { listItems } from '../../lib/text.ts';
 import type { ReadResponse } from '../../store/api/api.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
-import { withAdviceOfCluster } from '../cluster-advice.ts';
 import type { Context } from '../context.ts';
 import { duration, examples, writtenVersion } from '../options/parsers.ts';
 import { clusterOf, neededFor, targetNodeOf, warnOfMemberChange } from '../target.ts';
@@ -51,14 +50,11 @@ The version, for \`kvctl put --if-version\`, is shown on a terminal and by -o js
 
 export async function run(context: Context, options: GetOptions, key: string): Promise<number> {
   const { node: selector, read, minVersion, timeout } = options;
+  const get = (client: KvClient, url: string): Promise<ReadResponse> =>
+    client.get(url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : timeout });
   const isList = namesGroup(selector) || listItems(selector).length > 1;
   const cluster = await clusterOf(context, timeout, isList ? 'leader' : neededFor(selector));
   warnOfMemberChange(context, cluster);
-  const query = { read, minVersion, timeoutMs: minVersion === undefined ? undefined : timeout };
-  const get = (client: KvClient, url: string): Promise<ReadResponse> =>
-    client.get(url, key, query).catch(async (error: unknown) => {
-      throw await withAdviceOfCluster(error, cluster);
-    });
   const ids = selector === 'leader' ? [] : await resolveWithLastLeader(cluster, selector, { timeoutMs: timeout });
   if (ids.length > 1) {
     const mayWait = minVersion !== undefined || read === 'linearizable';

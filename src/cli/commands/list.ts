@@ -5,7 +5,6 @@ import { host } from '../../io/host/host.ts';
 import { jsonText } from '../../lib/deep-json.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import type { ListResponse, RolledBackItem } from '../../store/api/api.ts';
-import { withAdviceOfCluster } from '../cluster-advice.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, usage } from '../options/parsers.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
@@ -44,10 +43,7 @@ export async function run(context: Context, options: ListFlags, prefix: string |
     let after = options.after;
     do {
       context.signal.throwIfAborted();
-      const query = { prefix, after, limit: Math.min(PAGE, limit - count) };
-      const page = await target.client.list(target.node.url, query).catch(async (error: unknown) => {
-        throw await withAdviceOfCluster(error, target.cluster);
-      });
+      const page = await target.client.list(target.node.url, { prefix, after, limit: Math.min(PAGE, limit - count) });
       count += page.items.length;
       next = page.next;
       after = page.next ?? undefined;

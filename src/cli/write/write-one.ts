@@ -1,7 +1,7 @@
 /** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
 
 import type { Command } from 'commander';
-import { type Cluster, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS } from '../../cluster/inspect/cluster-ref.ts';
+import { type Cluster, commandsFor, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/leader.ts';
 import { type RetryOptions, retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
 import { host } from '../../io/host/host.ts';
@@ -12,7 +12,6 @@ import type { WriteResponse } from '../../store/api/api.ts';
 import { NO_VERSION } from '../../store/api/key.ts';
 import { lacksIfVersion } from '../../store/api/older-messages.ts';
 import { isRefusedConnection } from '../../store/client/response.ts';
-import { withAdviceOfCluster } from '../cluster-advice.ts';
 import type { Context } from '../context.ts';
 import { duration, integer, writtenVersion } from '../options/parsers.ts';
 import { awaitFailover, failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
@@ -91,6 +90,12 @@ export async function timedWrite(
     const message = `${error.message}\n${isSaid ? '' : caveat}${advice}`;
     throw new KvctlError(error.code, { message, finding: error.finding, next: trouble?.next ?? [] }, error.detail, error);
   }
+}
+
+/** Replaces the advice of a node, because only the diagnosis of the whole cluster shows whether a promotion needs --force. */
+async function withAdviceOfCluster(error: KvctlError, cluster: Cluster, quorum: number | undefined): Promise<KvctlError> {
+  const trouble = await (await import('../../cluster/inspect/advice.ts')).diagnoseWrite(cluster, quorum);
+  return trouble?.advice ? error.shownAt(commandsFor(cluster), trouble.next) : error;
 }
 
 /** A write is sent to the next leader only if a failover can elect one, and if the write certainly did not happen. */

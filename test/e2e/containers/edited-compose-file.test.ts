@@ -110,7 +110,7 @@ test.for([
   // After the removal, this quorum fits only the stored followers.
   writeComposeFile(after, 2);
   await type('docker compose up -d --remove-orphans');
-  for (const line of ['status', 'parity', 'put a 2 --quorum 3', 'get a', 'get a --node all', 'list', 'logs n1']) {
+  for (const line of ['status', 'parity', 'put a 2 --quorum 3', 'get a', 'get a --node all', 'list', 'quorum', 'logs n1']) {
     const { stdout, stderr } = await kvctl(line);
     expect(stdout + stderr, line).toContain(finding);
     expect(stdout + stderr, line).not.toMatch(/restart n|--force/);
