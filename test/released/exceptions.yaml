@@ -691,3 +691,13 @@
       facts:
         - exit 99
       today: exit 0
+
+- kind: corrected result
+  reason: A row in which every write failed met a threshold on the reliability of its mean.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'long/verdicts cac162d5: *'
+      facts:
+        - exit 0
+      today: exit 99

@@ -8,7 +8,7 @@ import { parityTotals } from '../../cluster/model/replica-diff.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { percentile } from '../../lib/quantile.ts';
 import { mean } from '../stats/statistics.ts';
-import { METRICS } from './metrics.ts';
+import { hasOnlyFailures, METRICS } from './metrics.ts';
 import type { QuorumResult, StalePoint, StaleReads } from './result-schema.ts';
 import { figuresIn, judge, type Lookup, type Threshold, type Vocabulary } from './threshold.ts';
 
@@ -46,7 +46,8 @@ const ROW_NUMBERS: RowFigures = {
 const ROW_WORDS: RowFigures = {
   parity: ({ settled }) => parityWord(settled),
   parity_at_last_ack: ({ atLastAck }) => parityWord(atLastAck),
-  verdict: ({ row }) => row.verdict,
+  // A row in which every write failed has no mean to mark, so its stored verdict can be `ok`.
+  verdict: ({ row }) => (hasOnlyFailures(row) ? 'inconclusive' : row.verdict),
 };
 
 export const ROW_METRICS: Vocabulary = {
