@@ -109,7 +109,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   };
   const analysed = addTimelines(addTradeoffs(outcome.result, samples), samples);
   const finished = await storeAndReport(analysed);
-  // Ctrl-C decides the exit code even after the last step, and the files must agree with it.
+  // Ctrl-C decides the exit code even after the last step, and the files must agree with it. Its data still count as complete.
   return signal.aborted && !isInterrupted ? storeAndReport(withLateInterrupt(analysed)) : finished;
 }
 

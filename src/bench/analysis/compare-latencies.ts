@@ -25,13 +25,18 @@ export interface TimedRow {
   readonly doubt: Doubt;
 }
 
-/** The range of a change, for each of its three uses. An end is infinite if the runs set no bound. */
+/**
+ * The range of a change, for each of its three uses. An end is infinite if the runs set no bound.
+ *
+ * Example, without chance: on a busy machine, both sides measure 117 ms above a floor of 100 ms. That is too little overhead for a `?`, but
+ * either side might have taken 100 ms, so `ci95` and `bounds` are -17 to +17. A limit refers to the 117 ms that a reported, so `atMost` is 0.
+ */
 interface Uncertainty {
   /** For the table: covers chance and disturbances. Null if there are too few writes or runs. */
   readonly ci95: Interval | null;
   /** For the verdict, and to break a limit: `ci95`, without an end that missing writes or other conditions put in doubt. */
   readonly bounds: Interval;
-  /** To meet a limit: the upper end of `bounds`, except that a reliable baseline counts as it was measured. */
+  /** To meet a limit: the upper end of the change as measured. If a is marked with `?`, the upper end of `bounds` instead. */
   readonly atMost: number;
 }
 
@@ -81,7 +86,6 @@ export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly Tim
     const [, largest] = withFastestA[i] ?? measured;
     const ci95: Interval = [Math.min(smallest, measured[0]), Math.max(largest, measured[1])];
     const bounds = withOpenEnds(ci95, a, b);
-    // If a reliable baseline counted as faster than measured, a run on a busy machine could miss a limit against its own copy.
     const [, atMost] = a.isMarked ? bounds : withOpenEnds(measured, a, b);
     return { ...values, ci95, bounds, atMost };
   });

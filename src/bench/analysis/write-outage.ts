@@ -60,7 +60,10 @@ export function outagesOf(writes: readonly Sample[], phases: readonly Phase[]): 
   return longestPerPhases(outages);
 }
 
-/** Writes in flight can still succeed after a fault, so the events of a gap can precede it. */
+/**
+ * Writes in flight can still succeed after a fault, so the events of a gap can precede it. An earlier event counts unless a write that was
+ * due after it has succeeded before the gap.
+ */
 function isEventOf({ fromMs, ms, servedUntilMs }: Gap, phase: Phase): boolean {
   return phase.done_ms >= servedUntilMs && phase.from_ms <= fromMs + ms;
 }
@@ -93,12 +96,13 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
   let hasFailure = false;
   let servedUntilMs = 0;
   for (const write of byResponse) {
-    const isDueInGap = write.intendedMs >= fromMs;
     if (!write.ok) {
-      hasFailure ||= isDueInGap;
+      // A write that was due before the gap says nothing about this time.
+      hasFailure ||= write.intendedMs >= fromMs;
       continue;
     }
-    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && isDueInGap, servedUntilMs };
+    const wasUnderWayThroughout = write.intendedMs < fromMs;
+    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && !wasUnderWayThroughout, servedUntilMs };
     while (oldestWaiting < byDue.length && (byDue[oldestWaiting] as Sample).endMs <= write.endMs) oldestWaiting++;
     const wanted = byDue[oldestWaiting];
     if (wanted === undefined) return;

@@ -2,7 +2,7 @@
  * The conditions of a request: `dry_run`, `if_version`, and the headers `If-Match` and `If-None-Match` (RFC 9110, 13.1).
  *
  * Invariant: a condition is obeyed or refused, and never ignored, because the request would then do what the condition should prevent.
- * Only a read ignores conditions, because it changes nothing.
+ * Only a read ignores conditions, because it changes nothing. node/unused-body.ts has the limits of the search in a body.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import { membersIn } from '../../lib/json-members.ts';

@@ -71,11 +71,11 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   threshold: isCovered,
   unprotected: ({ count, unprotected }) => unprotected === count,
   expected_failures: accompaniesExpectedFailures,
-  mean_not_needed: isAboutFailures,
-  during: isLeftToThresholds,
+  mean_not_needed: isMeanNotNeeded,
+  during: isDuringPlannedActions,
   tolerance: ({ share = 1 }, { isScenario }) => isScenario && share <= MAX_FAILED_SHARE,
   accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
-  // A busy machine makes writes slower, so a limit that is met also holds for an unreliable mean.
+  // A busy machine makes writes slower, so a limit that is met also holds for an unreliable mean. A missed limit is a worse finding.
   limit: (_, { isScenario, thresholds }) => !isScenario && thresholds.length > 0,
 };
 
@@ -133,12 +133,12 @@ function accompaniesExpectedFailures(finding: Finding, policy: Policy, all: read
 }
 
 /** The result of a load that expects failures is these failures. Its means matter only to a threshold on latency. */
-function isAboutFailures({ step }: Finding, policy: Policy, all: readonly Finding[]): boolean {
+function isMeanNotNeeded({ step }: Finding, policy: Policy, all: readonly Finding[]): boolean {
   return expectedFailures(policy, all).some((each) => each.step === step) && !limitsLatency(step, policy);
 }
 
 /** Under planned actions, a row's thresholds say what matters. Latencies leave out the failed requests, and so would look too good. */
-function isLeftToThresholds(finding: Finding, policy: Policy): boolean {
+function isDuringPlannedActions(finding: Finding, policy: Policy): boolean {
   if (!policy.isScenario || !policy.disturbedSteps.includes(finding.step)) return false;
   return policy.thresholds.some((threshold) => overlaps(threshold, finding)) && !limitsLatency(finding.step, policy);
 }

@@ -9,7 +9,7 @@ import { fromZero, sweptAxis } from './axes.ts';
 import { type ChartSpec, COLORS, type Panel, TEXT } from './chart.ts';
 import { endLabels, errorBars, lines, pointLabels, type Series } from './series.ts';
 
-export function latencyVsQuorum(facts: Facts): Panel {
+export function latencyPanel(facts: Facts): Panel {
   const caveat = facts.measured.some(({ verdict }) => verdict !== 'ok') ? ` · ${CAVEAT_MARK} not reliable` : '';
   return {
     title: titleOf(facts),

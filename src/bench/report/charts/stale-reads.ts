@@ -70,6 +70,7 @@ function sharesChart(name: string, points: readonly PlacedPoint[], { title, clus
   if (points.length === 0) return null;
   const byLabel = [...Map.groupBy(points, ({ label }) => label || 'measured')];
   const measured = byLabel.map(([label, own], index): Series => {
+    // Line charts read the vertical position from `ms`, whatever its unit is.
     const shares = own.map(({ x, share }) => ({ x, ms: share }));
     return { label: short(label, MAX_LABEL), color: lineColor(index), style: 'strong', points: shares };
   });
@@ -116,16 +117,16 @@ function staleFinding(reads: StaleReads): string {
   const first = points[0];
   if (first === undefined) return 'No read was answered';
   const place = reads.nodes === undefined ? 'a follower' : list(reads.nodes);
-  const gone = points.findIndex((_, i) => points.slice(i).every((point) => point.stale === 0));
+  const firstAlwaysFresh = points.findIndex((_, i) => points.slice(i).every((point) => point.stale === 0));
   const start =
     `${shareText(first.share)} of the reads at ${place} miss the write ` +
     `${first.after_ms === 0 ? 'right' : ms(first.after_ms)} after its ack`;
-  if (first.stale === 0 && gone === 0) return `No read at ${place} missed the write`;
-  if (gone === -1) {
+  if (first.stale === 0 && firstAlwaysFresh === 0) return `No read at ${place} missed the write`;
+  if (firstAlwaysFresh === -1) {
     const last = points.at(-1) ?? first;
     return first === last ? start : `${start}, and still ${shareText(last.share)} after ${ms(last.after_ms)}`;
   }
-  return `${start}, none from ${ms((points[gone] ?? first).after_ms)} on`;
+  return `${start}, none from ${ms((points[firstAlwaysFresh] ?? first).after_ms)} on`;
 }
 
 /** The axis has ticks at the times that the scenario asked for, as far as there is room for their labels. */

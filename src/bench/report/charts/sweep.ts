@@ -7,7 +7,7 @@ import { factsOf } from '../sweep-analysis.ts';
 import { barsPanel, parityAtLastAck } from './bars.ts';
 import { type Chart, chart, overviewOf } from './chart.ts';
 import { FIGURES } from './figures.ts';
-import { latencyVsQuorum, meanVsModel } from './latency.ts';
+import { latencyPanel, meanVsModel } from './latency.ts';
 import { latencyDistribution } from './latency-distribution.ts';
 
 /** Name, panel and height of a chart. */
@@ -46,7 +46,7 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
   if (sweep.results.length < 2) return histograms.map((each) => chart(...each));
   if (hasSuccessor(sweep)) return [chart(`${prefix}${mainChartName(sweep)}`, barsPanel(facts, FIGURES.outage), LOW)];
   const panels: readonly Drawn[] = [
-    [`${prefix}${mainChartName(sweep)}`, latencyVsQuorum(facts)],
+    [`${prefix}${mainChartName(sweep)}`, latencyPanel(facts)],
     ...histograms,
     [`${prefix}throughput`, barsPanel(facts, FIGURES.throughput), LOW],
     ...(facts.followers === 0 ? [] : [[`${prefix}parity-at-last-ack`, parityAtLastAck(facts), LOW] as const]),

@@ -5,7 +5,7 @@ import { fromZeroWithFigures } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';
 import { type Chart, COLORS, chart, TEXT } from '../charts/chart.ts';
 import { FIGURES, type FigureName } from '../charts/figures.ts';
-import { latencyVsQuorum } from '../charts/latency.ts';
+import { latencyPanel } from '../charts/latency.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
 import { latencyText, short, slug } from '../format.ts';
 import { factsOf } from '../sweep-analysis.ts';
@@ -48,7 +48,7 @@ function situationsChart(loads: readonly LabelledLoad[]): Chart[] {
   return [chart('situations', linesPanel(ofQuorums, figure))];
 }
 
-/** An outage or a loss takes no file away, because a script cannot know whether a run will have one. */
+/** Latency and throughput always get their files, because a script cannot know whether a run will have an outage or a loss. */
 function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
   const figures: FigureName[] = ['latency', 'throughput'];
   if (loads.some(({ timeline }) => timeline !== undefined)) figures.push('outage');
@@ -56,8 +56,9 @@ function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
   return figures;
 }
 
-/** Groups the loads of all sweeps with several rows by the parameter that they vary. */
+/** Groups the loads of all sweeps with several loads by the parameter that they vary. */
 function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
+  // One load can have several rows (`from=`), so the sweep must have further rows.
   const withSiblings = loads.filter(({ sweep, rows }) => sweep.results.length > rows.length);
   return [...Map.groupBy(withSiblings, ({ sweep }) => sweep.sweep.parameter).values()];
 }
@@ -67,7 +68,7 @@ function figureChart(result: RunResult, loads: readonly LabelledLoad[], name: Fi
   const parameter = slug(first.sweep.parameter);
   if (other !== undefined) return chart(`${name}-by-${parameter}`, linesPanel(loads, FIGURES[name]));
   const prefix = chartPrefix(result, first);
-  if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyVsQuorum(factsOf(first)));
+  if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyPanel(factsOf(first)));
   return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(factsOf(first), FIGURES[name]));
 }
 
