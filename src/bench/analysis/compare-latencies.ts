@@ -28,7 +28,7 @@ export interface TimedRow {
 /**
  * The range of a change, for each of its three uses. An end is infinite if the runs set no bound.
  *
- * Example, without chance: on a busy machine, both sides measure 117 ms above a floor of 100 ms. That is too little overhead for a `?`, but
+ * Example, without chance: on a busy machine, both sides measure 117 ms, with a floor of 100 ms. That is too little overhead for a `?`, but
  * either side might have taken 100 ms, so `ci95` and `bounds` are -17 to +17. A limit refers to the 117 ms that a reported, so `atMost` is 0.
  */
 interface Uncertainty {

@@ -44,6 +44,7 @@ export function outagesOf(writes: readonly Sample[], phases: readonly Phase[]): 
   const medianMs = summarise(writes.filter(({ ok }) => ok).map(latencyOf))?.median ?? 0;
   const outages: Outage[] = [];
   for (const gap of gapsOf(writes)) {
+    // Every phase except the first begins with events: actions, or a change of the leader.
     const eventful = phases.slice(1).filter((phase) => isEventOf(gap, phase));
     const stalledAtMs = eventful.length === 0 ? null : stallIn(gap, writes, medianMs);
     if (!gap.isFailing && stalledAtMs === null) continue;
@@ -61,8 +62,8 @@ export function outagesOf(writes: readonly Sample[], phases: readonly Phase[]): 
 }
 
 /**
- * Writes in flight can still succeed after a fault, so the events of a gap can precede it. An earlier event counts unless a write that was
- * due after it has succeeded before the gap.
+ * Writes in flight can still succeed after a fault, so the events of a gap can precede it. An event no longer counts once a write that
+ * was due later has succeeded. `from_ms` and `done_ms` are when the events of the phase began, and when they had taken effect.
  */
 function isEventOf({ fromMs, ms, servedUntilMs }: Gap, phase: Phase): boolean {
   return phase.done_ms >= servedUntilMs && phase.from_ms <= fromMs + ms;

@@ -69,10 +69,11 @@ export const COVERING_METRICS: Readonly<Partial<Record<FindingKind, readonly str
 
 const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all: readonly Finding[]) => boolean>> = {
   threshold: isCovered,
+  // All lost writes had quorum 0, or came before a forced promotion.
   unprotected: ({ count, unprotected }) => unprotected === count,
   expected_failures: accompaniesExpectedFailures,
   mean_not_needed: isMeanNotNeeded,
-  during: isDuringPlannedActions,
+  during: isLeftToThresholds,
   tolerance: ({ share = 1 }, { isScenario }) => isScenario && share <= MAX_FAILED_SHARE,
   accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
   // A busy machine makes writes slower, so a limit that is met also holds for an unreliable mean. A missed limit is a worse finding.
@@ -138,7 +139,7 @@ function isMeanNotNeeded({ step }: Finding, policy: Policy, all: readonly Findin
 }
 
 /** Under planned actions, a row's thresholds say what matters. Latencies leave out the failed requests, and so would look too good. */
-function isDuringPlannedActions(finding: Finding, policy: Policy): boolean {
+function isLeftToThresholds(finding: Finding, policy: Policy): boolean {
   if (!policy.isScenario || !policy.disturbedSteps.includes(finding.step)) return false;
   return policy.thresholds.some((threshold) => overlaps(threshold, finding)) && !limitsLatency(finding.step, policy);
 }

@@ -1,5 +1,5 @@
 /** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
-import { lostIn } from '../../analysis/loads.ts';
+import { loadsOf, lostIn } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';
@@ -31,7 +31,7 @@ export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[])
 export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
   const groups = byParameter(loads);
   if (groups.length === 0) {
-    // No sweep has several rows. A sweep of one value is then compared with the loads that have no events.
+    // No sweep has several loads. A sweep of one value is then compared with the loads that have no events.
     const comparable = loads.filter(({ sweep, timeline }) => isSwept(sweep) || timeline === undefined);
     return latencyCharts(result, comparable);
   }
@@ -58,8 +58,7 @@ function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
 
 /** Groups the loads of all sweeps with several loads by the parameter that they vary. */
 function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
-  // One load can have several rows (`from=`), so the sweep must have further rows.
-  const withSiblings = loads.filter(({ sweep, rows }) => sweep.results.length > rows.length);
+  const withSiblings = loads.filter(({ sweep }) => loadsOf({ sweeps: [sweep] }).length > 1);
   return [...Map.groupBy(withSiblings, ({ sweep }) => sweep.sweep.parameter).values()];
 }
 
