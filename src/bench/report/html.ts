@@ -108,10 +108,11 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
 /** A longer text gets several lines. */
 const MAX_UNWRAPPED_LENGTH = 45;
 
-function classesOf(cell: string, { isNumber, badRows }: TableColumn, row: number): string[] {
+function classesOf(cell: string, { isNumber, isList, badRows }: TableColumn, row: number): string[] {
   return [
     ...(isNumber ? ['number'] : []),
     ...(badRows?.includes(row) ? ['bad'] : []),
+    ...(isList ? ['items'] : []),
     ...(cell.length > MAX_UNWRAPPED_LENGTH ? ['long'] : []),
   ];
 }
@@ -173,6 +174,7 @@ tbody th, td { vertical-align: top; }
 .chosen td { background: var(--chosen); font-weight: 700; }
 .number { text-align: right; }
 .long { white-space: normal; min-width: 16rem; }
+.items { white-space: normal; min-width: 0; }
 .dense { font-size: .74rem; }
 .dense th, .dense td { padding: .25rem .38rem; }
 .dense th { white-space: normal; }
