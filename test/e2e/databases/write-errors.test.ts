@@ -45,6 +45,7 @@ test('a commit during which PostgreSQL fails to write its log is not definitely 
   ctx.skip(spawnSync('prlimit').status !== 0, 'needs prlimit');
   const { send, write } = await start(ctx, 'postgres');
   await write('a', '1');
+  await send('create unlogged table until_crash as select 1');
   // The server runs the program, because only its user may limit its processes.
   await send(`do $$ declare id int; begin
     for id in select pid from pg_stat_activity where query like '%insert into kv%' and pid <> pg_backend_pid() loop
@@ -52,4 +53,6 @@ test('a commit during which PostgreSQL fails to write its log is not definitely 
     end loop;
   end $$`);
   expect(await write('a', '2')).toMatchObject({ seq: null });
+  // The server now replaces its shared memory, which the fixture checks at the end. Its recovery empties the unlogged table.
+  await expect.poll(() => send('do $$ begin assert not exists (select from until_crash); end $$').then(() => true)).toBe(true);
 });
