@@ -36,9 +36,11 @@ export class Bodies {
     // A read ignores conditions, so its body is not worth decompressing.
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     const coding = isRead ? undefined : request.headers['content-encoding'];
-    return new Promise((resolve) => {
+    return new Promise((resolve, reject) => {
       this.#collect(request, maxBytes, (chunks, refusal) => {
         if (refusal === null) return resolve(decodeUnused(Buffer.concat(chunks), coding, maxBytes));
+        // An excerpt is not decompressed. Whether a condition is found must not depend on the load.
+        if (coding !== undefined && refusal.code === 'overloaded') return reject(refusal);
         resolve(readExcerpt(chunks, request));
       });
     });

@@ -1,5 +1,9 @@
+import { IncomingMessage } from 'node:http';
+import { Socket } from 'node:net';
+import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { isCondition } from '../../../src/store/api/conditions.ts';
+import { Bodies } from '../../../src/store/node/body.ts';
 import { Excerpt } from '../../../src/store/node/unused-body.ts';
 
 test.each([
@@ -12,4 +16,13 @@ test.each([
     for (let at = 0; at < text.length; at += size) excerpt.add(Buffer.from(text.slice(at, at + size)));
     expect(isCondition(excerpt.text), `${size}`).toBe(hasCondition);
   }
+});
+
+test('a compressed body that finds no free memory is refused for now, so that its condition is not dropped', async () => {
+  const body = gzipSync('{"if_version":"9.9"}');
+  const request = new IncomingMessage(new Socket());
+  Object.assign(request, { method: 'DELETE', complete: true, headers: { 'content-encoding': 'gzip', 'content-length': `${body.length}` } });
+  request.push(body);
+  request.push(null);
+  await expect(new Bodies(1).unusedText(request, 1_000)).rejects.toMatchObject({ code: 'overloaded' });
 });
