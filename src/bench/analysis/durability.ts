@@ -84,7 +84,7 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
     ...(held !== null && held - quorum > MAX_SURPLUS
       ? [
           `${held.toFixed(1)} followers held a write on average, not ${quorum}: ` +
-            'the delays differ so little that further followers got it before the leader crashed',
+            'further followers got it before the leader crashed, as happens if the delays differ little',
         ]
       : []),
     ...(isBeyond(alone) ? [`${alone.lost} of ${alone.trials} lost is far from the expected ${(alone.expected * 100).toFixed(0)} %`] : []),

@@ -51,7 +51,7 @@ export function conclude(run: Measured, ending: Ending, accepted: Accepted, reco
 
 /** Adds an interrupt that came after the run was concluded. */
 export function withLateInterrupt(run: RunResult): RunResult {
-  const interrupt = runFinding('interrupted', `the run had already ended as "${run.verdict}", so no measurement was cut short`);
+  const interrupt = runFinding('interrupted', `the run had already ended as "${run.verdict}"`);
   const findings = [...(run.findings ?? []), interrupt].sort(worstFirst);
   const isWorst = decidingFindings(findings).includes(interrupt);
   return isWorst ? { ...run, verdict: 'interrupted', reason: interrupt.text, findings } : { ...run, findings };

@@ -29,7 +29,7 @@ export async function readSeries(dir: string): Promise<Series> {
   const runs: [SavedRun, ...SavedRun[]] = [first];
   const leftOut: string[] = [];
   for (const number of laterNumbers) {
-    if (number > plannedRuns) leftOut.push(`run ${number} is left out, because the series has only ${plannedRuns} runs`);
+    if (number > plannedRuns) leftOut.push(`run ${number} is left out, because only ${plannedRuns} runs were planned`);
     else runs.push(await readRun(dirOf(number)));
   }
   const remarks = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
