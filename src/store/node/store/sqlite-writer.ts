@@ -58,6 +58,7 @@ export class SqliteWriter {
   readonly #select: StatementSync;
   readonly #update: StatementSync;
   readonly #insert: StatementSync;
+  readonly #remove: StatementSync;
   readonly #writeNode: StatementSync;
   readonly #disk: FaultyDisk;
   readonly #file: string;
@@ -83,6 +84,7 @@ export class SqliteWriter {
     this.#select = database.prepare(SELECT_ROW);
     this.#update = database.prepare(UPDATE);
     this.#insert = database.prepare(INSERT);
+    this.#remove = database.prepare(REMOVE);
     this.#writeNode = database.prepare(WRITE_NODE);
     this.#node = readNode(database);
     this.#rowSum = this.#node.rowSum;
@@ -156,13 +158,11 @@ export class SqliteWriter {
 
   /** Returns the number of rows that were removed. */
   #removeRows(keys: readonly string[]): number {
-    if (keys.length === 0) return 0;
-    const remove = this.database.prepare(REMOVE);
     let removed = 0;
     for (const key of keys) {
       const existing = this.#get(key);
       if (existing === null) continue;
-      remove.run(key);
+      this.#remove.run(key);
       this.#digest.replace(existing, null);
       this.#rowSum = minus(this.#rowSum, existing.checksum);
       removed += 1;
@@ -194,7 +194,10 @@ export class SqliteWriter {
   /** Every change of a row must be made here, because digest and checksums need the previous row. */
   #put(existing: CheckedRecord | null, record: CheckedRecord): void {
     const { key, value, version, quorum, timestampMs, checksum } = record;
-    const statement = existing === null ? this.#insert : this.#update;
+    // SQLite merges pages after a DELETE, but not after an UPDATE. New rows are appended, so they would never use the freed space.
+    const isShrinking = (value?.length ?? 0) < (existing?.value?.length ?? 0) / 2;
+    if (isShrinking) this.#remove.run(key);
+    const statement = existing === null || isShrinking ? this.#insert : this.#update;
     statement.run(value, version.epoch, version.seq, quorum, timestampMs, checksum, key);
     this.#digest.replace(existing, record);
     this.#rowSum = plus(existing === null ? this.#rowSum : minus(this.#rowSum, existing.checksum), checksum);

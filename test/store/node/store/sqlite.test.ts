@@ -7,6 +7,7 @@ import { openSqliteStore } from '../../../../src/store/node/store/sqlite.ts';
 import type { Store } from '../../../../src/store/node/store/store.ts';
 import { until } from '../../../cluster/sandbox.ts';
 import { needs } from '../../../support/capabilities.ts';
+import { fileGrowth } from './file-growth.ts';
 import { contentOf, makeTempDirectory, ODD_KEYS, positionAt, record, scanAll, version } from './model.ts';
 
 describe.each([
@@ -218,4 +219,9 @@ test('a lookup does not read the large values of other keys', async (context) =>
   const before = bytesRead();
   for (const small of records.filter(({ value }) => value !== large)) expect(store.get(small.key)).toEqual(small);
   expect(bytesRead() - before).toBeLessThan(100_000);
+});
+
+test.each([null, '"done"'])('new keys use the space of values that were replaced with %s', async (replacement) => {
+  const { first, last } = await fileGrowth(3_000, replacement);
+  expect(last / first).toBeLessThan(1.5);
 });
