@@ -3,6 +3,7 @@
  * 12345678901234567890 into 12345678901234567000. Fractions are rounded to the nearest double, as in every program that reads
  * JSON.
  */
+import { closingQuote } from './json-members.ts';
 
 /** Stands in the parsed data for a whole number that a double cannot hold. */
 export class Inexact {
@@ -14,19 +15,40 @@ export class Inexact {
   }
 }
 
+type Container = Record<string, unknown>;
+
+/** Uses no reviver, because that is slow, and limits the depth of nesting. */
 export function parseExactly(text: string): unknown {
-  if (!mayHaveInexact(text)) return JSON.parse(text);
-  const keep = (_name: string, value: unknown, context?: { readonly source?: string }): unknown => {
-    const source = context?.source ?? '';
-    return typeof value === 'number' && /^-?\d{16,}$/.test(source) && isInexact(source) ? new Inexact(source) : value;
-  };
-  return JSON.parse(text, keep);
+  const root = { data: JSON.parse(text) };
+  // Few texts have a long number.
+  const quoted = /[[:,\s]-?\d{16}/.test(text) ? quoteInexact(text) : text;
+  if (quoted.length === text.length) return root.data;
+  // Both results have the same structure, and differ only in the inexact numbers.
+  const pairs: [Container, Container][] = [[root, { data: JSON.parse(quoted) }]];
+  for (const [container, sources] of pairs) {
+    for (const [name, source] of Object.entries(sources)) {
+      if (source === container[name]) continue;
+      if (typeof source === 'string') container[name] = new Inexact(source);
+      else pairs.push([container[name] as Container, source as Container]);
+    }
+  }
+  return root.data;
 }
 
-/** A reviver is slow, and manages only half the depth of nesting. Looking for long numbers is fast, and few texts have one. */
-function mayHaveInexact(text: string): boolean {
-  if (!/[[:,\s]-?\d{16}/.test(text)) return false;
-  return text.matchAll(/[[:,\s]-?(\d{16,})/g).some(([, digits = '']) => isInexact(digits));
+/** Turns the inexact whole numbers of a valid JSON text into strings. */
+function quoteInexact(text: string): string {
+  const tokens = /"|(?<![\w.+-])-?\d{16}\d*(?![\w.])/g;
+  let quoted = '';
+  let copiedTo = 0;
+  for (let match = tokens.exec(text); match !== null; match = tokens.exec(text)) {
+    const { 0: token, index } = match;
+    if (token === '"') tokens.lastIndex = closingQuote(text, index) + 1;
+    else if (isInexact(token)) {
+      quoted += `${text.slice(copiedTo, index)}"${token}"`;
+      copiedTo = tokens.lastIndex;
+    }
+  }
+  return quoted + text.slice(copiedTo);
 }
 
 function isInexact(integer: string): boolean {

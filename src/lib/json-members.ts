@@ -1,10 +1,12 @@
 /** Finds the members of a JSON text, including the repeated ones. JSON.parse keeps the last of those without a word. */
 
-interface Member {
+export interface Member {
   readonly name: string;
   /** 1 in the outermost object. */
   readonly depth: number;
   readonly isRepeated: boolean;
+  /** The index after the colon. */
+  readonly valueAt: number;
 }
 
 /** Returns the names of the repeated members. The parameters are those of `membersIn`. */
@@ -14,12 +16,11 @@ export function repeatedMembers(text: string, maxDepth: number): string[] {
 }
 
 /**
- * Returns the members in the order of the text.
+ * Yields the members in the order of the text.
  * @param text valid JSON
  * @param maxDepth 1 looks only at the outermost object
  */
-export function membersIn(text: string, maxDepth: number): Member[] {
-  const members: Member[] = [];
+export function* membersIn(text: string, maxDepth: number): Generator<Member, undefined> {
   /** The names so far, of each open object up to `maxDepth`. */
   const names: Set<string>[] = [];
   let depth = 0;
@@ -36,11 +37,10 @@ export function membersIn(text: string, maxDepth: number): Member[] {
       depth -= 1;
     } else if (character === ':' && depth <= maxDepth) {
       const name: string = JSON.parse(text.slice(stringStart, at));
-      members.push({ name, depth, isRepeated: names[depth]?.has(name) === true });
+      yield { name, depth, isRepeated: names[depth]?.has(name) === true, valueAt: at + 1 };
       names[depth]?.add(name);
     }
   }
-  return members;
 }
 
 /** Returns the index of the quote that ends a string of JSON, or the length of the text. */

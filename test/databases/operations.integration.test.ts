@@ -128,6 +128,69 @@ test('an unused body is refused for a condition, and never for its size or encod
   expect(JSON.parse((await send('GET', '/health', padding + condition)).text).ignored).toEqual(['body']);
 });
 
+async function expectLimitsOnValues(send: Send): Promise<void> {
+  const statusOf = async (value: string, key = 'a'): Promise<number> => (await send('PUT', `/kv/${key}`, `{"value":${value}}`)).status;
+  const nested = (levels: number, value: string): string => '['.repeat(levels) + value + ']'.repeat(levels);
+  for (const character of ['<', '\\u003c', '1']) {
+    expect(await statusOf(`"${character.repeat(2 ** 20 - 2)}"`)).toBe(200);
+    expect(await statusOf(`"${character.repeat(2 ** 20 - 1)}"`)).toBe(413);
+  }
+  for (const value of ['"id 12345678901234567890"', '"\\",12345678901234567890"', '12345678901234567890.5']) {
+    expect(await statusOf(`${nested(4_400, value)},"other":12345678901234567890`)).toBe(200);
+    // Between these depths, the size of the stack decides.
+    expect(await statusOf(nested(100_000, value))).toBe(400);
+  }
+  expect(await statusOf(nested(4_400, '9007199254740992'))).toBe(200);
+  expect(await statusOf(nested(4_400, '9007199254740993'))).toBe(400);
+  expect(await statusOf('1', '%6B'.repeat(1_024))).toBe(200);
+  expect(await statusOf('1', '%6B'.repeat(1_025))).toBe(400);
+  const longestSpelling = '1'.padEnd(8 * 2 ** 20 + 65_536 - '{"value":}'.length);
+  expect(await statusOf(longestSpelling)).toBe(200);
+  expect(await statusOf(`${longestSpelling} `)).toBe(413);
+}
+
+test('the limits of a node apply to a value, and not to its spelling', async () => {
+  await using cluster = await startHere({ followers: 0, environment: { REQUEST_TIMEOUT: '60' } });
+  await expectLimitsOnValues(senderFor(cluster, TOKEN));
+});
+
+test('a gateway has the same limits', async (context) => {
+  requireEngine(context, 'redis');
+  await expectLimitsOnValues(senderFor(await startBehindGateway('redis'), GATEWAY_TOKEN));
+});
+
+test('a response lists a dry run that is turned off, and up to 100 ignored names of 100 characters', async () => {
+  await using cluster = await startHere({ followers: 0 });
+  const send = senderFor(cluster, TOKEN);
+  const ignoredOf = async (names: readonly string[], headers: object): Promise<unknown> => {
+    const body = JSON.stringify({ value: 1, ...Object.fromEntries(names.map((name) => [name, false])) });
+    return JSON.parse((await send('PUT', '/kv/a', body, headers)).text).ignored;
+  };
+  expect(await ignoredOf(['dry_run'], { 'x-dry-run': 'false' })).toEqual(['x-dry-run', 'dry_run']);
+  expect(await send('DELETE', '/kv/a', '', { 'x-dry-run': ['false', 'true'] })).toMatchObject({ status: 400 });
+  const names = Array.from({ length: 100 }, (_, index) => `${index}`.padEnd(100, 'x'));
+  for (const headers of [{}, PAST_FAST_PATH]) {
+    expect(await ignoredOf(names, headers)).toEqual(names);
+    expect(await ignoredOf([...names, 'a'], headers)).toEqual([...names, '…']);
+    expect(await ignoredOf([`${names[0]}x`], headers)).toEqual([`${names[0]}…`]);
+  }
+});
+
+test('a foreign web page cannot release held writes', async (context) => {
+  requireEngine(context, 'redis');
+  const cluster = await startBehindGateway('redis');
+  const send = senderFor(cluster, GATEWAY_TOKEN);
+  const catchUp = async (headers: object): Promise<number> => (await send('POST', '/catch-up', 'a=b', headers)).status;
+  expect(await send('POST', '/admin/hold', '{}')).toMatchObject({ status: 200 });
+  expect(await send('PUT', '/kv/held?quorum=0', '{"value":1}')).toMatchObject({ status: 200 });
+  for (const origin of ['http://other.example', 'http://127.0.0.1:1', 'null'])
+    expect(await catchUp({ authorization: '', origin })).toBe(401);
+  expect(await call(cluster.nodes[1]?.port as number, { path: '/kv/held' })).toMatchObject({ status: 404 });
+  expect(await catchUp({ authorization: '' })).toBe(200);
+  expect(await catchUp({ authorization: '', origin: cluster.nodes[0]?.url })).toBe(200);
+  expect(await catchUp({ origin: 'http://other.example' })).toBe(200);
+});
+
 test('a hold that fails does not end an overlapping hold', async (context) => {
   requireEngine(context, 'redis');
   const cluster = await startBehindGateway('redis');

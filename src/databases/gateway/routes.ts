@@ -27,8 +27,6 @@ import type { RolePorts } from './role-port.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 
 const MAX_VALUE_BYTES = NUMBER_SETTINGS.MAX_VALUE_BYTES.default;
-/** A request body may be larger than the stored value, because of JSON escapes and whitespace. */
-const MAX_WRITE_BYTES = 8 * MAX_VALUE_BYTES;
 const MAX_BODIES_BYTES = 64 * 1024 * 1024;
 const MAX_DUMPS = 16;
 const REQUEST_TIMEOUT_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
@@ -65,7 +63,6 @@ export function createServers(gateway: Gateway, { token, log, cluster = null, ro
       authorize,
       errorFor: (thrown) => logAndTranslate(thrown, gateway, node, log),
       bodies: new Bodies(MAX_BODIES_BYTES),
-      maxBodyBytes: MAX_WRITE_BYTES,
       maxValueBytes: MAX_VALUE_BYTES,
       tolerated: TOLERATED,
     }).callback();

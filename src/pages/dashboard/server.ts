@@ -23,7 +23,7 @@ import bodyParser from 'koa-bodyparser';
 import type { ActionResponse, DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
-import { refuseConditions } from '../../store/api/conditions.ts';
+import { conditionHeaders, refuseConditions } from '../../store/api/misplaced-conditions.ts';
 import { normalizeBearer } from '../../store/node/auth.ts';
 import { nowMs } from './observer.ts';
 import { readPage } from './page.ts';
@@ -157,14 +157,19 @@ export class DashboardServer {
       context.type = 'application/x-ndjson';
       context.body = reader;
     });
-    router.post('/actions', needsToken, bodyParser({ enableTypes: ['json'], jsonLimit: '10kb' }), async (context) => {
-      if (!context.is('application/json')) throw new KvctlError('unsupported_media_type', 'expected application/json');
-      const ignored = Object.keys(context.query);
-      refuseConditions(ignored, 'query');
-      refuseConditions(Object.keys(context.headers), 'headers');
-      const response = await this.#options.act(context.request.body);
-      context.body = ignored.length === 0 ? response : { ...response, ignored };
-    });
+    router.post(
+      '/actions',
+      needsToken,
+      bodyParser({ enableTypes: ['json'], jsonLimit: '10kb', onerror: throwAsClientError }),
+      async (context) => {
+        if (!context.is('application/json')) throw new KvctlError('unsupported_media_type', 'expected application/json');
+        const ignored = Object.keys(context.query);
+        refuseConditions(new URLSearchParams(context.querystring), 'query');
+        refuseConditions(conditionHeaders(context.headers), 'headers');
+        const response = await this.#options.act(context.request.body);
+        context.body = ignored.length === 0 ? response : { ...response, ignored };
+      },
+    );
     router.get('/open/:code', (context) => {
       const opening = this.#opening;
       if (opening === null || !isSame(`${context.params['code']}`, opening.code) || nowMs() > opening.untilMs) {
@@ -188,6 +193,12 @@ function isSame(given: string, expected: string): boolean {
 
 function textOf(lines: readonly DashboardLine[]): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+}
+
+/** The body parser passes on the errors of zlib without a status. */
+function throwAsClientError(error: Error): never {
+  if ('status' in error) throw error;
+  throw new KvctlError('bad_request', `expected a body that matches its content-encoding (${error.message})`);
 }
 
 /** A body that is not JSON, or too long, is an error of the body parser, which has a status. */

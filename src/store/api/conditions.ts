@@ -1,61 +1,7 @@
-/**
- * The conditions of a request: `dry_run`, `if_version`, and the headers `If-Match` and `If-None-Match` (RFC 9110, 13.1).
- *
- * Invariant: a condition is obeyed or refused, and never ignored, because the request would then do what the condition should prevent.
- * Only a read ignores conditions, because it changes nothing. node/unused-body.ts has the limits of the search in a body.
- */
+/** The headers `If-Match` and `If-None-Match` of a write (RFC 9110, 13.1). */
 import { KvctlError } from '../../lib/errors.ts';
-import { membersIn } from '../../lib/json-members.ts';
-import { parseJson } from '../../lib/text.ts';
 
 export type Headers = Readonly<Record<string, string | string[] | undefined>>;
-
-/** Where each condition is obeyed, by its letters. So `dryRun` and `dry-run` count as conditions, too. */
-const PLACES: ReadonlyMap<string, string> = new Map([
-  ['dryrun', 'dry_run works only once, in the JSON body of POST /admin/promote'],
-  ['ifversion', "if_version works only in the query of kvctl's PUT and DELETE /kv/KEY"],
-  ['ifmatch', "If-Match works only as a header of kvctl's PUT and DELETE /kv/KEY"],
-  ['ifnonematch', "If-None-Match works only as a header of kvctl's PUT and DELETE /kv/KEY"],
-]);
-
-/** A name counts as a condition if it has one as a word, as `X-Dry-Run` and `params[if_version]` do. */
-const CONDITION_WORD = /\b(?:dry[-_]?run|if[-_]?(?:version|match|none[-_]?match))\b/i;
-
-export function isCondition(name: string): boolean {
-  return CONDITION_WORD.test(name);
-}
-
-/** Throws `bad_request` if one of these names, which would be ignored, is a condition. */
-export function refuseConditions(names: Iterable<string>, part: 'query' | 'body' | 'headers'): void {
-  for (const name of names) {
-    const word = CONDITION_WORD.exec(name)?.[0];
-    if (word === undefined) continue;
-    const place = PLACES.get(word.toLowerCase().replace(/[-_]/g, ''));
-    throw new KvctlError('bad_request', `the condition ${word} cannot be used in the ${part} of this request: ${place}`);
-  }
-}
-
-/** Does the same for a body. Of a JSON object, the names at any depth count, and of another body, such as a form, the whole text. */
-export function refuseConditionsInBody(text: string): void {
-  const isObject = text.trimStart().startsWith('{') && parseJson(text) !== undefined;
-  refuseConditions(isObject ? namesOutsideValue(text) : [text], 'body');
-}
-
-/** Yields the names in the text of a JSON object. The names within its member `value` are data. */
-export function* namesOutsideValue(json: string): Generator<string> {
-  let isInValue = false;
-  for (const { name, depth } of membersIn(json, Number.POSITIVE_INFINITY)) {
-    if (depth === 1) isInValue = name === 'value';
-    if (!isInValue) yield name;
-  }
-}
-
-export function hasConditionHeader(headers: Headers): boolean {
-  for (const name in headers) {
-    if (isCondition(name)) return true;
-  }
-  return false;
-}
 
 /** The entity tags of each header as they were sent, or `*`; null if the header is absent. */
 export interface Preconditions {

@@ -2,21 +2,21 @@
  * Checks the parts of a request against its operation (operations.ts). Each function throws a KvctlError for what it refuses.
  *
  * Invariant: every query parameter and body member is parsed, refused or named in `ignored`, and only a read ignores a condition.
+ * No result refers to the text of the body, because a request keeps the results while it waits.
  */
 import type * as z from 'zod/mini';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseExactly } from '../../lib/exact.ts';
-import { repeatedMembers } from '../../lib/json-members.ts';
+import { membersIn, repeatedMembers } from '../../lib/json-members.ts';
 import { jsonStart, parseJson } from '../../lib/text.ts';
+import { type Headers, type Preconditions, parsePreconditions } from './conditions.ts';
 import {
-  type Headers,
-  isCondition,
-  namesOutsideValue,
-  type Preconditions,
-  parsePreconditions,
+  conditionHeaders,
+  membersOutsideValue,
+  refuseConditionMembers,
   refuseConditions,
   refuseConditionsInBody,
-} from './conditions.ts';
+} from './misplaced-conditions.ts';
 import { type JsonBody, KEY_PATH, type Operation, type QueryOf, type Schemas } from './operations.ts';
 import { parseQuery } from './query.ts';
 import { parseBody, storedText } from './value.ts';
@@ -29,6 +29,21 @@ export interface Checked<Value> {
 /** The header that has `ignored` if the response cannot have that member. */
 export const IGNORED_HEADER = 'kvctl-ignored';
 
+const MAX_IGNORED_NAMES = 100;
+const MAX_NAME_LENGTH = 100;
+
+/** Returns the names for `ignored`, in which `…` stands for what is over a limit. */
+export function limitNames(names: readonly string[]): string[] {
+  const shown = names.slice(0, MAX_IGNORED_NAMES).map(shortenName);
+  return names.length > shown.length ? [...shown, '…'] : shown;
+}
+
+function shortenName(name: string): string {
+  if (name.length <= MAX_NAME_LENGTH) return name;
+  // The characters are copied, because in V8 a slice keeps the whole string in memory.
+  return [...name.slice(0, MAX_NAME_LENGTH), '…'].join('').toWellFormed();
+}
+
 /** @param tolerated the parameters whose invalid values are ignored instead of refused */
 export function checkQuery<Declared extends Operation>(
   operation: Declared,
@@ -38,29 +53,29 @@ export function checkQuery<Declared extends Operation>(
   const { query = {}, isStrict } = operation;
   const given = isStrict ? Object.entries(parseQuery(text, Object.keys(query))) : new URLSearchParams(text);
   const values: Record<string, unknown> = {};
-  const ignored: string[] = [];
+  const ignored: [string, string][] = [];
   for (const [name, value = ''] of given) {
     const isExpected = Object.hasOwn(query, name) && !Object.hasOwn(values, name);
     try {
       if (isExpected) values[name] = query[name]?.parse(value, name);
-      else ignored.push(name);
+      else ignored.push([name, value]);
     } catch (error) {
       if (!tolerated.includes(name)) throw error;
-      ignored.push(name);
+      ignored.push([name, value]);
     }
   }
   if (operation.method !== 'GET') refuseConditions(ignored, 'query');
   for (const [name, { absent }] of Object.entries(query)) values[name] ??= absent;
-  return { value: values as QueryOf<Declared>, ignored };
+  return { value: values as QueryOf<Declared>, ignored: ignored.map(([name]) => name) };
 }
 
 export function checkHeaders({ method, path }: Operation, headers: Headers): Checked<Preconditions | null> {
-  const conditions = Object.keys(headers).filter(isCondition);
-  if (method === 'GET') return { value: null, ignored: conditions };
+  const conditions = conditionHeaders(headers);
+  if (method === 'GET') return { value: null, ignored: conditions.map(([name]) => name) };
   const obeyed = path === KEY_PATH ? ['if-match', 'if-none-match'] : [];
-  const others = conditions.filter((name) => !obeyed.includes(name));
+  const others = conditions.filter(([name]) => !obeyed.includes(name));
   refuseConditions(others, 'headers');
-  return { value: parsePreconditions(headers), ignored: [] };
+  return { value: parsePreconditions(headers), ignored: others.map(([name]) => name) };
 }
 
 /** Returns the value of a write as the text to store. Other members are not refused, because programs may send whole documents. */
@@ -71,8 +86,8 @@ export function checkValueBody(text: string, maxBytes: number): Checked<string> 
   if (!text.includes(',')) return { value, ignored: [] };
   const repeated = repeatedMembers(text, 1);
   const ignored = Object.keys(members).filter((name) => name !== 'value' || repeated.includes(name));
-  if (ignored.length > 0) refuseConditions(namesOutsideValue(text), 'body');
-  return { value, ignored };
+  if (ignored.length > 0) refuseConditionMembers(text, membersOutsideValue(text));
+  return { value, ignored: limitNames(ignored) };
 }
 
 /** Of a repeated member, the last one counts. `parsed` is what the body parser has made of `text`. */
@@ -85,8 +100,9 @@ export function checkJsonBody({ schema, example, check }: JsonBody, schemas: Sch
     throw new KvctlError('bad_request', `expected a body like ${example}, got ${jsonStart(parsed)} (${where}: ${issue?.message})`);
   }
   const ignored = repeatedMembers(text, Number.POSITIVE_INFINITY);
-  refuseConditions(ignored, 'body');
-  return { value: result.data, ignored };
+  const repeated = membersIn(text, Number.POSITIVE_INFINITY).filter(({ name }) => ignored.includes(name));
+  refuseConditionMembers(text, repeated);
+  return { value: result.data, ignored: limitNames(ignored) };
 }
 
 /** Checks a body that the operation does not use. One that is not a JSON object is named `body`. */
@@ -94,7 +110,7 @@ export function checkUnusedBody({ method }: Operation, text: string): Checked<nu
   if (method !== 'GET') refuseConditionsInBody(text);
   const parsed = text.trim() === '' ? {} : parseJson(text);
   const isObject = typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed);
-  return { value: null, ignored: isObject ? Object.keys(parsed) : ['body'] };
+  return { value: null, ignored: isObject ? limitNames(Object.keys(parsed)) : ['body'] };
 }
 
 /** Adds the member `ignored` to the text of a JSON object that has other members. */

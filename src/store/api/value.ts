@@ -11,6 +11,17 @@ import { jsonStart } from '../../lib/text.ts';
 /** The nesting that is accepted whatever the stack allows. Releases relied on the stack, and accepted nearly as many levels. */
 const MAX_DEPTH = 4_400;
 
+/** An escape of JSON takes six bytes for one. The rest is for white space and other members. */
+const BODY_PER_VALUE_BYTE = 8;
+const BODY_SLACK_BYTES = 64 * 1024;
+/** V8 cannot make a string of 512 MiB. */
+const MAX_TEXT_BYTES = 500 * 1024 * 1024;
+
+/** Returns the size of the largest body of a write. */
+export function maxBodyBytes(maxValueBytes: number): number {
+  return Math.min(maxValueBytes * BODY_PER_VALUE_BYTE + BODY_SLACK_BYTES, MAX_TEXT_BYTES);
+}
+
 /** Parses a body that must be a JSON object with these members. `like` is an example for the error message. */
 export function parseBody(
   text: string,
@@ -22,7 +33,6 @@ export function parseBody(
   try {
     parsed = parse(text);
   } catch (cause) {
-    if (cause instanceof RangeError) throw tooDeep(cause);
     const got = text === '' ? 'no body' : `${JSON.stringify(text.slice(0, 80))} (${(cause as Error).message})`;
     throw new KvctlError('bad_request', `expected a JSON body like ${like}, got ${got}`, {}, cause);
   }

@@ -4,7 +4,7 @@ import Router from '@koa/router';
 import Koa from 'koa';
 import { KvctlError } from '../../lib/errors.ts';
 import { needsToken } from '../api/operations.ts';
-import type { Authorize } from './auth.ts';
+import { type Authorize, refuseForeignPost } from './auth.ts';
 import { addOperations, type Handlers, type RequestRules } from './operation-routes.ts';
 import { type ErrorFormat, nativeErrorFormat, sendError } from './response.ts';
 
@@ -62,6 +62,7 @@ export function createApiApp(handlers: Handlers, options: ApiAppOptions): Koa {
     if (needsToken(context.path)) options.authorize(context.req);
     const error = unknownRouteError(router, context, options);
     if (error !== null) throw error;
+    refuseForeignPost(context.req, options.authorize);
     await next();
   });
   app.use(router.routes());

@@ -8,6 +8,7 @@ import type { Duplex } from 'node:stream';
 import type Koa from 'koa';
 import { suggest } from '../../lib/suggested-command.ts';
 import { DIALECTS } from '../api/labs/all.ts';
+import { maxBodyBytes } from '../api/value.ts';
 import { Prover } from '../handshake/proof.ts';
 import { receiverCheck } from './addressed.ts';
 import { createApiApp, ROUTE_HINT } from './api-app.ts';
@@ -17,7 +18,7 @@ import { Bodies } from './body.ts';
 import { BrokenRequests } from './broken-requests.ts';
 import { errorFor, type NodeContext, type NodeParts } from './context.ts';
 import { DialectRoutes, isNative } from './dialect.ts';
-import { fastPathRoutes, isForStream, isPlainPut, maxBodyBytes, streamReceiver } from './fast-path.ts';
+import { fastPathRoutes, isForStream, isPlainPut, streamReceiver } from './fast-path.ts';
 import type { Handlers } from './operation-routes.ts';
 import { asKvctlError, nativeErrorFormat } from './response.ts';
 import { adminHandlers, faultHandlers } from './routes/admin.ts';
@@ -36,7 +37,7 @@ const MIN_BODY_BUDGET_BYTES = 64 * 1024 * 1024;
 export function createApp(parts: NodeParts): Server {
   const { config, runtime, log } = parts;
   const { window, batchBytes } = config.limits;
-  const bodyBudgetBytes = Math.max(MIN_BODY_BUDGET_BYTES, 4 * maxBodyBytes(config), 4 * window * batchBytes);
+  const bodyBudgetBytes = Math.max(MIN_BODY_BUDGET_BYTES, 4 * maxBodyBytes(config.maxValueBytes), 4 * window * batchBytes);
   const prover = config.token === null ? null : new Prover(config.token);
   const node: NodeContext = {
     ...parts,
@@ -81,7 +82,6 @@ function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes
   };
   return createApiApp(handlers, {
     bodies: node.bodies,
-    maxBodyBytes: maxBodyBytes(node.config),
     maxValueBytes: node.config.maxValueBytes,
     addInternalRoutes: (router) => internalRoutes(router, node),
     authorize: node.authorize,

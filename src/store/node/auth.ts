@@ -48,6 +48,20 @@ export function authorizer(token: string | null, prover: Prover | null = null, c
   return Object.assign(authorize, { accepts });
 }
 
+/**
+ * Throws `unauthorized` for a POST of another site's page without the token. Of the methods that change something, a browser sends only
+ * POST without asking the server first.
+ */
+export function refuseForeignPost(request: IncomingMessage, { accepts }: Authorize): void {
+  const { origin, host } = request.headers;
+  if (request.method !== 'POST' || origin === undefined || URL.parse(origin)?.host === host || accepts(request)) return;
+  const page = JSON.stringify(origin.slice(0, MAX_SHOWN));
+  throw new KvctlError(
+    'unauthorized',
+    `a POST from the web page ${page} needs the cluster token: send the token, or omit the header Origin`,
+  );
+}
+
 /** Says how the owner of the cluster gets the token. The caller may be anybody, so the text contains no secret. */
 function adviceFor({ url = '', method, headers, socket }: IncomingMessage, cluster: string | null): string {
   if (!/^\/admin\/quorum(\?|$)/.test(url)) return `In a shell, the token is ${tokenExpression(cluster)}`;

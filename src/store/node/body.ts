@@ -1,6 +1,8 @@
 /**
  * Reads the bodies of requests that Koa's body parser does not read. There is a limit for each body, and one for all bodies that are being
  * read at the same time. response.ts deals with the rest of a body that was refused.
+ *
+ * Invariant: no listener stays on a request whose body was read, because it would keep the body in memory while the request waits.
  */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
@@ -77,6 +79,8 @@ export class Bodies {
     };
     const finish = (error: KvctlError | null) => {
       const received = chunks;
+      request.off('data', onData);
+      request.off('end', onEnd);
       release();
       done(received, error);
     };
@@ -87,10 +91,7 @@ export class Bodies {
       bytes += chunk.length;
       this.#bytes += chunk.length;
       const error = this.#refusal(bytes, maxBytes, this.#bytes);
-      if (error === null) return;
-      request.off('data', onData);
-      request.off('end', onEnd);
-      finish(error);
+      if (error !== null) finish(error);
     };
     const onEnd = () => finish(null);
     request.on('data', onData);
@@ -149,8 +150,13 @@ export class Bodies {
 function readExcerpt(beginning: readonly Buffer[], rest: IncomingMessage): Promise<string> {
   const excerpt = new Excerpt();
   for (const chunk of beginning) excerpt.add(chunk);
-  rest.on('data', (chunk: Buffer) => excerpt.add(chunk));
-  return new Promise((resolve) => rest.once('end', () => resolve(excerpt.text)));
+  const add = (chunk: Buffer): void => excerpt.add(chunk);
+  return new Promise((resolve) => {
+    rest.on('data', add).once('end', () => {
+      rest.off('data', add);
+      resolve(excerpt.end());
+    });
+  });
 }
 
 /** Returns null for bytes that are not valid text. */

@@ -10,19 +10,19 @@ import { pipeline } from 'node:stream';
 import { KvctlError } from '../../lib/errors.ts';
 import { jsonStart } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import { refuseConditions, refuseConditionsInBody } from '../api/conditions.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { checkedKey } from '../api/key.ts';
 import { callText, matchPath, matchRequest, successTemplate } from '../api/labs/call.ts';
 import { type Dialect, type DialectCall, type DialectResponse, PLACEHOLDERS } from '../api/labs/dialect.ts';
 import { type Bindings, type Piece, piecesOf, renderPieces, type Texts } from '../api/labs/template.ts';
+import { conditionHeaders, refuseConditions, refuseConditionsInBody } from '../api/misplaced-conditions.ts';
 import { quorumIn } from '../api/parameters.ts';
-import { storedText } from '../api/value.ts';
+import { maxBodyBytes, storedText } from '../api/value.ts';
 import type { WriteSuccess } from '../core/message.ts';
 import type { Version } from '../core/version.ts';
 import { fail, type NodeContext } from './context.ts';
 import { dumpText, type FollowerDump, fetchFollowerDumps } from './dialect-dump.ts';
-import { maxBodyBytes, type RouteHandler } from './fast-path.ts';
+import type { RouteHandler } from './fast-path.ts';
 import { type ErrorFormat, send } from './response.ts';
 import { healthOf } from './routes/status.ts';
 import { serverTiming, writeError } from './routes/write.ts';
@@ -86,18 +86,21 @@ export class DialectRoutes {
     if (route === undefined) return false;
     const { call } = route;
     const { bodies, config, log } = this.#node;
-    const run = async () => {
-      const maxBytes = maxBodyBytes(config);
+    const readValues = async (): Promise<Bindings> => {
+      const maxBytes = maxBodyBytes(config.maxValueBytes);
       const body = await (call.body === undefined ? bodies.unusedText(request, maxBytes) : bodies.text(request, maxBytes));
       const values = matchRequest(call, { path, query, body });
       if (method !== 'GET') {
         // The labs' APIs have no conditions, and their responses have no place for other input that is ignored.
-        refuseConditions(Object.keys(request.headers), 'headers');
+        refuseConditions(conditionHeaders(request.headers), 'headers');
         refuseConditionsInBody(body);
       }
-      await this.#handlers[route.kind]({ ...route, values, request, response });
+      return values;
     };
-    run().catch((thrown) => fail(response, thrown, log, (error) => this.#formatError(error, call)));
+    // The handler runs outside of `readValues`, so that the body is released while the request waits.
+    readValues()
+      .then((values) => this.#handlers[route.kind]({ ...route, values, request, response }))
+      .catch((thrown) => fail(response, thrown, log, (error) => this.#formatError(error, call)));
     return true;
   };
 

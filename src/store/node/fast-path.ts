@@ -6,23 +6,19 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
-import { hasConditionHeader } from '../api/conditions.ts';
 import { decodeReplicate, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PROTOCOL } from '../api/internal.ts';
 import { encodeStreamResponse } from '../api/internal-responses.ts';
 import { KEY_PREFIX, keyInUrl } from '../api/key.ts';
+import { conditionHeaders } from '../api/misplaced-conditions.ts';
 import { OPERATIONS } from '../api/operations.ts';
 import { checkQuery, checkValueBody, withIgnored } from '../api/request.ts';
+import { maxBodyBytes } from '../api/value.ts';
 import type { Direction } from '../core/network.ts';
 import { withAddress } from './addressed.ts';
-import type { NodeConfig } from './config.ts';
 import { errorFor, fail, type NodeContext } from './context.ts';
 import { send, sendError } from './response.ts';
 import { respondToPeer } from './routes/internal.ts';
 import { requestedWrite, serverTiming, writeError, writeHeaders, writeResponse } from './routes/write.ts';
-
-/** A body may be several times as long as its value, because its characters may be written as escapes. */
-const BODY_PER_VALUE_BYTE = 4;
-const BODY_SLACK_BYTES = 64 * 1024;
 
 const REPLICATE = INTERNAL_PATHS.replicate;
 
@@ -44,7 +40,7 @@ export function fastPathRoutes({
   peerBodies,
   log,
 }: NodeContext): RouteHandler {
-  const maxBody = maxBodyBytes(config);
+  const maxBody = maxBodyBytes(config.maxValueBytes);
   const optionsIn = (query: string) => requestedWrite(checkQuery(OPERATIONS.putKey, query).value);
   const defaultOptions = optionsIn('');
 
@@ -105,7 +101,7 @@ export function fastPathRoutes({
 }
 
 export function isPlainPut({ method, headers }: IncomingMessage): boolean {
-  return method === 'PUT' && !hasConditionHeader(headers);
+  return method === 'PUT' && conditionHeaders(headers).length === 0;
 }
 
 /** Returns true if the request asks for a replication stream. */
@@ -144,9 +140,4 @@ export function streamReceiver({ runtime, authorize, checkReceiver, peerBodies, 
       socket.end(`${JSON.stringify(errorFor(thrown, log).toBody())}\n`);
     });
   };
-}
-
-/** Largest body accepted for a client's write, in bytes. */
-export function maxBodyBytes(config: NodeConfig): number {
-  return config.maxValueBytes * BODY_PER_VALUE_BYTE + BODY_SLACK_BYTES;
 }

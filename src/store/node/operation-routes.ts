@@ -28,8 +28,10 @@ import {
   checkUnusedBody,
   checkValueBody,
   IGNORED_HEADER,
+  limitNames,
   withIgnored,
 } from '../api/request.ts';
+import { maxBodyBytes } from '../api/value.ts';
 import { type Bodies, mediaTypeError } from './body.ts';
 
 /** Largest body that koa-bodyparser reads. The requests of administrators are small. */
@@ -68,7 +70,6 @@ export type Handlers = {
 
 export interface RequestRules {
   readonly bodies: Bodies;
-  readonly maxBodyBytes: number;
   readonly maxValueBytes: number;
   /** The query parameters whose invalid values are ignored instead of refused. */
   readonly tolerated?: { readonly [Name in OperationName]?: readonly string[] };
@@ -86,16 +87,17 @@ export function addOperations(router: Router, handlers: Handlers, rules: Request
       const headers = checkHeaders(operation, context.headers);
       const body = await readBody(operation, context, rules);
       const output = await handle({ key, preconditions: headers.value, query: query.value, body: body.value }, context);
-      respond(operation, context, output, [...new Set([...query.ignored, ...headers.ignored, ...body.ignored])]);
+      respond(operation, context, output, limitNames([...new Set([...query.ignored, ...headers.ignored, ...body.ignored])]));
     });
   }
 }
 
 async function readBody(operation: Operation, context: Koa.Context, rules: RequestRules): Promise<Checked<unknown>> {
   const { body } = operation;
-  const { bodies, maxBodyBytes, maxValueBytes } = rules;
-  if (body === undefined) return checkUnusedBody(operation, await bodies.unusedText(context.req, maxBodyBytes));
-  if (body === 'value') return checkValueBody(await bodies.text(context.req, maxBodyBytes), maxValueBytes);
+  const { bodies, maxValueBytes } = rules;
+  const maxBytes = maxBodyBytes(maxValueBytes);
+  if (body === undefined) return checkUnusedBody(operation, await bodies.unusedText(context.req, maxBytes));
+  if (body === 'value') return checkValueBody(await bodies.text(context.req, maxBytes), maxValueBytes);
   const { text, parsed } = await parseJsonBody(context);
   if (body === 'empty') return checkUnusedBody(operation, text);
   return checkJsonBody(body, await import('../api/api.ts'), text, parsed);
@@ -115,7 +117,10 @@ async function parseJsonBody(context: Koa.Context): Promise<{ text: string; pars
     onerror: throwParserError,
   };
   await bodyParser(options)(context, async () => undefined);
-  return { text: context.request.rawBody as string, parsed: context.request.body as object };
+  const { rawBody, body } = context.request;
+  // The context lives as long as the request waits.
+  Object.assign(context.request, { rawBody: undefined, body: undefined });
+  return { text: rawBody as string, parsed: body as object };
 }
 
 function throwParserError(error: Error & { readonly status?: number; readonly type?: string }): never {

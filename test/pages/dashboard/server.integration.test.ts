@@ -61,6 +61,7 @@ describe('the dashboard', () => {
   });
 
   test('refuses a condition in the query, and names other parameters', async () => {
+    expect((await post({ ...BEARER, 'content-encoding': 'gzip' })).status).toBe(400);
     expect((await post(BEARER, { path: '/actions?dry_run=true' })).status).toBe(400);
     expect(acted).toEqual([]);
     const { text } = await post({ authorization: `bearer ${TOKEN}` }, { path: '/actions?node=n2' });

@@ -2,19 +2,65 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { isCondition } from '../../../src/store/api/conditions.ts';
+import { refuseConditionsInBody } from '../../../src/store/api/misplaced-conditions.ts';
 import { Bodies } from '../../../src/store/node/body.ts';
-import { Excerpt } from '../../../src/store/node/unused-body.ts';
+import { decodeUnused, Excerpt } from '../../../src/store/node/unused-body.ts';
 
-test.each([
-  ['a=1&if_version=1.2&b', true],
-  ['a=1&If-None-Match', true],
-  ['last_dry_run=1&dry_runner', false],
-])('the excerpt of %s has a condition: %s, whatever the size of the chunks', (text, hasCondition) => {
-  for (let size = 1; size <= text.length; size++) {
+const multipart = (name: string, value: string): string => `--b\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n--b--`;
+
+const WITH_CONDITION = [
+  'a=1&if_version=1.2&b',
+  'a=1&If-None-Match',
+  'params%5Bif_version%5D=9.9',
+  'if%5Fversion=9.9',
+  'if_version=false',
+  'dry_run=false&dry_run=true',
+  'a: 1\r\nX-Dry-Run: true',
+  '{"params[if_version]":"9.9"}',
+  '{"a":{"dry\\u005frun":true}}',
+  `{"dryRun"${' '.repeat(200)}:true}`,
+  '[{"if_version":"9.9"}]',
+  JSON.stringify('{"if_version":"9.9"}'),
+  "{'dry_run': True}",
+  '{dry_run:true}',
+  '<a><if-version>9.9</if-version></a>',
+  multipart('if_version', '9.9'),
+  multipart('params[dry_run]', 'true'),
+];
+const WITHOUT_CONDITION = [
+  'last_dry_run=1&dry_runner&last-dry-run=1',
+  'reason=cleanup after dry-run',
+  'reason=dry-run&note=after+dry-run%3A+ok',
+  'dry-run was fine',
+  'params%5Bdry_run%5D=False',
+  'dry_run[day]=1',
+  `{"dry_run":${' '.repeat(200)}false}`,
+  '{"last-dry-run":1,"tags":["dry-run"],"note":"dry-run: ok"}',
+  '<dry-run>false</dry-run>',
+  multipart('dry_run', 'false'),
+];
+
+test.each([...WITH_CONDITION, ...WITHOUT_CONDITION])('only a condition is refused in %j, whatever its size and encoding', (text) => {
+  const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
+  for (const bytes of [Buffer.from(text), utf16, Buffer.from(utf16).swap16()]) {
+    const excerpts = [1, 2, 3, 7, 1_000].map((size) => {
+      const excerpt = new Excerpt();
+      for (let at = 0; at < bytes.length; at += size) excerpt.add(bytes.subarray(at, at + size));
+      return excerpt.end();
+    });
+    for (const body of [decodeUnused(bytes, undefined, 1_000), ...excerpts]) {
+      if (WITH_CONDITION.includes(text)) expect(() => refuseConditionsInBody(body)).toThrow(/^the condition/);
+      else expect(() => refuseConditionsInBody(body)).not.toThrow();
+    }
+  }
+});
+
+test('a word is judged with its context, wherever a chunk ends', () => {
+  for (let length = 0; length < 150; length++) {
     const excerpt = new Excerpt();
-    for (let at = 0; at < text.length; at += size) excerpt.add(Buffer.from(text.slice(at, at + size)));
-    expect(isCondition(excerpt.text), `${size}`).toBe(hasCondition);
+    const padding = 'p'.repeat(length);
+    for (const character of `${padding}&last-dry-run=1&dry_run=false&${padding}&if_match=1&${padding}`) excerpt.add(Buffer.from(character));
+    expect(excerpt.end()).toBe('if_match');
   }
 });
 

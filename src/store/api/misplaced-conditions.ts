@@ -1,0 +1,148 @@
+/**
+ * Finds a condition (`dry_run`, `if_version`, `If-Match`, `If-None-Match`) in a part of a request where it does not work.
+ *
+ * Invariant: such a condition is refused, because the request would otherwise do what the condition should prevent. Only a read ignores
+ * conditions, because it changes nothing. A dry run with the value `false` is no condition.
+ */
+import { KvctlError } from '../../lib/errors.ts';
+import { type Member, membersIn } from '../../lib/json-members.ts';
+import { parseJson } from '../../lib/text.ts';
+import type { Headers } from './conditions.ts';
+
+/** Where each condition is obeyed, by its letters. So `dryRun` and `dry-run` count as conditions, too. */
+const PLACES: ReadonlyMap<string, string> = new Map([
+  ['dryrun', 'dry_run works only once, in the JSON body of POST /admin/promote'],
+  ['ifversion', "if_version works only in the query of kvctl's PUT and DELETE /kv/KEY"],
+  ['ifmatch', "If-Match works only as a header of kvctl's PUT and DELETE /kv/KEY"],
+  ['ifnonematch', "If-None-Match works only as a header of kvctl's PUT and DELETE /kv/KEY"],
+]);
+
+const WORD = '(?:x-)?(dry[-_]?run|if[-_]?(?:version|match|none[-_]?match))';
+/** The whole name, or its last bracket, as in `params[if_version]`. */
+const CONDITION_NAME = new RegExp(String.raw`(?:^|\[)${WORD}\]?$`, 'i');
+/** The name of a header may begin with that of a product. */
+const CONDITION_HEADER = new RegExp(`(?:^|-)${WORD}$`, 'i');
+
+/** The number of characters on each side of a word that decide whether it is a condition. */
+const CONTEXT = 32;
+
+/** The text before and after a name, in which white space is one character. The value follows. */
+const NAME_POSITIONS: readonly (readonly [before: RegExp, after: RegExp])[] = [
+  // A form, or an attribute.
+  [/[\s&?;,.{(["']$/, /^["']?\]? ?=/],
+  // A name without a value.
+  [/[\n&] ?(?:--)?$/, /^ ?(?=[\n&])/],
+  // YAML, or a header.
+  [/[\n{,] ?(?:- )?$/, /^ ?:/],
+  // JSON.
+  [/["'[]$/, /^\]?["']\s?:/],
+  // A multipart form.
+  [/(?:; ?name="?|\[)$/, /^(?:\]?")?\n/],
+  // XML.
+  [/<$/, /^ ?\/?>/],
+];
+
+type Part = 'query' | 'body' | 'headers';
+
+/** @param value the text that begins with the value */
+function isTurnedOff(word: string, value: string): boolean {
+  return /^dry/i.test(word) && /^\s*["']?false\b/i.test(value);
+}
+
+function misplacedError(word: string, part: Part): KvctlError {
+  const place = PLACES.get(word.toLowerCase().replace(/[-_]/g, ''));
+  return new KvctlError('bad_request', `the condition ${word} cannot be used in the ${part} of this request: ${place}`);
+}
+
+/** Throws `bad_request` if one of these names and values, which would be ignored, is a condition. */
+export function refuseConditions(entries: Iterable<readonly [string, string]>, part: Part): void {
+  const pattern = part === 'headers' ? CONDITION_HEADER : CONDITION_NAME;
+  for (const [name, value] of entries) {
+    const word = pattern.exec(name)?.[1];
+    if (word !== undefined && !isTurnedOff(word, value)) throw misplacedError(word, part);
+  }
+}
+
+/** Returns the headers that are named like a condition, with an entry for each value of a repeated header. */
+export function conditionHeaders(headers: Headers): [string, string][] {
+  const entries: [string, string][] = [];
+  for (const name in headers) {
+    if (CONDITION_HEADER.test(name)) for (const value of String(headers[name]).split(',')) entries.push([name, value]);
+  }
+  return entries;
+}
+
+/** Like `refuseConditions`, for members of this JSON text. */
+export function refuseConditionMembers(json: string, members: IteratorObject<Member>): void {
+  const entries = members.map(({ name, valueAt }) => [name, json.slice(valueAt)] as const);
+  refuseConditions(entries, 'body');
+}
+
+/** Like `refuseConditions`, for a body in any format. */
+export function refuseConditionsInBody(text: string): void {
+  const isObject = text.trimStart().startsWith('{') && parseJson(text) !== undefined;
+  if (isObject) return refuseConditionMembers(text, membersOutsideValue(text));
+  const word = new ConditionSearch().end(text);
+  if (word !== null) throw misplacedError(word, 'body');
+}
+
+/** Yields the members at any depth of a JSON object. Those within its member `value` are data. */
+export function* membersOutsideValue(json: string): Generator<Member, undefined> {
+  let isInValue = false;
+  for (const member of membersIn(json, Number.POSITIVE_INFINITY)) {
+    if (member.depth === 1) isInValue = member.name === 'value';
+    if (!isInValue) yield member;
+  }
+}
+
+/** Searches a text of unknown format for a condition in the position of a name. The result does not depend on how the text is divided. */
+export class ConditionSearch {
+  #found: string | null = null;
+  /** `CONTEXT` characters that have been searched, and then those that have not. */
+  #window = '\n'.padStart(CONTEXT, '.');
+  #unfinishedEscape = '';
+
+  add(piece: string): void {
+    if (this.#found !== null) return;
+    const text = this.#unfinishedEscape + piece;
+    this.#unfinishedEscape = /[%\\]\w{0,4}$/.exec(text.slice(-5))?.[0] ?? '';
+    const finished = text.slice(0, text.length - this.#unfinishedEscape.length);
+    const window = collapseSpace(this.#window + decodeEscapes(finished));
+    // A word after this index may lack its end, or its context.
+    const searchEnd = Math.max(CONTEXT, window.length - 2 * CONTEXT);
+    this.#found = findCondition(window, searchEnd);
+    this.#window = window.slice(searchEnd - CONTEXT);
+  }
+
+  /** Returns the first condition, or null. */
+  end(lastPiece: string): string | null {
+    this.add(lastPiece + '\n'.padEnd(2 * CONTEXT, '.'));
+    return this.#found;
+  }
+}
+
+function findCondition(window: string, searchEnd: number): string | null {
+  const words = new RegExp(WORD, 'gi');
+  words.lastIndex = CONTEXT;
+  for (const { 0: name, 1: word = '', index } of window.matchAll(words)) {
+    if (index >= searchEnd) break;
+    const preceding = window.slice(index - CONTEXT, index);
+    const following = window.slice(index + name.length, index + name.length + CONTEXT);
+    const position = NAME_POSITIONS.find(([before, after]) => after.test(following) && before.test(preceding));
+    if (position !== undefined && !isTurnedOff(word, following.replace(position[1], ''))) return word;
+  }
+  return null;
+}
+
+/** Decodes the escapes of ASCII characters in forms and in JSON. */
+function decodeEscapes(text: string): string {
+  const characterOf = (_escape: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
+  return text
+    .replaceAll('\\"', '"')
+    .replaceAll('+', ' ')
+    .replace(/(?:%|\\u00)([0-7][\da-f])/gi, characterOf);
+}
+
+function collapseSpace(text: string): string {
+  return text.replace(/\s\s+|[^\S \n]/g, (space) => (space.includes('\n') ? '\n' : ' '));
+}
