@@ -2,7 +2,9 @@
  * Judges reads at followers. They may be stale and may show uncommitted writes, but a value that they show must have been written: by a
  * write that began before the read ended, and that did not certainly fail.
  */
+
 import { ok, type Result } from '../lib/result.ts';
+import { visible } from '../lib/text.ts';
 import { ABSENT, type History, type Operation } from './history.ts';
 import { parseHistory } from './read.ts';
 
@@ -23,7 +25,9 @@ export function judgeLocalReads(history: Iterable<string>, localHistory: Iterabl
   const violations = reads.flatMap((read) => {
     const mistake = read.value === ABSENT ? null : mistakeOf(read, written.get(nameOf(read, local.value)));
     const { key, value, node, version } = read;
-    return mistake === null ? [] : [`${node} showed ${key} = ${local.value.values.textOf(value)} at version ${version}, ${mistake}`];
+    return mistake === null
+      ? []
+      : [`${node} showed ${visible(key)} = ${local.value.values.textOf(value)} at version ${version}, ${mistake}`];
   });
   return ok({ reads: reads.length, violations });
 }

@@ -116,7 +116,7 @@ export function textOf(bytes: Uint8Array, what: string): string {
   throw new KvctlError('usage', `${what}: expected text in UTF-8, got ${text.message}: save or convert it as UTF-8`);
 }
 
-function tooLarge(what: string, maxBytes: number): KvctlError {
+export function tooLarge(what: string, maxBytes: number): KvctlError {
   const most = maxBytes % 2 ** 20 === 0 ? `${maxBytes / 2 ** 20} MiB` : `${maxBytes} bytes`;
   return new KvctlError('usage', `${what}: expected at most ${most}, got more`);
 }

@@ -1,5 +1,6 @@
 /** `kvctl del KEY`: deletes a key. The deletion is a write with its own version, even if the key does not exist. */
 import type { Command } from 'commander';
+import { visible } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
@@ -13,5 +14,5 @@ export async function run(context: Context, options: WriteCommandOptions, key: s
     client.del(node.url, key, { quorum, ifVersion, timeoutMs: timeout }),
   );
   const outcome = answer.existed ? 'deleted' : 'did not exist; a delete was recorded anyway';
-  context.out.result({ table: () => `${key}: ${outcome} ${describeWrite(answer)}`, json: answer });
+  context.out.result({ table: () => `${visible(key)}: ${outcome} ${describeWrite(answer)}`, json: answer });
 }

@@ -4,11 +4,13 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { host } from '../../io/host/host.ts';
+import { jsonText as compactJson } from '../../lib/deep-json.ts';
 import { digitsOf } from '../../lib/exact.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
-import { count, jsonStart } from '../../lib/text.ts';
+import { count, jsonStart, parseJson, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
+import { maxBodyBytes } from '../../store/api/value.ts';
 import type { Context } from '../context.ts';
 import { examples, path, usage } from '../options/parsers.ts';
 import { promptForStdin } from '../options/stdin.ts';
@@ -62,7 +64,7 @@ export async function run(context: Context, options: PutOptions, key?: string, v
   const answer = await timedWrite(context, key, options, ({ client, node }) =>
     client.put(node.url, key, valueText, { quorum, ifVersion, timeoutMs: timeout }),
   );
-  context.out.result({ table: () => `${key}: written ${describeWrite(answer)}`, json: answer });
+  context.out.result({ table: () => `${visible(key)}: written ${describeWrite(answer)}`, json: answer });
 }
 
 async function writeAll(context: Context, options: PutOptions, file: string, key: string | undefined): Promise<void> {
@@ -121,15 +123,19 @@ export function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: 
 /** Removes one line feed at the end, as a shell does for `$(…)`. */
 async function readStdin({ stdin, out }: Context, cluster: Cluster): Promise<string> {
   promptForStdin({ stdin, out }, 'the value');
-  const { readStream, textOf } = await import('../../io/incoming.ts');
+  const { readStream, textOf, tooLarge } = await import('../../io/incoming.ts');
   const what = 'the value from stdin';
   const maxBytes = maxBytesOf(cluster);
-  // UTF-16 takes up to twice as much, and a byte order mark and the last line feed do not belong to the value. The node checks
-  // the rest.
-  return textOf(await readStream(stdin, what, maxBytes, { besides: maxBytes + 8 }), what).replace(/\r?\n$/, '');
+  const bytes = await readStream(stdin, what, maxBytes, { besides: maxBodyBytes(maxBytes) - maxBytes });
+  const text = textOf(bytes, what).replace(/\r?\n$/, '');
+  // UTF-16 takes up to twice as much, with a byte order mark and a line feed. A longer input fits only if it is JSON with escapes or white
+  // space. The node checks the rest.
+  const isLong = bytes.length > 2 * maxBytes + 8;
+  if (isLong && Buffer.byteLength(compactJson(parseJson(text) ?? text)) > maxBytes) throw tooLarge(what, maxBytes);
+  return text;
 }
 
-/** What a node takes as JSON is never shorter than this. A cluster elsewhere may be set to the most that there is. */
+/** A cluster elsewhere may be set to the most that there is. */
 function maxBytesOf(cluster: Cluster): number {
   const { default: usual, max } = NUMBER_SETTINGS.MAX_VALUE_BYTES;
   return cluster.target === 'remote' ? max : Number(cluster.spec.settings['MAX_VALUE_BYTES'] ?? usual);
