@@ -35,7 +35,7 @@ function bodyOf(index: number): string {
   return `{"value":"v",${Array.from({ length: BODY_BYTES / 1_000 }, () => `${text(995)}:1`)}}`;
 }
 
-/** Returns true if most requests still waited when the memory was measured. */
+/** Returns false if the operation does not wait. */
 async function expectBodiesReleased(port: number, token: string, { method, path, query = {}, body }: Operation): Promise<boolean> {
   const parameters = new URLSearchParams(Object.entries(WAITING_QUERY).filter(([name]) => name in query));
   const target = `${path.replace('{key}', 'a')}?${parameters}`;
@@ -57,11 +57,10 @@ async function expectBodiesReleased(port: number, token: string, { method, path,
     cleanup.adopt(new RawConnection(port).send(text), (connection) => connection.close());
   }
   await expect.poll(() => responses.filter(({ req }) => req.readableEnded).length).toBe(requests);
-  const waiting = (): number => responses.filter(({ headersSent }) => !headersSent).length;
-  if (waiting() === 0) return false;
+  if (responses.every(({ headersSent }) => headersSent)) return false;
   const allowedBytes = isLarge ? (REQUESTS * BODY_BYTES) / 4 : requests * smallBody.length;
   expect(usedBytes() - before, `${method} ${path}`).toBeLessThan(allowedBytes);
-  return waiting() > requests / 2;
+  return true;
 }
 
 async function waitingOperations(port: number, token: string): Promise<string[]> {

@@ -2,7 +2,7 @@
  * Finds a condition (`dry_run`, `if_version`, `If-Match`, `If-None-Match`) in a part of a request where it does not work.
  *
  * Invariant: such a condition is refused, because the request would otherwise do what the condition should prevent. Only a read ignores
- * conditions, because it changes nothing. A dry run with the value `false` is no condition.
+ * conditions, because it changes nothing. A dry run with the value `false` is not a condition.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import { type Member, membersIn } from '../../lib/json-members.ts';
