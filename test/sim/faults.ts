@@ -185,7 +185,7 @@ export class Faults {
     const { followers } = this.#cluster.world;
     const [wish, quorum, timeout] = [(x * 101) % 1, (x * 1009) % 1, (x * 10007) % 1];
     this.#clients.promote(node, {
-      isDryRun: wish < 0.08,
+      isDryRun: (x * 100_003) % 1 < 0.15,
       isForced: wish > 0.8,
       gathers: wish < 0.96,
       quorum: quorum < 0.3 ? Math.floor((quorum / 0.3) * (followers + 1)) : null,

@@ -61,6 +61,7 @@ export const GOALS = [
   'with some followers cut off, the others were enough',
   'a promotion moved the leadership',
   'a promotion was refused as not lossless',
+  'a dry run called a promotion unsafe',
   'two nodes were promoted at once, and one was told who leads',
   'a hole was gathered from another node',
   'two candidates were under way at once',

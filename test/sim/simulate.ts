@@ -17,7 +17,9 @@ import { Faults } from './faults.ts';
 import { type Goal, Goals } from './goals.ts';
 import type { Observer } from './observer.ts';
 import { Oracle } from './oracle.ts';
+import { canRest, rehearsePromotion } from './rehearsal.ts';
 import type { SimNode } from './sim-node.ts';
+import { Verdicts } from './verdicts.ts';
 import { type Invariant, must, Violation } from './violation.ts';
 import { drawWorld } from './world.ts';
 
@@ -112,7 +114,8 @@ class Simulation {
     this.#clients = new Clients(new Prng(seed).fork('clients'));
     this.#dashboard = new Dashboard(new Prng(seed).fork('dashboard'), this.#clients);
     const points = new CrashPoints();
-    const observers = [...(watcher === null ? [] : [watcher]), this.oracle, this.#clients, this.#dashboard, points];
+    const verdicts = new Verdicts(this.oracle, this.goals);
+    const observers = [...(watcher === null ? [] : [watcher]), this.oracle, verdicts, this.#clients, this.#dashboard, points];
     this.cluster = new SimCluster(world, observers, this.goals);
     this.#clients.join(this.cluster);
     this.faults = new Faults(this.cluster, this.#clients, this.oracle, points, options.faults);
@@ -143,6 +146,7 @@ class Simulation {
     this.#hasOneWinner();
     this.#until('the end', () => this.#difference());
     oracle.finish();
+    if (canRest(cluster.world)) rehearsePromotion(cluster, this.#clients, oracle, new Prng(cluster.world.seed).fork('rehearsal'));
   }
 
   /** There is a leader, no node has promised or is storing a promise for a newer epoch, and there is no other candidate. */

@@ -29,6 +29,8 @@ export const INVARIANTS = {
   I24: 'without force, an acknowledged write is lost only if a responder lost it undetected, and no node that answered still had it',
   I25: 'a node that rolls back an acknowledged write reports it',
   I26: 'a dry run disturbs no election, and no other dry run',
+  I27: 'if a response calls a promotion safe, each write that was acknowledged with an unforced quorum is on a node whose data it uses',
+  I28: 'in an unchanged state, a dry run and its promotion have the same verdict',
   floor: "no follower hears of a write before that write's own delay to it is over",
   k_min: 'every message and a majority of the disks know the smallest need that must be honoured',
   core: "no assertion of the core's own fails",

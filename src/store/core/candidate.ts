@@ -9,7 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import { DryRuns } from './dry-runs.ts';
 import { Election, type ElectionParts } from './election.ts';
 import type { Leader, LeaderSettings } from './leader.ts';
-import type { ElectionOptions, NodeId, PeerResponse, PromoteInput, PromoteResult, WriteFailure } from './message.ts';
+import type { ElectionOptions, NodeId, PeerResponse, PromoteInput, PromoteResult, QuorumOutcome, WriteFailure } from './message.ts';
 import type { Explanation } from './obstacle-text.ts';
 import {
   explainWait,
@@ -17,6 +17,7 @@ import {
   refusalOfElection,
   summaryOfElection,
   summaryOfLeader,
+  summaryOfOpening,
   timeoutOfElection,
 } from './promote-result.ts';
 import { refuseQuorum } from './quorum.ts';
@@ -178,8 +179,8 @@ export class Candidate {
 
   /** This node's epoch is open. */
   onEpochOpen(leader: Leader): void {
-    this.#dryRuns.finishAll({ ok: true, isDryRun: true, ...summaryOfLeader(leader) });
-    this.#respond({ ok: true, isDryRun: false, ...(this.#request?.won ?? summaryOfLeader(leader)), quorum: leader.quorum });
+    this.#dryRuns.finishAll({ ok: true, isDryRun: true, ...summaryOfOpening(leader) });
+    this.#respond({ ok: true, isDryRun: false, ...(this.#request?.won ?? summaryOfOpening(leader)), quorum: leader.quorum });
   }
 
   /** Sends every requester an error, because this node can no longer lead. */
@@ -212,7 +213,7 @@ export class Candidate {
     const { options, rival } = request;
     const election = this.#election;
     const isInPreVote = election?.phase === 'looking';
-    if (isInPreVote && options.reason === 'failover' && this.#refuseIfStuck(request, election, true)) return;
+    if (isInPreVote && this.#refuseIfStuck(request, election, true)) return;
     const reason = rival === null ? undefined : `epoch ${rival.epoch} of ${rival.node} came first, and is not open yet`;
     this.#respond(timeoutOfElection(election, options.timeoutMs, reason));
     if (isInPreVote) this.#endElection(options);
@@ -233,8 +234,8 @@ export class Candidate {
     const { hard, position, leftoverEpoch, unknownNodes, nodeId } = this.#parts.follower;
     if (unknownNodes.length > 0)
       return `${nodeId} is blank, and has no address of ${unknownNodes.join(', ')}: promote another node, or set NODES`;
-    if (position.watermark.epoch > 0 || leftoverEpoch > 0)
-      return this.#request === null ? null : 'another promotion of this node is under way';
+    const isBusy = this.#request !== null && this.#request.options.reason !== 'failover';
+    if (position.watermark.epoch > 0 || leftoverEpoch > 0) return isBusy ? 'another promotion of this node is under way' : null;
     if (hard?.blank !== false) return `${nodeId} holds nothing that counts yet: promote another node, or wait until the cluster is born`;
     const { promisedEpoch, promisedTo } = hard;
     const remedy = `start ${promisedTo}, or promote a node that holds something`;
@@ -275,9 +276,8 @@ export class Candidate {
 
 /** Responds to a promotion of a node that leads already. The request may still ask for another quorum. */
 function respondAsLeader(leader: Leader, { isDryRun, quorum, isForced }: PromotionOptions, respond: (result: PromoteResult) => void): void {
-  // In this case a forced promotion starts a new epoch; see `Replica.#promote`.
-  const isRefill = isForced && leader.lacksMajorityWithData;
-  const succeed = () => respond({ ok: true, isDryRun, ...summaryOfLeader(leader), ...(isRefill && { isForced: true }) });
-  if (isDryRun || quorum === null || quorum === leader.quorum) succeed();
-  else leader.setQuorum(quorum, isForced, (result) => (result.ok ? succeed() : respond(result)));
+  const succeed = (): void => respond({ ok: true, isDryRun, ...summaryOfLeader(leader), quorum: quorum ?? leader.quorum });
+  const onOutcome = (result: QuorumOutcome): void => (result.ok ? succeed() : respond(result));
+  if (quorum === null || quorum === leader.quorum) succeed();
+  else leader.setQuorum({ quorum, isForced, isDryRun }, onOutcome);
 }

@@ -24,7 +24,7 @@ export class DryRuns {
   }
 
   start(options: ElectionOptions, timeoutMs: Ms, respond: DryRun['respond']): void {
-    const election = new Election({ ...this.#parts, options, isDryRun: true });
+    const election = new Election({ ...this.#parts, options: { ...options, timeoutMs }, isDryRun: true });
     this.#pending.add({ election, timeoutMs, deadlineAt: this.#parts.host.now() + timeoutMs, respond });
   }
 

@@ -44,8 +44,8 @@ import {
   assess,
   type CandidateInfo,
   dataAtBootstrap,
-  findBrokenRule,
   isAhead,
+  judge,
   missingAtBootstrap,
   type Obstacle,
   obstacleOfBlank,
@@ -76,7 +76,8 @@ export interface CandidateConfig extends RunningIdentity {
 
 export interface ElectionParts {
   readonly config: CandidateConfig;
-  readonly options: ElectionOptions;
+  /** `timeoutMs` is that of the request for which the election runs. */
+  readonly options: ElectionOptions & { readonly timeoutMs?: Ms };
   /** True to stay in the pre-vote, and to ask no other node to lead. */
   readonly isDryRun?: boolean;
   /** Holds the hard state and the position of this node. */
@@ -154,6 +155,7 @@ export class Election {
   #highestEpoch: number;
   /** See `SKIPPED_EPOCHS`; 0 without force. */
   readonly #skippedEpochs: number;
+  #preVoteBeganAt: Ms;
   #isAbandoned = false;
 
   constructor(parts: ElectionParts) {
@@ -161,6 +163,7 @@ export class Election {
     const { hard, position } = follower;
     this.#parts = parts;
     this.#host = host;
+    this.#preVoteBeganAt = host.now();
     this.#gathering = new Gathering(follower, host);
     this.candidate = { nodeId: follower.nodeId, members: follower.members, options };
     this.#others = this.candidate.members.map((member) => member.id).filter((id) => id !== follower.nodeId);
@@ -261,6 +264,7 @@ export class Election {
   nextTimerDeadline(now: Ms): Ms {
     let at = Number.POSITIVE_INFINITY;
     if (this.phase === 'storing') return at;
+    if (this.phase === 'looking' && now < this.#optionalResponsesUntil) at = this.#optionalResponsesUntil;
     for (const node of this.#others) {
       const isWaitedFor = this.phase === 'looking' ? this.#needsPosition(node) : this.#gathering.promisedBy(node)?.cursor !== null;
       if (isWaitedFor) at = Math.min(at, this.#requests.nextAt(node, now));
@@ -301,6 +305,11 @@ export class Election {
     return this.won?.assessment ?? this.#assess(this.#positions);
   }
 
+  /** Returns true if acknowledged writes may be lost, according to `assessment`. */
+  get isUnsafe(): boolean {
+    return this.won?.isForced ?? this.#isUnsafe(this.assessment);
+  }
+
   /**
    * Returns what this node can do next, according to the pre-vote.
    * @param hasTimedOut true if the promotion request has timed out, so that nodes without a response count as missing
@@ -313,8 +322,8 @@ export class Election {
     const haveAllResponded = hasTimedOut || this.#haveRespondedOrFailed(this.#others, this.#positions);
     if (obstacle !== null) return this.#resultOfObstacle(obstacle, positions, haveAllResponded);
     // This node could win with the responses so far, but further ones can make the change of leader safer.
-    const waitsForMore = !haveAllResponded && this.#waitsForAllNodes && !this.#needsOnlyMajority;
-    return waitsForMore ? { t: 'wait', obstacle: this.obstacle, askAgain: [] } : { t: 'go' };
+    const waitsForMore = !haveAllResponded && this.#host.now() < this.#optionalResponsesUntil;
+    return waitsForMore ? { t: 'wait', obstacle: { t: 'awaits-pre-votes' }, askAgain: [] } : { t: 'go' };
   }
 
   /** The first start of a cluster needs every node, and none of them may have other data. */
@@ -339,7 +348,6 @@ export class Election {
 
   /** Decides whether the votes and the gathered rows are enough to win. */
   voteResult(): VoteResult {
-    const { options } = this.candidate;
     // A node counts only when all its rows are here.
     const complete = this.#gathering.completePositions();
     const assessment = this.#assess(complete);
@@ -349,7 +357,7 @@ export class Election {
     if (!isWaitOver) return { t: 'wait', obstacle: { t: 'awaits-votes', nodes: assessment.missing } };
     const sources = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];
     const completeTo = sources.reduce((newest, { watermark }) => maxVersion(newest, watermark), this.#ownPosition.watermark);
-    const isForced = options.isForced && (!assessment.isLossless || !options.gathers || assessment.needsRefill || this.#hasOnlyLeftover);
+    const isForced = this.#isUnsafe(assessment);
     // The rows that blank nodes had left may need a smaller quorum than the others know of.
     const blankSources = [...complete.values()].filter((position) => position.isBlank && this.#isSource(position));
     const kMins = [assessment, ...blankSources].flatMap(({ kMin }) => kMin ?? []);
@@ -358,8 +366,13 @@ export class Election {
 
   #checkRules(assessment: Assessment, votedEpoch: number | null): Obstacle | null {
     const own = this.#ownPosition;
-    const rule = findBrokenRule(this.candidate.options, own, assessment);
-    return rule === null ? null : { t: rule, own, assessment, votedEpoch };
+    const verdict = judge(this.candidate.options, own, assessment);
+    return verdict.t === 'refused' ? { t: verdict.rule, own, assessment, votedEpoch } : null;
+  }
+
+  #isUnsafe(assessment: Assessment): boolean {
+    const { options } = this.candidate;
+    return options.isForced && (this.#hasOnlyLeftover || judge(options, this.#ownPosition, assessment).t !== 'safe');
   }
 
   /** Promises the next epoch to this node itself. Only then are the others asked for their promises. */
@@ -468,6 +481,7 @@ export class Election {
   /** Discards all responses, because some nodes may have another position now. */
   #restartPreVote(): void {
     this.phase = 'looking';
+    this.#preVoteBeganAt = this.#host.now();
     this.#gathering.clear();
     this.#positions.clear();
     this.#requests.resetForPreVote();
@@ -491,6 +505,12 @@ export class Election {
   get #waitsForAllNodes(): boolean {
     const { reason } = this.candidate.options;
     return reason === 'start' || reason === 'operator';
+  }
+
+  /** A pre-vote that could succeed waits until then for the other nodes. A request keeps half of its time for the vote. */
+  get #optionalResponsesUntil(): Ms {
+    if (!this.#waitsForAllNodes || this.#needsOnlyMajority) return Number.NEGATIVE_INFINITY;
+    return this.#preVoteBeganAt + (this.#parts.options.timeoutMs ?? Number.POSITIVE_INFINITY) / 2;
   }
 
   /** A node that has lost its hard state continues the lineage that the others remember, if they do. */

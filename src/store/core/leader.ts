@@ -32,7 +32,7 @@ import type {
 } from './message.ts';
 import type { Network } from './network.ts';
 import { type PendingWrite, PendingWrites } from './pending-writes.ts';
-import { AckSet, ClusterQuorum, minLatencyMs, refuseQuorum } from './quorum.ts';
+import { AckSet, ClusterQuorum, minLatencyMs, type QuorumRequest, refuseQuorum } from './quorum.ts';
 import { Reads } from './reads.ts';
 import type { KvRecord, Member, OpenedEpochs, QuorumSetting } from './record.ts';
 import { refusalOfVersion } from './refusal.ts';
@@ -335,10 +335,11 @@ export class Leader implements LinkOwner {
   }
 
   /** @param respond is called once */
-  setQuorum(quorum: number, isForced: boolean, respond: (result: QuorumOutcome) => void): void {
+  setQuorum({ quorum, isForced, isDryRun }: QuorumRequest, respond: (result: QuorumOutcome) => void): void {
     const refusal = refuseQuorum(quorum, this.#followers.length);
     if (refusal !== null) return respond(refusal);
-    this.#quorum.set(quorum, isForced, respond);
+    if (isDryRun) this.#quorum.predict(quorum, isForced, respond);
+    else this.#quorum.set(quorum, isForced, respond);
     this.#heartbeatSoon();
   }
 

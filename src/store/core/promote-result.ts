@@ -36,9 +36,15 @@ export function summaryOfLeader(leader: Leader): PromotionSummary {
   return { epoch, responders, missing, losslessForQuorum: 0, kMin, isForced: false, recovered: 0, quorum };
 }
 
-export function summaryOfElection({ epoch, quorum, won, recovered, assessment }: Election): PromotionSummary {
+/** The same for a request that has waited for an epoch which an earlier request had won. */
+export function summaryOfOpening(leader: Leader): PromotionSummary {
+  const opening = leader.history.at(-1);
+  return { ...summaryOfLeader(leader), isForced: opening?.isForced ?? false, losslessForQuorum: opening?.certainForQuorum ?? 0 };
+}
+
+export function summaryOfElection({ epoch, quorum, isUnsafe, recovered, assessment }: Election): PromotionSummary {
   const { responders, missing, losslessForQuorum, kMin } = assessment;
-  return { epoch, responders, missing, losslessForQuorum, kMin, isForced: won?.isForced ?? false, recovered, quorum: quorum.quorum };
+  return { epoch, responders, missing, losslessForQuorum, kMin, isForced: isUnsafe, recovered, quorum: quorum.quorum };
 }
 
 function detailOf({ assessment }: Election): WriteFailure['detail'] {

@@ -75,6 +75,12 @@ export function minLatencyMs(delays: ArrayLike<number>, quorum: number): number 
   return latency;
 }
 
+export interface QuorumRequest {
+  readonly quorum: number;
+  readonly isForced: boolean;
+  readonly isDryRun?: boolean;
+}
+
 /** A change of the quorum that is not in force on a majority yet. */
 interface QuorumChange {
   readonly quorum: number;
@@ -104,6 +110,8 @@ export class ClusterQuorum {
   /** The last quorum that a majority has stored. */
   #confirmed: number;
   #change: QuorumChange | null = null;
+  /** The dry runs that wait for a majority. */
+  readonly #dryRuns = new Set<(result: QuorumOutcome) => void>();
   /** Returns the newest version that the leader has accepted. */
   readonly #head: () => Version;
   readonly #confirmations: Confirmations;
@@ -159,7 +167,8 @@ export class ClusterQuorum {
    * @param respond is called once, when the change takes effect or fails
    */
   set(quorum: number, isForced: boolean, respond: (result: QuorumOutcome) => void): void {
-    this.#fail('another change of the quorum came before a majority had stored this one');
+    const message = 'another change of the quorum came before a majority had stored this one';
+    this.#fail({ ok: false, code: 'quorum_not_met', message, detail: {} });
     const afterRequest = this.#host.nextId();
     if (!isForced) {
       this.#change = { quorum, respond, deadlineAt: this.#host.now() + this.#timeoutMs, isBroadcast: false, afterRequest };
@@ -168,6 +177,16 @@ export class ClusterQuorum {
     this.#change = { quorum, respond: null, deadlineAt: Number.POSITIVE_INFINITY, isBroadcast: true, afterRequest };
     this.#broadcast(quorum);
     respond(this.#takeEffect());
+  }
+
+  /** Responds as `set` would, after step 1, which changes nothing. */
+  predict(quorum: number, isForced: boolean, respond: (result: QuorumOutcome) => void): void {
+    const success = { ok: true, quorum, previous: this.#inForce } as const;
+    if (isForced) return respond(success);
+    this.#dryRuns.add(respond);
+    this.#confirmations.add((missing) => {
+      if (this.#dryRuns.delete(respond)) respond(missing === 0 ? success : this.#timeoutOf({ quorum, isBroadcast: false }, missing));
+    });
   }
 
   /**
@@ -185,7 +204,7 @@ export class ClusterQuorum {
       if (change.respond !== null) change.respond(this.#takeEffect());
       return false;
     }
-    if (now >= change.deadlineAt) this.#expire(change, missing);
+    if (now >= change.deadlineAt) this.#fail(this.#timeoutOf(change, missing));
     else if (missing === 0 && !change.isBroadcast) {
       this.#broadcast(change.quorum);
       change.isBroadcast = true;
@@ -197,7 +216,8 @@ export class ClusterQuorum {
 
   /** Fails the change because this node has stepped down. It is unknown whether the next leader has stored it. */
   stop(message: string): void {
-    this.#change?.respond?.({ ok: false, code: 'deposed', message, detail: {} });
+    for (const respond of [this.#change?.respond, ...this.#dryRuns]) respond?.({ ok: false, code: 'deposed', message, detail: {} });
+    this.#dryRuns.clear();
     this.#change = null;
   }
 
@@ -214,7 +234,7 @@ export class ClusterQuorum {
     return { ok: true, quorum, previous };
   }
 
-  #expire({ isBroadcast, quorum }: QuorumChange, missing: number): void {
+  #timeoutOf({ isBroadcast, quorum }: Pick<QuorumChange, 'isBroadcast' | 'quorum'>, missing: number): WriteFailure {
     const majority = this.#confirmations.majority;
     const recorded = majority - missing;
     const progress =
@@ -224,15 +244,16 @@ export class ClusterQuorum {
     const next = isBroadcast ? `; the next leader may still use ${quorum}` : '';
     const finding = `the quorum is still ${this.#inForce}: ${progress}${next}`;
     const advice: Advice = { finding, next: [[{ kind: 'quorum', quorum, isForced: true }]] };
-    this.#fail(`${finding}; start the other nodes, or use force`, { recorded, majority, write_quorum: this.#inForce }, advice);
+    const message = `${finding}; start the other nodes, or use force`;
+    return { ok: false, code: 'quorum_not_met', message, ...advice, detail: { recorded, majority, write_quorum: this.#inForce } };
   }
 
   /** Cancels the change. If it was broadcast already, the quorum in force is broadcast again. */
-  #fail(message: string, detail: WriteFailure['detail'] = {}, advice?: Advice): void {
+  #fail(failure: WriteFailure): void {
     const change = this.#change;
     this.#change = null;
     if (change === null || change.respond === null) return;
     if (change.isBroadcast) this.#broadcast(this.#inForce);
-    change.respond({ ok: false, code: 'quorum_not_met', message, ...advice, detail: { ...detail, may_apply_later: change.isBroadcast } });
+    change.respond({ ...failure, detail: { ...failure.detail, may_apply_later: change.isBroadcast } });
   }
 }

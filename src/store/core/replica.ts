@@ -322,7 +322,7 @@ export class Replica {
       case 'setQuorum': {
         const replyToClient = (result: QuorumOutcome) => this.#emit({ t: 'quorumReply', id: input.id, result });
         const refusal = this.refusal();
-        if (refusal === null) this.leader?.setQuorum(input.quorum, input.isForced, replyToClient);
+        if (refusal === null) this.leader?.setQuorum(input, replyToClient);
         else replyToClient(refusal);
         return;
       }
@@ -376,10 +376,9 @@ export class Replica {
     const whyIneligible =
       isDryRunBeforeOpen || !this.#mayLead ? (this.waitingFor ?? `${this.nodeId} is shutting down, or has no name`) : null;
     // Blank followers may wait forever for nodes that are gone (see `Recovery`). A forced election of a new epoch ends that wait.
-    const mustOpenNewEpoch =
-      options.isForced && !options.isDryRun && whyIneligible === null && this.leader?.isOpen && this.leader.lacksMajorityWithData;
-    if (mustOpenNewEpoch) this.#stepDown(`an operator made ${this.nodeId} open a new epoch while the request waited`);
-    this.#candidate.promote(options, respond, this.leader, whyIneligible);
+    const needsNewEpoch = options.isForced && whyIneligible === null && this.leader?.isOpen && this.leader.lacksMajorityWithData;
+    if (needsNewEpoch && !options.isDryRun) this.#stepDown(`an operator made ${this.nodeId} open a new epoch while the request waited`);
+    this.#candidate.promote(options, respond, needsNewEpoch ? null : this.leader, whyIneligible);
   }
 
   #setName(nodeId: NodeId): void {

@@ -1,6 +1,6 @@
 /**
- * The safety rules of an election. `assess` sums up the positions of the nodes that responded to a candidate, and `findBrokenRule`
- * judges that sum. The functions after them have the rules of special cases. obstacle-text.ts has the sentences.
+ * The safety rules of an election. `assess` sums up the positions of the nodes that responded to a candidate, and `judge`
+ * gives the verdict on that sum. The functions after them have the rules of special cases. obstacle-text.ts has the sentences.
  *
  * A candidate may lead if it has a majority, no responder has reached a newer epoch, and the responders have every acknowledged write.
  * The last rule is needed because the write quorum may be less than a majority. With N followers, a write with quorum k is on at least
@@ -89,8 +89,18 @@ export function electionOptionsFor(reason: ElectionOptions['reason']): ElectionO
   return { reason, isForced: false, gathers: true, quorum: null };
 }
 
+/** `unsafe`: the candidate may lead only because it is forced, and acknowledged writes may be lost. */
+export type Verdict = { readonly t: 'safe' | 'unsafe' } | { readonly t: 'refused'; readonly rule: Rule };
+
+/** Judges a pre-vote, which is all that a dry run has, and a vote alike. */
+export function judge(options: ElectionOptions, own: NodePosition, assessment: Assessment): Verdict {
+  const rule = findBrokenRule(options, own, assessment);
+  if (rule !== null) return { t: 'refused', rule };
+  return { t: assessment.isLossless && assessment.isMajority && options.gathers ? 'safe' : 'unsafe' };
+}
+
 /** Returns the first rule that forbids the candidate to lead; null if it may. The first start of a cluster has other rules. */
-export function findBrokenRule({ isForced, gathers }: ElectionOptions, own: NodePosition, assessment: Assessment): Rule | null {
+function findBrokenRule({ isForced, gathers }: ElectionOptions, own: NodePosition, assessment: Assessment): Rule | null {
   const { outdated, isMajority, needsRefill, newestEpoch, isLossless } = assessment;
   // Force accepts a loss of data here.
   if (outdated.includes(own.node) && !isForced) return 'outdated';
