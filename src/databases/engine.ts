@@ -80,6 +80,8 @@ interface Unacknowledged {
   readonly seq: number | null;
   /** Present if the write still waits in the server, and readers do not see it. Settles when that ends. */
   readonly hiddenUntil?: Promise<unknown>;
+  /** Present if the server has reported the commit as a success, without its copies. */
+  readonly isUnreplicated?: true;
   readonly acks: number;
 }
 
@@ -201,6 +203,23 @@ export interface ReadOptions {
   readonly isOwnOnly?: boolean;
 }
 
+/** A setting of a server that differs from what kvctl has set. */
+export interface SettingDrift {
+  readonly name: string;
+  readonly value: string;
+  readonly expected: string;
+  /** How many of the copies that a write has waited for may be missing because of it. */
+  readonly missingCopies: number;
+  /** The statement that restores it; null if setting the quorum again does. */
+  readonly restore: string | null;
+}
+
+export interface SettingsReading {
+  readonly drifts: readonly SettingDrift[];
+  /** True if a primary has stopped waiting for its replicas after a timeout. */
+  readonly hasStoppedWaiting?: boolean;
+}
+
 /** What the gateway needs to choose and protect a primary. */
 export interface PrimaryControl {
   /** Returns a text that changes when the node's server starts again. It asks the server only if the connection to it was lost. */
@@ -269,6 +288,11 @@ export interface Engine {
   requireClusterQuorum?(quorum: number): void;
   /** Sets the quorum of all writes, and returns when it is in force. Absent unless it is a setting of the server. */
   setQuorum?(node: number, quorum: number): Promise<void>;
+  /**
+   * Reads the settings on which the quorum and durability rest. Absent if they cannot change while the server runs.
+   * @param quorum the one that the node was given as the primary; null for a replica
+   */
+  readSettings?(node: number, quorum: number | null): Promise<SettingsReading>;
   /**
    * Rejects if the write certainly did not happen, with `bad_request` for a key that the engine cannot hold, and
    * `version_differs` because of `ifSeq`. If that is unknown, it reports the quorum as unmet. It always settles soon after

@@ -25,6 +25,7 @@ import { Opening } from './opening.ts';
 import { promote } from './promotion.ts';
 import { EarlierQuorums } from './quorum.ts';
 import { changeQuorum } from './quorum-change.ts';
+import { Readings } from './readings.ts';
 import { Reconciler } from './reconciler.ts';
 import { RefillWatch } from './refill-watch.ts';
 import { requireLeader } from './refusals.ts';
@@ -62,6 +63,7 @@ export class Gateway {
       refills: new RefillWatch(records.refills),
       rewinds: new RewindWatch(leadership),
       quorums: new EarlierQuorums(records.quorums, leadership.quorum),
+      readings: new Readings(leadership),
       network: new GatewayNetwork(ids, config.delay, config.seed),
       hold: new Hold(records.hold),
     };

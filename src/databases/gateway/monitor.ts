@@ -2,7 +2,7 @@
  * Watches each node in a loop of its own, so that a frozen one delays no other. It records what it observes in the gateway's state, and
  * calls the reconciler. No progress depends on a request for the status.
  *
- * A node that has settled gets one cheap call a second, because polls would distort measurements.
+ * A node that has settled gets a few cheap calls a second, because polls would distort measurements.
  */
 
 import type { Ms } from '../../lib/units.ts';
@@ -10,7 +10,8 @@ import { UNKNOWN_POSITION } from '../engine.ts';
 import type { Context } from './context.ts';
 import type { Phase } from './leadership.ts';
 import type { Opening } from './opening.ts';
-import { forgetReplicatedQuorums, recordRaisedQuorum } from './quorum-change.ts';
+import { forgetReplicatedQuorums, recordQuorumInForce } from './quorum-change.ts';
+import { readBack } from './read-back.ts';
 import { ReplicaLog } from './replica-log.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 
@@ -145,8 +146,12 @@ export class Monitor {
     // The next phase wakes a replica. During a promotion it may have to connect to the source.
     if (phase.name !== 'open') return phase.name !== 'promoting' && node !== roles.primary;
     if (engine.control === null) return this.#pollMember(node);
-    if (node !== roles.primary) return this.#pollReplica(node);
-    await recordRaisedQuorum(this.#context);
+    if (node !== roles.primary) {
+      const isSettled = await this.#pollReplica(node);
+      await readBack(this.#context, node);
+      return isSettled;
+    }
+    await recordQuorumInForce(this.#context);
     return forgetReplicatedQuorums(this.#context);
   }
 

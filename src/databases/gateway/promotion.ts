@@ -1,18 +1,19 @@
-/** Serves a request for a promotion: claims the leadership, assesses the risk (survey.ts), takes over (takeover.ts), and reports. */
+/** Serves a request for a promotion: claims the leadership, gets the verdict (verdict.ts), takes over (takeover.ts), and reports. */
+
 import { tryWithin, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
-import { EPOCH_SIZE } from '../engine.ts';
+import { EPOCH_SIZE, UNKNOWN_POSITION } from '../engine.ts';
 import type { Assessment } from './assessment.ts';
 import type { Context } from './context.ts';
 import type { Opening } from './opening.ts';
 import { changeQuorum } from './quorum-change.ts';
-import { notOpenError, requireQuorumInRange } from './refusals.ts';
+import { requireQuorumInRange } from './refusals.ts';
 import { whileReleased } from './release.ts';
-import { NODE_STATUS_TIMEOUT_MS, POLL_TIMEOUT_MS } from './servers.ts';
-import { survey } from './survey.ts';
+import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 import { Takeover, type TakeoverOrder } from './takeover.ts';
+import { judge, whyCannotCatchUp } from './verdict.ts';
 
 /** How long a promotion may take by default. */
 const PROMOTE_MS: Ms = 30_000;
@@ -20,8 +21,6 @@ const PROMOTE_MS: Ms = 30_000;
 const OPEN_MS: Ms = 2_000;
 /** How long a promotion waits at most for the other nodes to follow. Redis reconnects to its primary once a second. */
 const FOLLOW_MS: Ms = 3_000;
-/** The share of a promotion's timeout that it may spend on waiting for the status of a silent node. A dry run may use all of it. */
-const STATUS_SHARE = 1 / 8;
 const POLL_MS: Ms = 5;
 
 interface Outcome {
@@ -30,6 +29,8 @@ interface Outcome {
   readonly recovered: number;
   /** The nodes that do not replicate from the new primary. */
   readonly missing: readonly number[];
+  /** Those of them that are known to follow only with a new copy of the data. */
+  readonly needingCopy: readonly number[];
 }
 
 /** Throws `not_lossless` if acknowledged writes could be lost and `force` is not set. */
@@ -43,7 +44,7 @@ export async function promote(context: Context, opening: Opening, candidate: num
     quorum = leadership.quorum,
   } = request;
   requireQuorumInRange(context, quorum);
-  if (!isDryRun) engine.requireClusterQuorum?.(quorum);
+  engine.requireClusterQuorum?.(quorum);
   const claim = { kind: 'promotion' } as const;
   if (isDryRun ? leadership.change?.kind === 'promotion' : !leadership.claim(claim))
     throw new KvctlError('not_open', {
@@ -51,15 +52,16 @@ export async function promote(context: Context, opening: Opening, candidate: num
       next: [[{ kind: 'status' }]],
     });
   try {
-    const statusMs = Math.max(POLL_TIMEOUT_MS, Math.min(timeoutMs * (isDryRun ? 1 : STATUS_SHARE), NODE_STATUS_TIMEOUT_MS));
-    const before = await survey(context, { candidate, force, gather, statusMs }, servers.all);
-    const order = { candidate, force, gather, statusMs, quorum, deadline: time.now() + timeoutMs };
-    const isPrimary = candidate === leadership.roles.primary;
-    const isLeading = isPrimary && !before.incomplete.includes(candidate);
-    // A primary that has lost writes cannot get them back. It leads again only if the operator gives them up.
-    if (isPrimary && !isLeading && gather !== 'none') throw notOpenError(context);
-    const unchanged = { assessment: before, recovered: 0, missing: before.unreachable };
-    if (isDryRun) return responseOf(context, order, unchanged, true);
+    const before = await judge(context, { candidate, force, gather, timeoutMs });
+    const order = { candidate, force, gather, timeoutMs, quorum, deadline: time.now() + timeoutMs };
+    const isLeading = candidate === leadership.roles.primary && !before.incomplete.includes(candidate);
+    const unchanged = { assessment: before, recovered: 0, missing: before.unreachable, needingCopy: [] };
+    if (isDryRun) {
+      const obstacle = await whyCannotCatchUp(context, candidate, before);
+      if (obstacle === null) return responseOf(context, order, unchanged, true);
+      const detail = { missing: servers.idsOf(before.unreachable) };
+      throw new KvctlError('not_open', `${servers.idOf(candidate)} would not be promoted, because ${obstacle}`, detail);
+    }
     return await whileReleased(context, { reason: 'promotion', skipsDelays: false }, async () => {
       const outcome = isLeading ? unchanged : await replacePrimary(context, opening, order, before);
       // Another promotion may begin while this one waits for the followers.
@@ -93,14 +95,11 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
   const recovered = ((promoted ?? atCommit).head % EPOCH_SIZE) - ((before.observations[candidate]?.head ?? 0) % EPOCH_SIZE);
   // A primary that was replaced, or a replica that has more than the new one, needs a new copy of the data.
   const needsCopy = (node: number): boolean => {
-    const seen = assessment.observations[node];
-    return !engine.rollsBack && seen != null && (node === oldPrimary || (gather === 'none' && seen.received > atCommit.received));
+    const isAhead = gather === 'none' && (assessment.observations[node]?.received ?? UNKNOWN_POSITION) > atCommit.received;
+    return !engine.rollsBack && (node === oldPrimary || isAhead);
   };
-  return {
-    assessment,
-    recovered: Math.max(0, recovered),
-    missing: [...assessment.unreachable, ...servers.except(candidate).filter(needsCopy)],
-  };
+  const needingCopy = servers.except(candidate).filter(needsCopy);
+  return { assessment, recovered: Math.max(0, recovered), missing: [...new Set([...assessment.unreachable, ...needingCopy])], needingCopy };
 }
 
 /** Returns the nodes that do not follow the primary in time. */
@@ -132,6 +131,7 @@ function responseOf({ servers, leadership, engine }: Context, order: TakeoverOrd
     forced: !assessment.isLossless,
     recovered,
     write_quorum: order.quorum,
+    ...(!isDryRun && !engine.rollsBack && { needs_copy: servers.idsOf(outcome.needingCopy) }),
     ...(engine.control !== null && { log: { source: servers.idOf(assessment.source), compared } }),
   };
 }

@@ -1,8 +1,10 @@
 /** Changes the quorum, and finds out from when on, and for how long, the one before still matters (quorum.ts). */
+
 import { tryWithin, until } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
 import type { Context } from './context.ts';
+import { readBack } from './read-back.ts';
 import { notOpenError, requireQuorumInRange } from './refusals.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 
@@ -31,29 +33,34 @@ export async function changeQuorum(context: Context, quorum: number): Promise<nu
   } finally {
     leadership.release(change);
   }
-  if (quorums.recent >= quorum) return previous;
+  if (quorums.recent >= quorum && context.readings.of(roles.primary).drifts.length === 0) return previous;
   const drained = until(() => !hasWritesBelow(context, quorum), { withinMs: DRAIN_MS, everyMs: POLL_MS, time });
-  const recorded = drained.then(() => reconciler.reconcile(roles.primary)).then(() => recordRaisedQuorum(context));
+  const recorded = drained.then(() => reconciler.reconcile(roles.primary)).then(() => recordQuorumInForce(context));
   await tryWithin(DRAIN_MS, recorded, time);
   return previous;
 }
 
-/** Records the position from which a raised quorum holds. Until that succeeds, the lower one counts for all writes, which is safe. */
-export async function recordRaisedQuorum(context: Context): Promise<void> {
-  const { leadership, quorums, servers, reconciler } = context;
-  const { quorum, roles } = leadership;
+/**
+ * Reads the primary's settings, and records the position from which a raised quorum holds. Until that succeeds, the lower one counts for
+ * all writes, which is safe.
+ */
+export async function recordQuorumInForce(context: Context): Promise<void> {
+  const { leadership, quorums, servers, reconciler, readings } = context;
+  const { roles } = leadership;
   const { uses } = quorums;
+  if (!(await readBack(context, roles.primary))) return;
+  const quorum = readings.effectiveQuorum(leadership.quorum);
   const role = reconciler.roleOf(roles.primary);
   if (quorums.recent >= quorum || leadership.change !== null || hasWritesBelow(context, quorum)) return;
-  if (role?.name !== 'primary' || role.quorum !== quorum) return;
+  if (role?.name !== 'primary' || role.quorum !== leadership.quorum) return;
   const { position, isComplete } = await servers.observe(roles.primary, NODE_STATUS_TIMEOUT_MS);
   if (isComplete && position !== UNKNOWN_POSITION && uses === quorums.uses) quorums.raisedAt(position, quorum);
 }
 
 /** Returns true if no lower quorum is left. */
-export async function forgetReplicatedQuorums({ leadership, quorums, servers, replicas }: Context): Promise<boolean> {
+export async function forgetReplicatedQuorums({ leadership, quorums, servers, replicas, readings }: Context): Promise<boolean> {
   const { phase, roles } = leadership;
-  if (quorums.kMin >= leadership.quorum) return true;
+  if (quorums.kMin >= readings.effectiveQuorum(leadership.quorum)) return true;
   const seen = await Promise.all(servers.all.map((node) => servers.tryObserve(node)));
   const counts = (node: number): boolean => node === roles.primary || replicas.mayFollow(node);
   const positions = seen.map((each, node) => (each?.isComplete && counts(node) ? each.received : UNKNOWN_POSITION));

@@ -35,7 +35,7 @@ export class Reporter {
   }
 
   async status(node: number): Promise<NodeStatus> {
-    const { leadership, servers, config, quorums, engine, processes, time } = this.#context;
+    const { leadership, servers, config, quorums, processes, time } = this.#context;
     // A server that is still starting gets a status that says what it waits for. If its port is closed, it is down: the error
     // is passed on, so that another node can be promoted.
     const seen = await this.#observe(node).catch((error) => {
@@ -69,7 +69,7 @@ export class Reporter {
       waiting_writes: quorums.pending.size,
       keys: 0,
       store: config.engine,
-      engine: { version: this.#opening.version, settings: engine.settings(quorum, roles.primary) },
+      ...this.#settings(),
       dialect: 'native',
       data_dir: null,
       pid: processes.pidOf(node) ?? 0,
@@ -100,6 +100,24 @@ export class Reporter {
     });
     const nodes = Object.fromEntries(servers.except(node).map((other) => [servers.idOf(other), settingOf(other)]));
     return { seed: network.seeding.seed, writes_since_seed: network.seeding.writes, nodes };
+  }
+
+  #settings(): Pick<NodeStatus, 'engine' | 'drifts' | 'effective_quorum' | 'is_unreplicated'> {
+    const { leadership, readings, servers, engine } = this.#context;
+    const { quorum, roles } = leadership;
+    const ofPrimary = readings.of(roles.primary);
+    const changed = Object.fromEntries(ofPrimary.drifts.map(({ name, value }) => [name, value]));
+    const drifts = servers.all.flatMap((node) =>
+      readings.of(node).drifts.map(({ missingCopies: _, ...drift }) => ({ node: servers.idOf(node), ...drift })),
+    );
+    const effective = readings.effectiveQuorum(quorum);
+    const isUnreplicated = effective < quorum || (quorum > 0 && ofPrimary.hasStoppedWaiting === true);
+    return {
+      engine: { version: this.#opening.version, settings: { ...engine.settings(quorum, roles.primary), ...changed } },
+      ...(drifts.length > 0 && { drifts }),
+      ...(effective < quorum && { effective_quorum: effective }),
+      ...(isUnreplicated && { is_unreplicated: true }),
+    };
   }
 
   async #observe(node: number): Promise<Observation> {

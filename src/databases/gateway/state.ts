@@ -1,8 +1,10 @@
 /** The owners of the gateway's state. None of them waits, or calls a server. */
+
 import type { Hold } from './hold.ts';
 import type { Leadership } from './leadership.ts';
 import type { GatewayNetwork } from './network.ts';
 import type { EarlierQuorums } from './quorum.ts';
+import type { Readings } from './readings.ts';
 import type { RefillWatch } from './refill-watch.ts';
 import type { Replicas } from './replicas.ts';
 import type { RewindWatch } from './rewind-watch.ts';
@@ -13,6 +15,7 @@ export interface GatewayState {
   readonly refills: RefillWatch;
   readonly rewinds: RewindWatch;
   readonly quorums: EarlierQuorums;
+  readonly readings: Readings;
   readonly network: GatewayNetwork;
   readonly hold: Hold;
 }

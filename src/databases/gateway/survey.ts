@@ -1,26 +1,36 @@
 /** Collects the observations on which a promotion is assessed (assessment.ts). It only reads. */
-import { tryWithin } from '../../io/wait.ts';
+import { tryWithin, within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
 import { type Assessment, assess, type Candidacy, notLosslessError } from './assessment.ts';
 import type { Context } from './context.ts';
-import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
+import { NODE_STATUS_TIMEOUT_MS, type Observation, POLL_TIMEOUT_MS } from './servers.ts';
+
+/** The share of its timeout for which a request waits for a silent node, if the promotion is safe without that node. */
+const OPTIONAL_SHARE = 1 / 8;
 
 export interface SurveyOrder extends Candidacy {
   readonly force: boolean;
-  /** How long another node may take to respond. After that it counts as missing. */
-  readonly statusMs: Ms;
+  /** The timeout of the request. */
+  readonly timeoutMs: Ms;
 }
 
 /** Throws `not_lossless` if acknowledged writes could be lost, unless that is forced; `storage_failed` if the candidate does not respond. */
 export async function survey(context: Context, order: SurveyOrder, asked: readonly number[]): Promise<Assessment> {
-  const { servers, network, replicas, rewinds, leadership } = context;
-  const { candidate, statusMs, force } = order;
+  const { servers, network, replicas, rewinds, leadership, time } = context;
+  const { candidate, gather, timeoutMs, force } = order;
   const observe = (node: number): Promise<Observation | null> | null => {
     if (node === candidate) return servers.observe(node, NODE_STATUS_TIMEOUT_MS);
-    return asked.includes(node) && !network.isCut(candidate, node) ? servers.tryObserve(node, statusMs) : null;
+    return asked.includes(node) && !network.isCut(candidate, node) ? servers.tryObserve(node, responseMs(timeoutMs)) : null;
   };
-  const seen = await Promise.all(servers.all.map(observe));
+  const early: (Observation | null)[] = servers.all.map(() => null);
+  const responses = servers.all.map(async (node) => {
+    early[node] = await observe(node);
+  });
+  const all = Promise.all(responses);
+  await Promise.all([responses[candidate], within(responseMs(timeoutMs * OPTIONAL_SHARE), all, time)]);
+  if (gather === 'all' && !assess(context, order, early, []).isLossless) await all;
+  const seen = [...early];
   const hasDiverged = (node: number): boolean => (rewinds.isUnrecorded || replicas.mayHaveDiverged(node)) && !seen[node]?.isEmpty;
   const first = assess(context, order, seen, servers.except(leadership.roles.primary).filter(hasDiverged));
   const assessment = assess(context, order, seen, [...first.diverged, ...(await findDiverged(context, order, first))]);
@@ -58,6 +68,10 @@ async function sourceOfForced(context: Context, order: SurveyOrder, assessment: 
   return source;
 }
 
-async function compare({ engine, time }: Context, { statusMs }: SurveyOrder, node: number, other: number): Promise<LogRelation> {
-  return (engine.control && (await tryWithin(statusMs, engine.control.compareLog(node, other), time))) ?? 'unknown';
+async function compare({ engine, time }: Context, { timeoutMs }: SurveyOrder, node: number, other: number): Promise<LogRelation> {
+  return (engine.control && (await tryWithin(responseMs(timeoutMs), engine.control.compareLog(node, other), time))) ?? 'unknown';
+}
+
+function responseMs(availableMs: Ms): Ms {
+  return Math.max(POLL_TIMEOUT_MS, Math.min(availableMs, NODE_STATUS_TIMEOUT_MS));
 }

@@ -6,8 +6,6 @@
 
 import { type PollOptions, retryUntilSuccess, tryWithin, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { formatAdvice } from '../../lib/next-step-text.ts';
-import { currentCluster } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Assessment, nodeWithLongestLog, type Observations } from './assessment.ts';
 import type { Context } from './context.ts';
@@ -15,6 +13,7 @@ import type { Transfer } from './leadership.ts';
 import { renewed } from './log-status.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 import { type SurveyOrder, survey } from './survey.ts';
+import { isReplayed, whyNotReplaying } from './verdict.ts';
 
 /** How long a promotion waits at most for writes that are under way, and for a primary to stop. */
 const DRAIN_MS: Ms = 1_000;
@@ -107,7 +106,7 @@ export class Takeover {
     };
     if (await until(isCaughtUp, this.#pollUntil())) return;
     const isPlanned = source === this.#oldPrimary;
-    const why = (await this.#whyNotReplaying(candidate)) ?? (isPlanned ? null : await this.#whyNotReplaying(source));
+    const why = (await whyNotReplaying(this.#context, candidate)) ?? (isPlanned ? null : await whyNotReplaying(this.#context, source));
     if (why !== null) throw this.#notPromotedError(why);
     const other = servers.idOf(source);
     const finding = `expected ${servers.idOf(candidate)} to receive in time what only ${other} has`;
@@ -118,18 +117,13 @@ export class Takeover {
 
   /** Returns once the candidate has applied what it has received, because the commit cannot be undone. */
   async #awaitReplay(assessment: Assessment): Promise<void> {
-    const { servers, engine, time } = this.#context;
+    const { engine } = this.#context;
     const { candidate } = this.#order;
     if (assessment.observations[candidate]?.hasReplayFailed)
       return engine.control?.keepUnapplied?.(candidate).catch(({ message }: Error) => Promise.reject(this.#notPromotedError(message)));
-    const isReplayed = async (): Promise<boolean> => {
-      const { position, received } = await this.#observeUnchanged(candidate, assessment);
-      if (position >= received || !engine.appliesLogOnPromotion) return position >= received;
-      const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(candidate, received - position, candidate), time);
-      return stuck === null && (await servers.whyReplayIsBlocked(candidate)) === null;
-    };
-    if (await until(isReplayed, this.#pollUntil())) return;
-    throw this.#notPromotedError((await this.#whyNotReplaying(candidate)) ?? 'it has not applied its log in time: ask again');
+    const isReady = async (): Promise<boolean> => isReplayed(this.#context, candidate, await this.#observeUnchanged(candidate, assessment));
+    if (await until(isReady, this.#pollUntil())) return;
+    throw this.#notPromotedError((await whyNotReplaying(this.#context, candidate)) ?? 'it has not applied its log in time: ask again');
   }
 
   async #handOver(): Promise<void> {
@@ -177,16 +171,6 @@ export class Takeover {
   #reconcile(node: number): Promise<void> {
     const { servers, reconciler, time } = this.#context;
     return servers.awaitResponse(node, Math.max(POLL_TIMEOUT_MS, this.#order.deadline - time.now()), reconciler.reconcile(node));
-  }
-
-  async #whyNotReplaying(node: number): Promise<string | null> {
-    const { servers, replicas } = this.#context;
-    const blocked = await servers.whyReplayIsBlocked(node);
-    const stuck = blocked !== null || replicas.isPrimaryOutdated ? null : await servers.whyReplicaIsStuck(node);
-    if (stuck === null) return blocked;
-    // A new copy needs a primary that runs.
-    const next = stuck.next.filter((steps) => steps.every(({ kind }) => kind !== 'reseed'));
-    return formatAdvice({ ...stuck, next: next.length > 0 ? next : [[{ kind: 'status' }]] }, currentCluster());
   }
 
   #notPromotedError(why: string): KvctlError {

@@ -5,7 +5,7 @@ import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Version } from '../../store/core/version.ts';
 import type { AcceptedWrite, RequestedWrite } from '../../store/node/routes/write.ts';
-import { type EngineWrite, formatSeq, seqOf, versionOf, type WriteOutcome } from '../engine.ts';
+import { type EngineWrite, formatSeq, type SettingDrift, seqOf, versionOf, type WriteOutcome } from '../engine.ts';
 import type { Context } from './context.ts';
 import type { Opening } from './opening.ts';
 import type { PendingWrite } from './quorum.ts';
@@ -70,7 +70,7 @@ export class Writer {
   }
 
   async #send(node: number, write: EngineWrite): Promise<GatewayAcceptedWrite> {
-    const { leadership, engine, quorums, network } = this.#context;
+    const { leadership, engine, quorums, network, readings } = this.#context;
     const { roles, quorum: clusterQuorum } = leadership;
     const isSameEpoch = (): boolean => roles.epoch === leadership.roles.epoch;
     const pending = { lowest: this.#lowestQuorumInForce(node) };
@@ -78,7 +78,10 @@ export class Writer {
     let outcome: WriteOutcome | undefined;
     quorums.pending.add(pending);
     try {
+      const [driftBefore] = readings.weakening;
       outcome = await engine.write(node, write);
+      const drift = driftBefore ?? readings.weakening[0];
+      if (drift !== undefined && write.quorum > 0) outcome = this.#asUnreplicated(outcome, drift);
     } finally {
       quorums.pending.delete(pending);
       traceEnd(outcome?.seq ?? null, outcome?.failureReason === null && isSameEpoch());
@@ -97,6 +100,14 @@ export class Writer {
       clusterQuorum: engine.control === null ? quorum : clusterQuorum,
       floorMs: this.#floorMs(quorum),
     };
+  }
+
+  /** A success of the server does not show that the write has its copies. */
+  #asUnreplicated(outcome: WriteOutcome, { name, value }: SettingDrift): WriteOutcome {
+    if (outcome.failureReason !== null && !outcome.isUnreplicated) return outcome;
+    const { servers, readings } = this.#context;
+    const failureReason = `${servers.title} has committed it with ${name} = ${value}, which weakens the quorum`;
+    return { seq: outcome.seq, acks: readings.effectiveQuorum(outcome.acks), isUnreplicated: true, failureReason };
   }
 
   /** Returns the cluster's quorum, or a lower one that the server's setting may have during and after a change. */
@@ -153,7 +164,8 @@ export class Writer {
   }
 }
 
-function quorumNotMetError(required: number, { acks, seq, failureReason }: WriteOutcome, isSameEpoch: boolean): KvctlError {
+function quorumNotMetError(required: number, outcome: WriteOutcome, isSameEpoch: boolean): KvctlError {
+  const { acks, seq, failureReason } = outcome;
   const why = isSameEpoch ? failureReason : 'another node became the primary meanwhile';
   const fate = seq !== null && isSameEpoch ? 'it is kept, and may still reach them' : 'it may still be committed';
   const message = `expected ${count(required, 'follower')} to have the write, but ${why}; ${fate}`;
@@ -162,5 +174,6 @@ function quorumNotMetError(required: number, { acks, seq, failureReason }: Write
     follower_acks: acks,
     required,
     version: seq === null ? null : formatSeq(seq),
+    ...('isUnreplicated' in outcome && { unreplicated: true }),
   });
 }

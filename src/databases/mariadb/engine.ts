@@ -33,6 +33,7 @@ import {
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
+  type SettingsReading,
   unknownOutcome,
   type WriteOutcome,
 } from '../engine.ts';
@@ -41,6 +42,7 @@ import { ReplacedData } from '../replaced-data.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { Applier } from './applier.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
+import { readSettings } from './drift.ts';
 import { Gaps } from './gaps.ts';
 import { blockingSessions } from './locks.ts';
 import { Refusals } from './refusals.ts';
@@ -207,6 +209,10 @@ export class MariadbEngine implements Engine {
     return this.#connections.withControl(node, (server) => setQuorum(server, quorum));
   }
 
+  readSettings(node: number, quorum: number | null): Promise<SettingsReading> {
+    return this.#connections.withControl(node, (server) => readSettings(server, quorum, this.#options.ports));
+  }
+
   async write(node: number, { key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
     const values = [Buffer.from(key), value === null ? null : Buffer.from(value)];
     const written = this.#connections.use(node, async (client): Promise<WriteOutcome> => {
@@ -217,7 +223,7 @@ export class MariadbEngine implements Engine {
       // The write is committed, whatever happens to this check.
       const isConfirmed = quorum === 0 || (await isSemiSynchronous(client).catch((error: Error) => error));
       if (isConfirmed instanceof Error) return unknownOutcome(reasonOf(isConfirmed));
-      if (!isConfirmed) return { seq, acks: 0, failureReason: SEMI_SYNC_OFF_REASON };
+      if (!isConfirmed) return { seq, acks: 0, isUnreplicated: true, failureReason: SEMI_SYNC_OFF_REASON };
       return { seq, existed: existed === 1, acks: quorum, failureReason: null };
     });
     const timeoutReason = `MariaDB has not answered after ${timeoutMs} ms: a commit waits for a replica for up to 10 s, and readers see it meanwhile`;

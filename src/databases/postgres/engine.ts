@@ -35,12 +35,14 @@ import {
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
+  type SettingsReading,
   unknownOutcome,
   type WriteOutcome,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { managedClient } from './client.ts';
+import { readDrifts } from './drift.ts';
 import { FENCED } from './fence.ts';
 import { describeLowLimit, LIMITS_QUERY, type LimitsRow } from './limits.ts';
 import { BLOCKING_SESSIONS } from './locks.ts';
@@ -66,6 +68,8 @@ const POOL_CONNECT_MS = 4_000;
 const POLL_MS = 5;
 /** The commits of the control connection do not wait for standbys, because these may not be there yet. */
 const LOCAL_COMMITS = 'set synchronous_commit = local';
+/** kvctl's writes wait for standbys even if the default of their user or database is not to. */
+const WAITING_COMMITS = `select set_config('synchronous_commit', 'on', false) where current_setting('synchronous_commit') in ('off', 'local')`;
 
 /** The SQLSTATE of a server that starts or shuts down. Only the message tells which, and kvctl's servers do not translate it. */
 const CANNOT_CONNECT_NOW = '57P03';
@@ -133,7 +137,7 @@ export class PostgresEngine implements Engine {
   constructor(options: EngineOptions) {
     this.#options = options;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
-      openPooled: (node) => this.#connect(node, POOL_CONNECT_MS),
+      openPooled: (node) => this.#connect(node, POOL_CONNECT_MS, WAITING_COMMITS),
       openControl: (node) => this.#connect(node, CONTROL_CONNECT_MS, LOCAL_COMMITS),
       identify: async ({ client }) => (await client.query('select pg_postmaster_start_time()::text as time')).rows[0].time,
       close: ({ client }) => void client.end().catch(() => undefined),
@@ -224,6 +228,12 @@ export class PostgresEngine implements Engine {
     return this.#configure(node, { synchronous_standby_names: this.#standbyNames(quorum, node) });
   }
 
+  async readSettings(node: number, quorum: number | null): Promise<SettingsReading> {
+    const members = this.#options.ports.map((_, index) => `n${index + 1}`);
+    const expected = quorum === null ? null : { quorum, members, names: this.#standbyNames(quorum, node) };
+    return { drifts: await this.#connections.withControl(node, ({ client }) => readDrifts(client, expected)) };
+  }
+
   /** Returns when the settings hold for the next statement of every session. */
   async #configure(node: number, settings: Settings): Promise<void> {
     const before = await this.#connections.withControl(node, ({ client }) => changeSettings(client, settings));
@@ -259,7 +269,7 @@ export class PostgresEngine implements Engine {
       const { warning } = connection;
       return warning === null
         ? { seq, existed, acks: quorum, failureReason: null }
-        : { seq, acks: 0, failureReason: `PostgreSQL warned: ${warning}` };
+        : { seq, acks: 0, isUnreplicated: true, failureReason: `PostgreSQL warned: ${warning}` };
     });
     const timeoutReason =
       `PostgreSQL has not answered after ${timeoutMs} ms: ` +

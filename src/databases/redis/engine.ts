@@ -31,6 +31,7 @@ import {
   type Roles,
   requireManagedServer,
   type ScanResult,
+  type SettingsReading,
   UNKNOWN_POSITION,
   unknownOutcome,
   type WriteOutcome,
@@ -41,6 +42,7 @@ import { ReplacedData } from '../replaced-data.ts';
 import { shareSettings } from './accounts.ts';
 import { type AppendOnlyFile, compareFiles, LOG_FILES, MANIFEST, MARK, markText, readAppendOnlyFile } from './append-only-file.ts';
 import { type Client, clientOf, infoOf, versionIn, writeCommandsOf } from './client.ts';
+import { DURABILITY, readDrifts, readExternalReplicas } from './drift.ts';
 import { foreignValueFunctions, rethrowScriptError } from './foreign-values.ts';
 import { ADD_TO_INDEX, fillIndex, indexedKeys, sortedKeys, VERSIONS } from './key-index.ts';
 import { Logs } from './logs.ts';
@@ -196,7 +198,14 @@ export class RedisEngine implements Engine {
   }
 
   settings(quorum: number): Readonly<Record<string, string>> {
-    return { 'after each write': `WAIT ${quorum} <ms>`, appendonly: 'yes', appendfsync: 'everysec' };
+    return { 'after each write': `WAIT ${quorum} <ms>`, ...DURABILITY };
+  }
+
+  readSettings(node: number, quorum: number | null): Promise<SettingsReading> {
+    return this.#connections.withControl(node, async (client) => {
+      const external = quorum === null ? [] : await readExternalReplicas(client, this.#options.ports);
+      return { drifts: [...external, ...(await readDrifts(client))] };
+    });
   }
 
   whyQuorumUnsupported(): null {

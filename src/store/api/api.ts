@@ -151,6 +151,17 @@ const engineFacts = z.object({
   settings: z.record(z.string(), z.string()),
 });
 
+/** A setting of a database's server that was changed outside kvctl. */
+const drift = z.object({
+  node: z.string(),
+  name: z.string(),
+  value: z.string(),
+  expected: z.string(),
+  /** The statement that restores it; null if setting the quorum again does. */
+  restore: z.nullable(z.string()),
+});
+export type Drift = z.infer<typeof drift>;
+
 /** The response to `GET /status`. */
 export const nodeStatus = z.object({
   node: z.string(),
@@ -208,6 +219,12 @@ export const nodeStatus = z.object({
   /** The version up to which every write is committed (Raft: commit index). */
   committed_through: versionText,
   write_quorum: z.int(),
+  /** Present if settings of a database were changed outside kvctl, on any node. */
+  drifts: z.optional(z.array(drift)),
+  /** Present if they weaken `write_quorum`: the number of followers that a commit certainly waits for. */
+  effective_quorum: z.optional(z.int()),
+  /** Present if a database commits writes without their copies, for that reason or after its own timeout. */
+  is_unreplicated: z.optional(z.literal(true)),
   /** The smallest write quorum among the writes that some node may still lack. */
   k_min: z.nullable(z.int()),
   /** The newest epoch that began with a forced promotion, so that acknowledged writes may have been lost; null if there is none. */
@@ -278,6 +295,8 @@ export const promoteResponse = z.object({
   /** Number of records that this node lacked and copied from the others. */
   recovered: z.int(),
   write_quorum: z.int(),
+  /** Present after a promotion of PostgreSQL: those of `missing` that follow only with a new copy of the data. */
+  needs_copy: z.optional(z.array(z.string())),
   /** Present for a database: the nodes whose logs are known to be complete, and the one whose whole log the new leader has. */
   log: z.optional(z.object({ source: z.string(), compared: z.array(z.string()) })),
 });

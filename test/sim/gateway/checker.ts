@@ -1,13 +1,15 @@
 /** Judges a simulated gateway by its responses and by the model servers. It shares no code and no state with the gateway. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Ms } from '../../../src/lib/units.ts';
-import type { NetworkRequest, NetworkResponse, NodeStatus } from '../../../src/store/api/api.ts';
+import type { NetworkRequest, NetworkResponse, NodeStatus, PromoteResponse } from '../../../src/store/api/api.ts';
 import type { ModelCluster } from './model-cluster.ts';
 import type { LogRecord, ModelServer } from './model-server.ts';
 
 export const RULES = {
   'one primary': 'at most one primary takes writes',
   'no loss': 'no acknowledged write is lost without force',
+  'safe verdict': 'if a response calls a promotion safe, each acknowledged write is on a node whose data it uses',
+  'same verdict': 'in an unchanged state, a dry run and its promotion have the same verdict',
   'on disk': 'each acknowledged write is in some node or copy, unless a fault has destroyed it',
   diagnosis: 'a write succeeds if the diagnosis finds nothing',
   'settings stay': 'an acknowledged setting stays',
@@ -231,6 +233,17 @@ export class Checker {
   #checkLog(primary: ModelServer): void {
     for (const record of this.acknowledged)
       this.must(primary.has(record) || this.#mayBeLost(record), 'no loss', `${primary.id} is open, and lacks ${record.key}`);
+  }
+
+  /** @param records those that were acknowledged before the request */
+  checkVerdict({ node, forced, dry_run: isDryRun, responders, log }: PromoteResponse, records: readonly LogRecord[]): void {
+    if (forced) return;
+    const sources = log === undefined ? responders : [log.source];
+    const ids = isDryRun ? sources : [node];
+    const used = this.#cluster.servers.filter(({ id }) => ids.includes(id));
+    // A fault may have removed a record since the node responded.
+    const lacked = records.find((record) => !this.#mayBeLost(record) && !used.some((server) => server.hasEverHad(record)));
+    this.must(lacked === undefined, 'safe verdict', `the promotion of ${node} is called safe, and ${lacked?.key} is not on ${ids}`);
   }
 
   checkRefusals(): void {

@@ -1,7 +1,7 @@
 /** Sends requests to the gateway of a simulation, as its routes do, and reports them to the checker. */
 import type { Gateway } from '../../../src/databases/gateway/gateway.ts';
 import type { KvctlError } from '../../../src/lib/errors.ts';
-import type { NetworkRequest, NodeStatus, PromoteRequest } from '../../../src/store/api/api.ts';
+import type { NetworkRequest, NodeStatus, PromoteRequest, PromoteResponse } from '../../../src/store/api/api.ts';
 import type { Checker, Request } from './checker.ts';
 import type { ModelCluster } from './model-cluster.ts';
 import type { ModelServer } from './model-server.ts';
@@ -57,12 +57,15 @@ export class Client {
     await this.#send({ name: `quorum ${quorum}`, quorum }, this.#cluster.primary.node, (gateway) => gateway.setQuorum(quorum));
   }
 
-  async promote(node: number, body: PromoteRequest): Promise<boolean> {
+  async promote(node: number, body: PromoteRequest): Promise<PromoteResponse | null> {
     const { dry_run: isRead = false, force: isForced = false } = body;
     const request: Request = { name: `promote n${node + 1}`, isRead, isForced, quorum: isRead ? undefined : body.quorum };
+    const acknowledged = [...this.#checker.acknowledged];
     const response = await this.#send(request, node, (gateway) => gateway.promote(node, body));
-    if (response !== null) request.reportsForce = response.forced;
-    return response !== null;
+    if (response === null) return null;
+    request.reportsForce = response.forced;
+    this.#checker.checkVerdict(response, acknowledged);
+    return response;
   }
 
   changeNetwork(node: number, request: NetworkRequest): void {

@@ -40,8 +40,10 @@ export class Operator {
   /** Returns false if the gateway refuses the step. */
   async #take(step: NextStep): Promise<boolean> {
     const servers = this.#cluster.servers.filter(({ id }) => idsOfStep(step).includes(id));
-    if (step.kind === 'promote')
-      return this.#client.promote(servers[0]?.node ?? -1, { force: step.isForced === true, gather: step.isAlone ? 'none' : 'all' });
+    if (step.kind === 'promote') {
+      const request = { force: step.isForced === true, gather: step.isAlone ? 'none' : 'all' } as const;
+      return (await this.#client.promote(servers[0]?.node ?? -1, request)) !== null;
+    }
     if (step.kind === 'quorum') await this.#client.setQuorum(step.quorum);
     if (step.kind !== 'restart' && step.kind !== 'reseed' && step.kind !== 'purge') return true;
     for (const server of servers.sort((a, b) => Number(b === this.#cluster.primary) - Number(a === this.#cluster.primary))) {

@@ -4,6 +4,7 @@ import { until } from '../../../src/io/wait.ts';
 import { decodePlans } from '../../../src/lib/next-step.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { Ms } from '../../../src/lib/units.ts';
+import type { PromoteRequest } from '../../../src/store/api/api.ts';
 import { Checker, type Violation } from './checker.ts';
 import { Client } from './client.ts';
 import { ModelCluster } from './model-cluster.ts';
@@ -17,6 +18,8 @@ const RESPONSE_MS: Ms = 45_000;
 const REST_MS: Ms = 5_000;
 /** The same for etcd, which may have to elect a leader first. */
 const ELECTING_REST_MS: Ms = 12_000;
+/** Longer than a primary that has started waits for its replicas. */
+const OPENING_MS: Ms = 22_000;
 const LOAD_WRITES = 12;
 const RETRY_MS: Ms = 40;
 const MAX_ADVICE = 8;
@@ -94,7 +97,7 @@ class Simulation {
       const server = node === 'primary' ? this.#cluster.primary : this.#cluster.server(node);
       this.#log(`> ${action} (${server.id}) ${JSON.stringify(rest)}`);
       const done = this.#take(step, server);
-      if (action === 'rest') await done;
+      if (action === 'rest' || action === 'rehearse') await done;
     }
     await this.#recover();
     this.#checker.checkRefusals();
@@ -117,6 +120,8 @@ class Simulation {
         return client.changeNetwork(server.node, step.request);
       case 'promote':
         return this.#promote(server, step);
+      case 'rehearse':
+        return this.#rehearse(server, step.request);
       case 'hold':
       case 'catch-up':
         return client.catchUp(step.do === 'hold');
@@ -158,6 +163,25 @@ class Simulation {
   async #promote({ node }: ModelServer, { request, attempts }: Extract<Action, { do: 'promote' }>): Promise<void> {
     for (let left = attempts; left > 0 && !this.#isResting && !(await this.#client.promote(node, request)); left -= 1)
       await this.#cluster.time.delay(RETRY_MS);
+  }
+
+  async #rehearse({ node }: ModelServer, request: PromoteRequest): Promise<void> {
+    const { servers } = this.#cluster;
+    await this.#rest();
+    // The remaining faults last until the end, except those that make responses depend on chance.
+    const repairs = [...this.#repairs];
+    this.#repairs.clear();
+    for (const server of servers) server.disturb({ trouble: NO_TROUBLE });
+    await this.#cluster.time.delay(OPENING_MS);
+    const ask = async (isDryRun: boolean): Promise<string> => {
+      const response = await this.#client.promote(node, { ...request, dry_run: isDryRun });
+      if (response === null) return `refused with ${this.#client.lastError?.code}`;
+      return `${response.forced ? 'unsafe' : 'safe'} with quorum ${response.write_quorum}`;
+    };
+    const predicted = await ask(true);
+    const actual = await ask(false);
+    this.#checker.must(predicted === actual, 'same verdict', `the dry run says "${predicted}", and the promotion "${actual}"`);
+    for (const repair of repairs) this.#repairs.add(repair);
   }
 
   async #load(forMs: Ms): Promise<void> {

@@ -12,6 +12,8 @@ export type Action =
   | { readonly do: 'trouble'; readonly slowMs: Ms; readonly failure: number; readonly forMs: Ms }
   | { readonly do: 'quorum'; readonly quorum: number }
   | { readonly do: 'network'; readonly request: NetworkRequest }
+  /** A dry run in a cluster at rest, and then the same promotion. */
+  | { readonly do: 'rehearse'; readonly request: PromoteRequest }
   | { readonly do: 'promote'; readonly request: PromoteRequest; readonly attempts: number };
 
 export type Step = Action & { readonly node: number | 'primary'; readonly afterMs: Ms };
@@ -113,5 +115,8 @@ export function drawSchedule(random: Prng): Schedule {
   const steps: Step[] = [];
   const outageShare = pick(0, 0.1, 0.5);
   while (steps.length < STEPS) steps.push(...(random.next() < outageShare ? outage() : [stepOf(pick(...kinds)(), longestPauseMs)]));
-  return { flavor, nodes, quorum: quorum(), steps: steps.slice(0, STEPS).filter((step) => !IMPOSSIBLE[flavor]?.includes(step.do)) };
+  const firstQuorum = quorum();
+  const request = { ...promotion(), ...sometimes(0.4, { force: true }), timeout_ms: 12_000 };
+  steps[STEPS - 1] = { do: 'rehearse', request, node: random.int(nodes), afterMs: 0 };
+  return { flavor, nodes, quorum: firstQuorum, steps: steps.slice(0, STEPS).filter((step) => !IMPOSSIBLE[flavor]?.includes(step.do)) };
 }

@@ -1,0 +1,27 @@
+/** Reads the settings of a server into the gateway's state (readings.ts). */
+import type { Context } from './context.ts';
+import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
+
+/** Returns false, and records nothing, if the gateway was changing the server meanwhile. Throws if the server does not respond. */
+export async function readBack(context: Context, node: number): Promise<boolean> {
+  const { engine, leadership, reconciler, readings, quorums, servers, log } = context;
+  if (engine.readSettings === undefined) return true;
+  const { phase, roles } = leadership;
+  const role = reconciler.roleOf(node);
+  const isUnchanged = (): boolean => phase === leadership.phase && leadership.change === null && role === reconciler.roleOf(node);
+  if (role === null || phase.name !== 'open' || !isUnchanged()) return false;
+  const quorum = role.name === 'primary' ? role.quorum : null;
+  const reading = await servers.awaitResponse(node, NODE_STATUS_TIMEOUT_MS, engine.readSettings(node, quorum));
+  const incarnation = await servers.incarnationOf(node);
+  if (!isUnchanged() || (quorum !== null && incarnation !== phase.incarnation)) return false;
+  const known = readings.of(node).drifts;
+  readings.record(node, { ...reading, epoch: roles.epoch, incarnation });
+  for (const { name, value, expected } of reading.drifts) {
+    if (known.some((drift) => drift.name === name && drift.value === value)) continue;
+    log.warn({ setting: name, found: value, expected }, `a setting of ${servers.idOf(node)} was changed outside kvctl`);
+  }
+  // It counts for all writes since the last raise, and so also for those before this reading.
+  const effective = readings.effectiveQuorum(leadership.quorum);
+  if (effective < quorums.recent) quorums.willUse(effective);
+  return true;
+}

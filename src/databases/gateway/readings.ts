@@ -1,0 +1,43 @@
+/**
+ * The settings that were last read from each server. An administrator may change them on purpose, so the gateway reports a drift, and
+ * does not undo it.
+ *
+ * Invariant: a reading counts until the next one, or until the server has started again or has another role. A failed poll changes nothing.
+ */
+import type { SettingDrift, SettingsReading } from '../engine.ts';
+import type { Leadership } from './leadership.ts';
+
+interface Reading extends SettingsReading {
+  readonly epoch: number;
+  readonly incarnation: string;
+}
+
+export class Readings {
+  readonly #leadership: Leadership;
+  readonly #byNode = new Map<number, Reading>();
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership;
+  }
+
+  record(node: number, reading: Reading): void {
+    this.#byNode.set(node, reading);
+  }
+
+  of(node: number): SettingsReading {
+    const { roles, phase } = this.#leadership;
+    const reading = this.#byNode.get(node);
+    const hasRestarted = node === roles.primary && reading?.incarnation !== phase.incarnation;
+    return reading?.epoch === roles.epoch && !hasRestarted ? reading : { drifts: [] };
+  }
+
+  /** The drifts of the primary because of which a write may have fewer copies than it has waited for. */
+  get weakening(): SettingDrift[] {
+    return this.of(this.#leadership.roles.primary).drifts.filter(({ missingCopies }) => missingCopies > 0);
+  }
+
+  /** Returns how many followers certainly have a write that the primary has acknowledged with this quorum. */
+  effectiveQuorum(quorum: number): number {
+    return this.weakening.reduce((left, { missingCopies }) => Math.max(0, left - missingCopies), quorum);
+  }
+}

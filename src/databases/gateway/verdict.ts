@@ -1,0 +1,66 @@
+/** Gives a promotion and its dry run their verdict, before anything changes. It only reads. */
+import { tryWithin } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { majorityOf } from '../../lib/majority.ts';
+import { formatAdvice } from '../../lib/next-step-text.ts';
+import { currentCluster } from '../../lib/suggested-command.ts';
+import type { Assessment } from './assessment.ts';
+import type { Context } from './context.ts';
+import { notOpenError } from './refusals.ts';
+import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
+import { type SurveyOrder, survey } from './survey.ts';
+
+/** Throws if the promotion is refused. Otherwise `isLossless` says whether it is safe. */
+export async function judge(context: Context, order: SurveyOrder): Promise<Assessment> {
+  const { leadership, servers, engine } = context;
+  const { candidate, gather } = order;
+  const assessment = await survey(context, order, servers.all);
+  // A primary that has lost writes cannot get them back. It leads again only if the operator gives them up.
+  if (candidate === leadership.roles.primary && assessment.incomplete.includes(candidate) && gather !== 'none') throw notOpenError(context);
+  if (engine.control === null) requireElectedLeader(context, candidate, assessment);
+  return assessment;
+}
+
+/** Members that elect their leader change it only by a handover, which force cannot replace. */
+function requireElectedLeader({ servers }: Context, candidate: number, { observations, unreachable }: Assessment): void {
+  const reached = observations.filter((seen) => seen !== null);
+  if (reached.length >= majorityOf(observations.length) && reached.some(({ electedIn }) => electedIn !== undefined)) return;
+  const finding = `${servers.idOf(candidate)} does not reach a leader with a majority, and ${servers.title} elects the next leader by itself`;
+  throw new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]] }, { missing: servers.idsOf(unreachable) });
+}
+
+/**
+ * Returns what keeps the candidate from applying the log that it needs; null if no obstacle is known. A promotion waits until its
+ * deadline for the obstacle to end, and a dry run reports it at once.
+ */
+export async function whyCannotCatchUp(context: Context, candidate: number, { source, observations }: Assessment): Promise<string | null> {
+  const { leadership, network, servers, engine, time } = context;
+  const own = observations[candidate] as Observation;
+  const goal = observations[source] as Observation;
+  if (source === candidate || own.received >= goal.received) {
+    const isReady = own.hasReplayFailed || (await isReplayed(context, candidate, own));
+    return isReady ? null : whyNotReplaying(context, candidate);
+  }
+  if (network.lossOf(candidate) === 1) return `the simulated network loses every message to ${servers.idOf(candidate)}`;
+  const comparison = engine.rollsBack ? undefined : engine.control?.compareLog(candidate, source);
+  const relation = comparison && (await tryWithin(POLL_TIMEOUT_MS, comparison, time));
+  if (relation === 'replaced') return `it has writes that an earlier promotion gave up, and cannot follow ${servers.idOf(source)}`;
+  const hasSourceApplied = source === leadership.roles.primary || goal.position >= goal.received;
+  return (await whyNotReplaying(context, candidate)) ?? (hasSourceApplied ? null : whyNotReplaying(context, source));
+}
+
+/** Returns true if the node has applied what it has received, or will when it is promoted. */
+export async function isReplayed({ engine, servers, time }: Context, node: number, { position, received }: Observation): Promise<boolean> {
+  if (position >= received || !engine.appliesLogOnPromotion) return position >= received;
+  const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(node, received - position, node), time);
+  return stuck === null && (await servers.whyReplayIsBlocked(node)) === null;
+}
+
+export async function whyNotReplaying({ servers, replicas }: Context, node: number): Promise<string | null> {
+  const blocked = await servers.whyReplayIsBlocked(node);
+  const stuck = blocked !== null || replicas.isPrimaryOutdated ? null : await servers.whyReplicaIsStuck(node);
+  if (stuck === null) return blocked;
+  // A new copy needs a primary that runs.
+  const next = stuck.next.filter((steps) => steps.every(({ kind }) => kind !== 'reseed'));
+  return formatAdvice({ ...stuck, next: next.length > 0 ? next : [[{ kind: 'status' }]] }, currentCluster());
+}
