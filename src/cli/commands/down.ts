@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
 import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
+import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
 import { isOwnerAlive } from '../../cluster/state/observe.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
@@ -18,6 +19,13 @@ interface DownOptions {
   readonly purge?: boolean;
   readonly all?: boolean;
 }
+
+interface Stopped extends DownOutcome {
+  /** True if settings of its database were changed outside kvctl. */
+  readonly hasDrifted?: boolean;
+}
+
+const STATUS_TIMEOUT_MS = 2_000;
 
 export function describe(command: Command): void {
   command
@@ -43,7 +51,7 @@ export async function run(context: Context, options: DownOptions): Promise<void>
 async function stopAll(context: Context, options: DownOptions): Promise<void> {
   const { clusterName, out, signal } = context;
   if (clusterName !== DEFAULT_NAME) throw usage(`--all: expected no name of a cluster (-n, KVCTL_NAME) beside it, got ${clusterName}`);
-  const stopped: { readonly name: string; readonly outcome: DownOutcome }[] = [];
+  const stopped: { readonly name: string; readonly outcome: Stopped }[] = [];
   const errors: KvctlError[] = [];
   for (const name of listNames()) {
     signal.throwIfAborted();
@@ -75,19 +83,31 @@ function isInUse(name: string): boolean {
   return state !== null && isOwnerAlive(state);
 }
 
-async function stop({ out, signal }: Context, name: string, { purge = false }: DownOptions): Promise<DownOutcome> {
+async function stop({ out, signal }: Context, name: string, { purge = false }: DownOptions): Promise<Stopped> {
   // Refuses a copy of another cluster before anything is said to be stopped. Deleting a copy is possible.
   if (!purge) readState(clusterPaths(name));
   // Without a state file there are no nodes to stop, but perhaps files to remove.
   if (!hasState(clusterPaths(name))) return down(name, { purge, signal });
-  return out.step(`stopping cluster "${name}"`, (progress) => down(name, { purge, signal, onStep: progress.detail }));
+  const drifts = purge ? [] : await findDrifts(name);
+  for (const drift of drifts) out.warn(drift);
+  const outcome = await out.step(`stopping cluster "${name}"`, (progress) => down(name, { purge, signal, onStep: progress.detail }));
+  return { ...outcome, hasDrifted: drifts.length > 0 };
+}
+
+/** Returns a warning for each setting of a running database that was changed outside kvctl. Any node reports those of all. */
+async function findDrifts(name: string): Promise<string[]> {
+  const state = readState(clusterPaths(name));
+  if (state?.gateway === undefined) return [];
+  const { askNodes } = await import('../../cluster/inspect/leader-rules.ts');
+  const [status] = await askNodes(state.nodes, { timeoutMs: STATUS_TIMEOUT_MS }, () => true);
+  return status === undefined ? [] : driftWarnings(status, nameOption(name));
 }
 
 function rowOf(name: string, { store, ended, isPurged }: DownOutcome): object {
   return { name, was_known: store !== null, ended, is_purged: isPurged };
 }
 
-function sentence(name: string, { ended, isPurged, store }: DownOutcome): string {
+function sentence(name: string, { ended, isPurged, store, hasDrifted }: Stopped): string {
   if (store === null) return `no cluster "${name}" is known: nothing to stop${isPurged ? '; what was left of it is removed' : ''}`;
   const stopped = ended.length === 0 ? `cluster "${name}" was stopped already` : `cluster "${name}" is stopped (${ended.join(', ')})`;
   if (isPurged) return `${stopped}; its data is deleted`;
@@ -96,5 +116,6 @@ function sentence(name: string, { ended, isPurged, store }: DownOutcome): string
   const state = readState(clusterPaths(name));
   const temporary = state && describeTemporary(state, 'stopped');
   if (temporary !== null) return `${stopped}; ${temporary}`;
-  return `${stopped}; its data is kept: ${up} starts it again, ${suggest('down --purge', nameOption(name))} deletes the data`;
+  const kept = hasDrifted ? 'its files are kept, with the writes that the changed settings have stored' : 'its data is kept';
+  return `${stopped}; ${kept}: ${up} starts it again, ${suggest('down --purge', nameOption(name))} deletes the data`;
 }

@@ -51,20 +51,23 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     throw usage('expected --force with --gather none: the data of one node alone may lack acknowledged writes');
   const { paint } = context.out;
   const target = await targetNodeOf(context, { selector, timeoutMs: waitTimeout + GRACE_MS });
-  const { client, node, cluster } = target;
+  const { node, cluster } = target;
   const request = { dry_run: dryRun, force, gather, timeout_ms: waitTimeout, ...(quorum === undefined ? {} : { quorum }) };
   const noCopy = dryRun ? null : noCopyWarning(cluster);
   if (noCopy !== null) context.out.warn(noCopy);
   if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);
-  const [{ phase }, { response: answer, warning }] = await context.out.step(
-    `${dryRun ? 'checking the promotion of' : 'promoting'} ${node.id}`,
-    async () => [await client.status(node.url), await promote({ ...target, signal: context.signal }, request)] as const,
+  const {
+    response: answer,
+    wasLeader,
+    warnings,
+  } = await context.out.step(`${dryRun ? 'checking the promotion of' : 'promoting'} ${node.id}`, () =>
+    promote({ ...target, signal: context.signal }, request),
   );
-  if (warning !== null) context.out.warn(warning);
+  for (const warning of warnings) context.out.warn(warning);
   const outcome = (painter: typeof paint): string =>
     describeAnswer(
       { ...answer, gather, store: storeOf(cluster), fate: fateOfLostWrites(cluster) },
-      phase === 'open',
+      wasLeader,
       cluster.nodes.length,
       painter,
     );
@@ -72,24 +75,28 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   // This waits for the followers. An epoch is open with a majority, and until the others have responded, they are connecting.
   const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context.signal);
   const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
+  const { needs_copy: _, ...row } = answer;
   context.out.result({
     table: () =>
       [
         outcome(paint),
-        ...(phase === 'open' ? [] : adviceOnCopies(answer, cluster)),
+        ...(wasLeader ? [] : adviceOnCopies(answer, cluster)),
         ...(trouble === null ? [] : [paint('red', trouble.finding), trouble.advice]),
       ].join('\n'),
     json: answer,
-    rows: [{ ...answer, responders: answer.responders.join(' '), missing: answer.missing.join(' ') }],
+    rows: [{ ...row, responders: answer.responders.join(' '), missing: answer.missing.join(' ') }],
   });
   for (const rollback of rollbacks) context.out.warn(rollback);
 }
 
-function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteResponse, cluster: Cluster): string[] {
+function adviceOnCopies(
+  { dry_run: isDryRun, missing, responders, needs_copy: stale = missing }: PromoteResponse,
+  cluster: Cluster,
+): string[] {
   const { title, copiesOldLeader } = traitsOf(storeOf(cluster));
-  if (!copiesOldLeader || isDryRun || missing.length === 0) return [];
+  if (!copiesOldLeader || isDryRun || stale.length === 0) return [];
   return [
-    `${title}'s old primary follows only with a new copy of the data: ${suggest(`restart ${missing.join(',')}`)} makes one`,
+    `${title}'s old primary follows only with a new copy of the data: ${suggest(`restart ${stale.join(',')}`)} makes one`,
     ...(responders.length === 1 ? ['while no follower runs, REPLICA_DATABASE_URL leads to the leader'] : []),
   ];
 }
@@ -111,11 +118,12 @@ function describeAnswer(
   const { node, dry_run: isDryRun, missing, recovered, write_quorum: quorum } = answer;
   const isAgain = wasLeader && !answer.forced;
   const leads = `${node} leads ${isAgain ? 'already' : 'now'}, with write quorum ${quorum}`;
+  const prediction = isAgain ? `${node} leads already, and would have write quorum ${quorum}` : `${node} could lead`;
   // A replica that is not complete may have diverged, and its writes are then given up, or those of all others.
   const areAllComplete = answer.responders.every((id) => answer.log?.compared.includes(id) ?? true);
   const given = answer.gather === 'none' || missing.length === 0 || !areAllComplete ? `${node} lacks` : `only ${missing.join(', ')} had`;
   const lines = [
-    paint('bold', isDryRun && !wasLeader ? `${node} could lead` : leads),
+    paint('bold', isDryRun ? prediction : leads),
     describeNodes(answer, nodes),
     ...(answer.forced ? [`by force: acknowledged writes that ${given} may be lost; ${answer.fate}`] : describeKept(answer)),
   ];
@@ -127,12 +135,13 @@ function describeAnswer(
 
 function describeNodes(answer: PromoteResponse & Pick<PromoteOptions, 'gather'>, nodes: number): string {
   const { node, responders, missing, gather, log, dry_run: isDryRun } = answer;
-  const own = `only the data of ${node} was used`;
+  const own = `only the data of ${node} ${isDryRun ? 'would be' : 'was'} used`;
   const absent = missing.length === 0 ? '' : `; not: ${missing.join(', ')}`;
   // After the promotion of a database, `responders` are the nodes that follow. An old primary may have answered and been stopped.
   if (log !== undefined && !isDryRun) {
+    const pending = missing.length === 0 ? '' : `; not yet: ${missing.join(', ')}`;
     const following = responders.filter((id) => id !== node);
-    return `${gather === 'none' ? `${own}; ` : ''}following it: ${following.join(', ') || 'none'}${absent}`;
+    return `${gather === 'none' ? `${own}; ` : ''}following it: ${following.join(', ') || 'none'}${pending}`;
   }
   const answered = `${responders.length} of ${nodes} nodes answered`;
   const names = `${responders.join(', ')}${absent}`;
@@ -143,19 +152,14 @@ function describeNodes(answer: PromoteResponse & Pick<PromoteOptions, 'gather'>,
 function describeKept(answer: PromoteResponse & { readonly store: StoreName }): string[] {
   const { node, store, log, dry_run: isDryRun, lossless_for_quorum: quorum } = answer;
   const { hasGateway, successor } = traitsOf(store);
-  if (!hasGateway || successor === 'elected')
-    return ["no write that was acknowledged with the cluster's quorum is lost: each is on a node that answered"];
+  const [has, is] = isDryRun ? ['would get', 'would be'] : ['has', 'is'];
+  const kept = quorum === 0 ? `no acknowledged write ${is} lost` : `no write that waited for ${count(quorum, 'follower')} ${is} lost`;
+  if (!hasGateway || successor === 'elected') return [`${kept}: each is on a node that answered`];
   if (log === undefined) return ["only kvctl's own writes were compared, because the cluster was started by an earlier version of kvctl"];
   if (quorum === 0 && log.source === node) return [];
-  const [has, is] = isDryRun ? ['would get', 'would be'] : ['has', 'is'];
   if (quorum === 0)
-    return [
-      `no acknowledged write ${is} lost: ${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`,
-    ];
+    return [`${kept}: ${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`];
   const compared = log.compared.length === 1 ? 'the only complete log' : `the longest log of ${list(log.compared)}`;
   const caveat = quorumCaveat(store, quorum);
-  return [
-    `no write that waited for ${count(quorum, 'follower')} ${is} lost: ${node} ${has} ${compared}`,
-    ...(caveat === null ? [] : [caveat]),
-  ];
+  return [`${kept}: ${node} ${has} ${compared}`, ...(caveat === null ? [] : [caveat])];
 }

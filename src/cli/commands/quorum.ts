@@ -2,8 +2,9 @@
 
 import type { Command } from 'commander';
 import { changeQuorum } from '../../cluster/admin/change-settings.ts';
-import { failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { failoverMsOf, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
+import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { DEFAULT_BASE_PORT } from '../../cluster/spec/spec.ts';
 import { quorumCaveat, traitsOf } from '../../databases/traits.ts';
@@ -57,24 +58,29 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   if (useless !== null) context.out.warn(useless);
   noteRunningBenchmark(context, target.cluster);
   if (k === undefined) await warnOfKilledRun(context, cluster);
+  const status = await client.status(node.url);
+  for (const warning of driftWarnings(status, optionOf(cluster))) context.out.warn(warning);
+  const { effective_quorum: effective = write_quorum } = status;
   const change = k === undefined ? `quorum ${write_quorum}` : describeChange(previous, k);
-  const caveat = quorumCaveat(storeOf(cluster), write_quorum);
-  const first = `${context.out.paint('bold', change)}: ${meaningOf(write_quorum, followers)}${caveat === null ? '' : `\n${caveat}`}`;
-  const lines = [first];
+  const heading = effective === write_quorum ? change : `${change}, but ${effective} is in force`;
+  const lines = [`${context.out.paint('bold', heading)}: ${meaningOf(effective, followers)}`];
+  const caveat = quorumCaveat(storeOf(cluster), effective);
+  if (caveat !== null) lines.push(caveat);
+  const kMin = earlierQuorum(status) ?? effective;
   if (k === undefined) {
-    const earlier = earlierQuorum(await client.status(node.url)) ?? write_quorum;
-    const [usual, present] = [sentenceOf(promotionAt(write_quorum), followers), sentenceOf(promotionAt(earlier), followers)];
-    lines.push(present === usual ? usual : `${present} until all followers have the writes of quorum ${earlier}`);
+    const usual = sentenceOf(promotionAt(effective), followers);
+    const present = sentenceOf(promotionAt(kMin), followers);
+    lines.push(present === usual ? usual : `${present} until all followers have the writes of quorum ${kMin}`);
   }
   context.out.result({
     table: () => lines.join('\n'),
-    json: { write_quorum, previous, followers, ...promotionAt(write_quorum) },
+    json: { write_quorum, previous, followers, ...promotionAt(kMin), k_min: kMin, effective_quorum: effective },
   });
 }
 
-/** A lower quorum counts until every follower has its writes. Returns null if all are connected, because they soon have them. */
+/** A lower quorum counts until every follower has its writes. Returns null if they have, which the leader records only later. */
 function earlierQuorum({ k_min: kMin, replicas }: NodeStatus): number | null {
-  return replicas.every((replica) => replica.is_up) ? null : kMin;
+  return replicas.every((replica) => replica.is_up && replica.lag_records === 0) ? null : kMin;
 }
 
 function describeChange(previous: number, k: number): string {

@@ -2,13 +2,17 @@
  * `kvctl restart [NODES]`: starts the given nodes, by default all that are stopped or have failed, with the same data, port and
  * environment.
  */
+
 import type { Command } from 'commander';
+import { failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
 import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
+import type { ClusterState } from '../../cluster/state/cluster-state.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
+import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { duration, examples } from '../options/parsers.ts';
@@ -37,12 +41,15 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   context.setCleanUpMessage(`some nodes may have been restarted; see ${suggest('status', nameOption(name))}`);
   const ids = selectors.length === 0 ? null : await resolveWithLastLeader(loadState(name), selectors.join(','));
   const { waitTimeout: waitTimeoutMs, purge = false, force = false } = options;
+  const state = loadState(name);
+  const leaderLines: string[] = [];
   const nodes = await context.out.step(`restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`, (progress) =>
     restart(name, ids, {
       waitTimeoutMs,
       purge,
       force,
       signal: context.signal,
+      onLeader: (id) => void (mayBeNewLeader(state, id) && leaderLines.push(`${id} is the leader`)),
       onStep: progress.detail,
       onLoss: (warning) => context.out.warn(warning),
     }),
@@ -54,10 +61,16 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   });
   const nothing = `no node is stopped or has failed; to restart one that runs, name it: ${suggest('restart n2', nameOption(name))}`;
   context.out.result({
-    table: () => lines.join('\n') || nothing,
+    table: () => [...lines, ...leaderLines].join('\n') || nothing,
     json: { name, nodes: rows },
     rows,
     columns: ['node', 'url', 'pid', 'removed'],
   });
   for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
+}
+
+/** The state file has the leader of the last promotion, but not that of a failover. */
+function mayBeNewLeader(state: ClusterState, leader: string): boolean {
+  const hasFailover = failoverMsOf(state) > 0 || traitsOf(state.spec.store).successor === 'elected';
+  return hasFailover || state.nodes.some(({ id, role }) => id === leader && role !== 'leader');
 }

@@ -1,13 +1,16 @@
 /** `kvctl status`: shows the state of every node. A dead node is part of the result, not an error. */
+
 import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
-import { adviceFor, commandsFor, memberWarnings } from '../../cluster/inspect/cluster-ref.ts';
+import { adviceFor, commandsFor, memberWarnings, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
 import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
 import { bringBack, type DiagnosisText } from '../../cluster/model/diagnosis.ts';
+import { driftWarnings } from '../../cluster/model/drift-text.ts';
+import { quorumCaveat } from '../../databases/traits.ts';
 import { sleep } from '../../io/wait.ts';
 import { decodePlans, encodePlans } from '../../lib/next-step.ts';
 import { commandsOf, formatAdvice, formatPlans } from '../../lib/next-step-text.ts';
@@ -97,9 +100,13 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   );
   const copies = await findCopies(cluster);
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
-  const warnings = [...memberWarnings(cluster), ...tablespaceWarnings(cluster)];
+  // The advice on a weakened quorum consists of these warnings.
+  const isAdvised = status.effective_quorum !== undefined && diagnosis?.next.length === 0;
+  const drifts = isAdvised ? [] : driftWarnings(status, commandsFor(cluster).option);
+  const warnings = [...memberWarnings(cluster), ...tablespaceWarnings(cluster), ...drifts];
   const warningLines = warnings.map((warning) => context.out.paint('red', `warning: ${warning}`));
-  const view = { isWide, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
+  const caveat = status.is_unreplicated ? null : quorumCaveat(storeOf(cluster), status.write_quorum ?? 0);
+  const view = { isWide, caveat, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
   return {
     table: () =>
       [renderStatus(context, status, diagnosis, view), ...rollbacks, ...formatCopies(copies), ...leftoverLines, ...warningLines].join('\n'),
@@ -132,6 +139,8 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
 }
 
 interface StatusView {
+  /** Says which writes of applications succeed without the quorum; null if none do. */
+  readonly caveat: string | null;
   readonly isWide: boolean;
   readonly isStarting: boolean;
   readonly commands: CommandsFor;
@@ -173,6 +182,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
     `cluster "${name}": ${leaderText}`,
     table,
     ...(diagnosis === null ? [] : [out.paint('red', diagnosis.finding), adviceLine(diagnosis, view)]),
+    ...(diagnosis !== null && hasLeader && view.caveat !== null ? [view.caveat] : []),
     ...silentLeaderLines(status),
     ...remarks(status, diagnosis, view),
   ].join('\n');

@@ -24,6 +24,7 @@ import { idsIn } from '../state/observe.ts';
 import { loadState } from '../state/state-file.ts';
 import { benchmarkOf, updateBackup, withLockForChange } from './backup-store.ts';
 import { changeState } from './change-state.ts';
+import { forcedQuorumWarning, refuseReplacedLeader, withQuorum } from './promotion-checks.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
 /** The cluster, the node that the change is made at, and a client for both. */
@@ -61,7 +62,7 @@ export async function changeQuorum(
     const answer = await client.setQuorum(node.url, quorum, isForced ? { force: true } : {});
     await updateBackup(cluster, ({ typed_quorums: typed = [] }) => ({ quorum, typed_quorums: [...typed, quorum] }));
     // The stored quorum takes precedence over this note, except after the end of a gateway that an earlier version has started.
-    await changeState(cluster, { signal }, (state) => ({ ...state, spec: { ...state.spec, quorum } }));
+    await changeState(cluster, { signal }, (state) => withQuorum(state, node.id, quorum, isForced));
     return answer;
   };
   return withLockForChange(cluster, change, signal).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
@@ -78,28 +79,40 @@ export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quo
   return (await client.setQuorum(leaderUrl, quorum, isLower && !isForced ? {} : { force: true })).previous;
 }
 
+interface Promoted {
+  readonly response: PromoteResponse;
+  readonly wasLeader: boolean;
+  readonly warnings: readonly string[];
+}
+
 /** Makes the node the leader, with the quorum and the network that are in force. */
-export async function promote(
-  { cluster, client, node, signal }: ChangeTarget,
-  request: PromoteRequest,
-): Promise<{ readonly response: PromoteResponse } & Recorded> {
+export async function promote({ cluster, client, node, signal }: ChangeTarget, request: PromoteRequest): Promise<Promoted> {
+  const before = await client.status(node.url);
+  await refuseReplacedLeader(cluster, before);
   const response = await client.promote(node.url, request).catch(async (error: unknown) => {
     throw error instanceof KvctlError ? await (await import('../inspect/advice.ts')).withRefinedSteps(error, cluster) : error;
   });
-  if (request.dry_run) return { response, warning: null };
+  const wasLeader = before.phase === 'open';
+  const resultOf = (failure: string | null): Promoted => {
+    const warnings = [forcedQuorumWarning(cluster, response), warningOf('the new leader could not be recorded', failure)];
+    return { response, wasLeader, warnings: warnings.filter((warning) => warning !== null) };
+  };
+  if (request.dry_run) return resultOf(null);
   const { quorum } = request;
   if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, () => ({ quorum })));
-  if (cluster.target === 'remote') return { response, warning: null };
-  const failure = await changeState(cluster, { signal }, (state) =>
-    withLeader({ ...state, spec: { ...state.spec, quorum: quorum ?? state.spec.quorum } }, response.node),
-  );
+  if (cluster.target === 'remote') return resultOf(null);
+  const failure = await changeState(cluster, { signal }, (state) => {
+    const isUnchanged = wasLeader && response.write_quorum === before.write_quorum;
+    const isForced = wasLeader && request.force === true;
+    return withLeader(isUnchanged ? state : withQuorum(state, node.id, quorum ?? state.spec.quorum, isForced), response.node);
+  });
   // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
   if (!isDatabase(cluster.spec.store)) {
     await withLockForChange(cluster, async () => {
       if (benchmarkOf(cluster) === null) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
     });
   }
-  return { response, warning: warningOf('the new leader could not be recorded', failure) };
+  return resultOf(failure);
 }
 
 /** Changes the network between the leader and its followers. */

@@ -33,6 +33,8 @@ export class LeaderTracker {
   readonly #parts: LeaderTrackerParts;
   /** The node that this process promoted last, until `watch` sees a new leader. */
   #promoted: string | null = null;
+  /** The node that `ensureLeader` has promoted, until a promotion is asked for. */
+  #promotedUnasked: string | null = null;
 
   constructor(parts: LeaderTrackerParts) {
     this.#parts = parts;
@@ -41,12 +43,20 @@ export class LeaderTracker {
   /** Records that this process is about to promote the node, so that `watch` does not report it as a failover. */
   expectPromotion(id: string): void {
     this.#promoted = id;
+    this.#promotedUnasked = null;
   }
 
   /** Records the leader, and sends it the network. */
   async setLeader(leader: NodeAddress): Promise<void> {
     this.#parts.cluster.leader = leader;
     await this.#parts.settings.sendToLeader();
+  }
+
+  /** Returns a sentence if another node leads now, and says whether `ensureLeader` has promoted it. */
+  describeChange(previous: string): string[] {
+    const { id } = this.#parts.cluster.leader;
+    if (id === previous) return [];
+    return [id === this.#promotedUnasked ? `kvctl promoted ${id}, because no node was the leader` : `${id} is the leader now`];
   }
 
   /** Calls `onChange` for each new leader, until `signal` aborts. */
@@ -102,6 +112,7 @@ export class LeaderTracker {
       const candidate = cluster.nodes[attempts % cluster.nodes.length];
       attempts += 1;
       if (candidate !== undefined && statuses.some(({ node }) => node === candidate.id)) {
+        this.#promotedUnasked = candidate.id;
         await client.promote(candidate.url, { timeout_ms: PROMOTION_TIMEOUT_MS }).catch(() => undefined);
       }
       return null;

@@ -129,8 +129,10 @@ export class FaultInjector {
       }
       case 'restart': {
         const beganMs = performance.now();
+        const previous = this.#cluster.leader.id;
         await this.#restart(nodes);
-        return result(`${nodes.join(', ')} ready again after ${Math.round(performance.now() - beganMs)} ms`, true);
+        const ready = `${nodes.join(', ')} ready again after ${Math.round(performance.now() - beganMs)} ms`;
+        return result([ready, ...this.#leadership.describeChange(previous)].join('; '), true);
       }
       case 'promote': {
         const [node] = this.#addresses(nodes);

@@ -21,9 +21,11 @@ import {
   refinePlans,
   type SeenCluster,
   type SeenDamage,
+  unreplicatedFinding,
   withoutForcedPromotion,
   withPartitions,
 } from '../model/diagnosis.ts';
+import { driftWarnings } from '../model/drift-text.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { lacksGateway } from '../state/observe.ts';
 import { accessTo, areProcessesKnown, type Cluster, commandsFor, storeOf } from './cluster-ref.ts';
@@ -73,6 +75,10 @@ export async function diagnoseStatus(
   const asked = await confirmOverdue(cluster, { ...seen, quorum: quorum ?? seen.quorum });
   const trouble = diagnose(asked) ?? diagnoseConnecting(asked);
   if (trouble !== null) return format(asked, trouble, commandsFor(cluster));
+  if (status.effective_quorum !== undefined) {
+    const finding = `${unreplicatedFinding(seen.store)}: the quorum in force is ${status.effective_quorum}, and not ${seen.quorum}`;
+    return { finding, next: [], advice: driftWarnings(status, commandsFor(cluster).option).join('\n') };
+  }
   return status.is_full ? { finding: `every put fails: ${FULL}`, next: [], advice: adviceWhenFull(commandsFor(cluster).option) } : null;
 }
 
@@ -163,6 +169,7 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
     quorum: quorum ?? (cluster.target === 'remote' ? 0 : cluster.spec.quorum),
     ...(kMin !== null && { kMin }),
     store: storeOf(cluster),
+    isUnreplicated: status.is_unreplicated ?? false,
     isFirstStart: isFirstStart(cluster, status),
     isStarting: isStarting(cluster, status),
     hasSuccessor: failover !== null && failover.waiting_for === null,

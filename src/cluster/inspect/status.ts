@@ -30,7 +30,7 @@ import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node
 import { copyDirectories } from './replaced-data.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
-export interface ClusterStatus {
+export interface ClusterStatus extends Pick<NodeStatus, 'drifts' | 'effective_quorum' | 'is_unreplicated'> {
   readonly name: string;
   readonly target: string;
   /** The machine that last started nodes; null for a cluster that kvctl did not start. */
@@ -139,6 +139,9 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     epoch: newest?.epoch ?? null,
     write_quorum: (leader ?? reported?.follower)?.write_quorum ?? null,
     k_min: kMins.length === 0 ? null : Math.min(...kMins),
+    ...(leader?.drifts && { drifts: leader.drifts }),
+    ...(leader?.effective_quorum !== undefined && { effective_quorum: leader.effective_quorum }),
+    ...(leader?.is_unreplicated && { is_unreplicated: true }),
     ...(leader?.is_full && { is_full: true }),
     ...(statuses.some(({ is_held }) => is_held) && { is_held: true }),
     failover: failoverOf(cluster, leader?.phase === 'open' || reported !== null, statuses, running),

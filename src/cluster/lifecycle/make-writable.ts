@@ -15,7 +15,7 @@ import type { UpOutcome } from './up.ts';
 
 export interface WritableOutcome extends UpOutcome {
   readonly restarted: readonly string[];
-  /** Null unless a pause, a partition, a full database or the loss of a leader's memory prevents writes. */
+  /** Null unless a pause, a partition, a full or reconfigured database or the loss of a leader's memory prevents writes. */
   readonly trouble: DiagnosisText | null;
 }
 
@@ -38,7 +38,7 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   const restarted = before.trouble === null ? [] : nodesToStart(before);
   if (restarted.length > 0) await restart(name, restarted, options);
   const { state, status, trouble } = restarted.length === 0 ? before : await examine(name, options);
-  if (trouble !== null && !isOnlyFull(status, trouble) && !hasPauseOrCut(state, status) && !hasEmptiedLeader(state, status))
+  if (trouble !== null && !needsAdministrator(status, trouble) && !hasPauseOrCut(state, status) && !hasEmptiedLeader(state, status))
     throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
   const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
   return { ...outcome, state: status.leader === null ? state : withLeader(state, status.leader), stopped, restarted, trouble };
@@ -58,7 +58,7 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
     if (step === 'wait' || (step === 'status' && status.nodes.some((row) => row.is_connecting))) return false;
     const haveAllResponded = status.nodes.every((row) => row.state !== 'unreachable');
     return (
-      isOnlyFull(status, trouble) ||
+      needsAdministrator(status, trouble) ||
       hasPauseOrCut(state, status) ||
       status.nodes.some((row) => row.state === 'stopped') ||
       (haveAllResponded && performance.now() > reconnectedMs)
@@ -72,9 +72,9 @@ async function isFull(state: ClusterState): Promise<boolean> {
   return state.spec.store === 'etcd' && (await clusterStatus(state)).is_full === true;
 }
 
-/** Any other trouble is diagnosed first, and has next steps. */
-function isOnlyFull(status: ClusterStatus, trouble: DiagnosisText): boolean {
-  return status.is_full === true && trouble.next.length === 0;
+/** True for a database that is only full, or has a weakened quorum. Any other trouble is diagnosed first, and has next steps. */
+function needsAdministrator(status: ClusterStatus, trouble: DiagnosisText): boolean {
+  return (status.is_full === true || status.effective_quorum !== undefined) && trouble.next.length === 0;
 }
 
 function hasPauseOrCut({ cut, target }: ClusterState, { nodes }: ClusterStatus): boolean {

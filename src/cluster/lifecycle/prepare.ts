@@ -16,6 +16,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
+import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
 import { nameOption } from '../spec/names.ts';
@@ -46,10 +47,22 @@ export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<Clu
   const running = readState(paths);
   if (running !== null && hasRunningNodes(await observeForChange(running))) {
     requireSame(running, spec);
-    return planOf(running, paths);
+    return withLastLeader(planOf(running, paths), running);
   }
   const kept = await reusableState(spec, paths);
-  return planCluster(spec, await basePortOf(spec, kept, paths), withProject(paths, kept), '');
+  const plan = planCluster(spec, await basePortOf(spec, kept, paths), withProject(paths, kept), '');
+  return kept === null || spec.store === 'memory' ? plan : withLastLeader(plan, kept);
+}
+
+/** n1 leads only a new cluster. The state file does not record a failover, so running nodes and their files take precedence. */
+async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<ClusterPlan> {
+  const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
+  const directories = state.target === 'local' ? state.nodes.flatMap(({ data_dir: directory }) => directory ?? []) : [];
+  const promises = await Promise.all(directories.map((directory) => new HardStateFile(directory).load().catch(() => null)));
+  const [newest] = promises.filter((hard) => hard !== null).sort((a, b) => b.promisedEpoch - a.promisedEpoch);
+  const recorded = state.nodes.find(({ role }) => role === 'leader')?.id;
+  const leader = (await findLeader(state)).leader?.node ?? newest?.promisedTo ?? recorded;
+  return { ...plan, nodes: plan.nodes.map((node) => ({ ...node, role: node.id === leader ? 'leader' : 'follower' })) };
 }
 
 /** Throws `cluster_differs`, naming each difference, unless the running cluster is the one that was asked for. */

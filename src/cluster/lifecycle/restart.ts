@@ -38,6 +38,8 @@ export interface RestartOptions extends LaunchOptions {
    * other node has.
    */
   readonly force?: boolean;
+  /** Called with the node that leads when the nodes are ready. */
+  readonly onLeader?: (id: string) => void;
 }
 
 /**
@@ -60,10 +62,11 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     const inMemory = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
     // A restart empties a running node that has its data in memory.
     const emptied = options.purge ? wanted : inMemory;
-    if (emptied.length > 0) await checkDataLoss(state, emptied, options);
     const driver = await driverOf(state);
     driver.requireStartable?.(state, paths);
     if (options.purge) await driver.requireRefill?.(state, paths, wanted, stepTimeoutOf(options));
+    // This check comes last, because it offers --force, which lifts no other refusal.
+    if (emptied.length > 0) await checkDataLoss(state, emptied, options);
     const restarted = observed.filter(({ node }) => wanted.includes(node.id));
     const stuck = options.purge ? [] : ((await driver.findStuck?.(state, paths, restarted, stepTimeoutOf(options))) ?? []);
     if (!options.purge && stuck.length < wanted.length) warnOfNoCopy(state, options);
@@ -94,6 +97,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     return null;
   });
   if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
+  options.onLeader?.(leader);
   await sendSettingsAfterStart(loadState(name, paths.home), started.wanted);
   await exportCopies();
   if (started.state.born_at === null)

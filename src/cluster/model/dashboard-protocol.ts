@@ -44,7 +44,7 @@ export interface ClusterLine {
 }
 
 /** What was never seen of a cluster is 0 or null, and what is not seen now stays as it was last. */
-export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFirstStart' | 'isStarting'>> {
+export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFirstStart' | 'isStarting' | 'isUnreplicated'>> {
   readonly name: string;
   /** True if the dashboard has made the cluster, and removes it at its end. */
   readonly isOwn: boolean;

@@ -9,6 +9,7 @@ import type { Advice, NextStep, Plans, Recovery } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
 import type { CommandsFor } from '../../lib/suggested-command.ts';
 import type { StoreName } from '../../store/api/store.ts';
+import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
 
 /**
  * `cut off`: a partition separates the node from the leader, in one direction or both.
@@ -97,6 +98,8 @@ export interface SeenCluster {
   /** The smallest quorum of a write that some node may lack; by default `quorum`. */
   readonly kMin?: number;
   readonly store: StoreName;
+  /** True if a database commits writes without their copies. */
+  readonly isUnreplicated?: boolean;
   /** True if another node takes over by itself when the leader is gone, and none has said why it cannot. */
   readonly hasSuccessor?: boolean;
   /** True if the cluster has never had a leader. The first one needs every node, and no promotion. */
@@ -258,8 +261,10 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   const last = unavailable.find(({ id }) => id === lastLeader);
   const unresponsiveLeader = last?.condition === 'unreachable' ? last.id : null;
   // A leader that kept its data in memory starts empty, and must not lead those that have some.
-  const isEmptied = store === 'memory' && last?.condition === 'stopped' && unavailable.length < nodes.length;
-  const others = unavailable.filter((node) => node !== last);
+  const isEmptied = store === 'memory' && last?.condition === 'stopped';
+  // Nodes that kept their data in memory come back without them, so they come last.
+  const returning = unavailable.filter(({ condition }) => store !== 'memory' || condition !== 'stopped');
+  const others = [...new Set([...returning, ...unavailable])].filter((node) => node !== last);
   // Unless the store can promote any node by itself, every leader needs the votes of a majority, even the last one.
   const { successor } = traitsOf(store);
   const needsVotes = successor !== 'any';
@@ -270,10 +275,11 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
     const steps: readonly NextStep[] = missingVotes === 0 ? [{ kind: 'wait' }] : bringBack(unavailable.slice(0, missingVotes));
     return { kind: 'no leader', available, unresponsiveLeader, plans: [steps] };
   }
-  // Nodes that kept their data in memory come back without them.
-  const returning = unavailable.filter(({ condition }) => store !== 'memory' || condition !== 'stopped');
   if (needsVotes && available + returning.length < majorityOf(nodes.length))
     return { kind: 'no leader', available, unresponsiveLeader, plans: [forcedRefillSteps(cluster, returning)] };
+  const hasLostLeader = isEmptied || nodes.some(({ id, isBlank }) => id === lastLeader && isBlank);
+  if (missingVotes > 0 && hasLostLeader && !hasSuccessor)
+    return { kind: 'no leader', available, unresponsiveLeader, plans: [promotionAfterReturn(cluster, returning)] };
   const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(cluster);
   // A dry run would only report that nodes are missing.
   const haveAllDeclined = nodes.filter(isAvailable).every(({ candidacy, isEmpty }) => isEmpty || candidacy?.kind === 'impossible');
@@ -316,6 +322,16 @@ function withFollowers({ lastLeader, store }: SeenCluster, promotion: readonly N
   const mayAvoidForce = step.isForced && !traitsOf(store).hasGateway;
   const before = others.filter(({ condition }) => mayAvoidForce || condition === 'paused' || condition === 'cut off');
   return [...bringBack(before), step, ...bringBack(needed.filter((node) => !before.includes(node)))];
+}
+
+/** The last leader has lost its data, and too few nodes are available for a dry run. All nodes with data return, and one is promoted. */
+function promotionAfterReturn({ nodes, quorum, kMin = quorum }: SeenCluster, returning: readonly SeenNode[]): NextStep[] {
+  const holders = [...intactNodes(nodes), ...returning.filter(({ isBlank }) => !isBlank)];
+  const isForced = !keepsAllWrites(losslessQuorum(nodes.length - holders.length, false), kMin);
+  const emptied = nodes.filter((node) => !isAvailable(node) && !returning.includes(node));
+  const lacking = Math.max(0, quorum + 1 - (nodes.length - emptied.length));
+  const promotion = holders.slice(0, 1).map(({ id }): NextStep => ({ kind: 'promote', nodes: [id], isForced }));
+  return [...bringBack(returning), ...promotion, ...bringBack(emptied.slice(0, lacking))];
 }
 
 function isDamaged({ damage }: SeenNode): boolean {
@@ -420,9 +436,15 @@ export interface DiagnosisText extends Advice {
   readonly advice: string;
 }
 
+export function unreplicatedFinding(store: StoreName): string {
+  return `writes are unreplicated (${traitsOf(store).title} commits them without their copies, so kvctl counts them as failed)`;
+}
+
+type DescribedCluster = Pick<SeenCluster, 'quorum' | 'store' | 'isUnreplicated'>;
+
 /** Returns the diagnosis as text for a terminal. */
 export function formatDiagnosis(
-  { quorum }: Pick<SeenCluster, 'quorum'>,
+  { quorum, store, isUnreplicated }: DescribedCluster,
   { kind, available, unresponsiveLeader, hasStuckFollower, plans }: Diagnosis,
   target: CommandsFor,
 ): DiagnosisText {
@@ -434,15 +456,14 @@ export function formatDiagnosis(
   }
   const why =
     kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
-  const finding =
-    unresponsiveLeader === null
-      ? `${hasStuckFollower ? 'writes may fail' : 'every write fails'}: ${why}`
-      : `the last leader, ${unresponsiveLeader}, does not respond`;
-  return { finding, next: plans, advice };
+  if (unresponsiveLeader !== null) return { finding: `the last leader, ${unresponsiveLeader}, does not respond`, next: plans, advice };
+  const failure = hasStuckFollower ? 'writes may fail' : 'every write fails';
+  const effect = isUnreplicated && kind === 'too few' ? unreplicatedFinding(store) : failure;
+  return { finding: `${effect}: ${why}`, next: plans, advice };
 }
 
 /** The same for a write with the option `--quorum`. Other writes may succeed, and lowering the cluster's quorum would not help it. */
-export function formatForOwnQuorum(cluster: Pick<SeenCluster, 'quorum'>, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
+export function formatForOwnQuorum(cluster: DescribedCluster, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
   const { kind, available, plans } = diagnosis;
   if (kind !== 'too few') return formatDiagnosis(cluster, diagnosis, target);
   const next = plans.filter((steps) => steps.every((step) => step.kind !== 'quorum'));

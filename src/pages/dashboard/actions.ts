@@ -134,8 +134,12 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
     return changeNetwork(await atLeader(), { nodes: linkChanges(action.change, [selected]) }).then(printWarning);
   }
   const ids = [at(id).node.id];
-  if (action.kind === 'promote') printWarning({ warning: noCopyWarning(cluster) });
-  if (action.kind === 'promote') return promote(at(id), { force: action.isForced ?? false, timeout_ms: PROMOTE_MS }).then(printWarning);
+  if (action.kind === 'promote') {
+    printWarning({ warning: noCopyWarning(cluster) });
+    const { warnings } = await promote(at(id), { force: action.isForced ?? false, timeout_ms: PROMOTE_MS });
+    for (const warning of warnings) warn(warning);
+    return;
+  }
   if (action.kind === 'partition') return partition(cluster, [ids], { signal });
   if (action.kind === 'heal') return heal(cluster, [ids], { signal });
   if (cluster.target === 'remote') {

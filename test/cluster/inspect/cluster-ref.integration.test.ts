@@ -77,6 +77,8 @@ goldenTests(import.meta, async () => {
   let says: ReturnType<typeof behavioursOf> = {};
   let saysAfterWrite: typeof says | null = null;
   let afterStatus: { readonly id: string; readonly says: typeof says } | null = null;
+  /** Only a request for the status after a promotion counts for `after-status`. */
+  let hasPromoted = false;
   const changes: string[] = [];
   const scriptOf =
     (node: string): Script =>
@@ -102,7 +104,8 @@ goldenTests(import.meta, async () => {
       const replicas = others.map((id) => ({ ...STREAMS, node: id, ...links[id] }));
       const members = IDS.map((id, at) => ({ id, url: urls[at] }));
       const role = leads ? { role: 'leader', phase: 'open', leader: node, replicas } : { leader: 'n1' };
-      if (target === '/status' && afterStatus?.id === node) [says, afterStatus] = [afterStatus.says, null];
+      hasPromoted ||= target === '/admin/promote';
+      if (target === '/status' && hasPromoted && afterStatus?.id === node) [says, afterStatus] = [afterStatus.says, null];
       if (target === '/status') return answerJson(response, 200, { ...FOLLOWS, node, members, pid: process.pid, ...role, ...own });
       if (target === '/health') return answerJson(response, sick, { status: 'ok', role: 'follower', node_id: node, epoch: 1 });
       if (method === 'PUT' && saysAfterWrite !== null) [says, saysAfterWrite] = [saysAfterWrite, null];

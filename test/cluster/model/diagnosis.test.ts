@@ -290,3 +290,10 @@ test.each<[string, Situation, string]>([
     commands,
   );
 });
+
+test('a leader that has lost its memory is replaced, even if its followers must return first', () => {
+  const situation = { size: 3, store: 'memory', leader: null, n1: ['stopped'], n2: ['paused'], n3: ['paused'] } as const;
+  expect(adviceFor({ ...situation, quorum: 1 })).toMatch(/`kvctl resume -n lab n2,n3`.*`kvctl promote -n lab n2`$/);
+  expect(adviceFor({ ...situation, quorum: 2 })).toMatch(/`kvctl promote -n lab n2`.*`kvctl restart -n lab n1`$/);
+  expect(adviceFor({ ...situation, quorum: 0 })).toContain('`kvctl promote -n lab n2 --force`');
+});

@@ -1,0 +1,38 @@
+/** What a command adds to the verdict of a node on its promotion, because the node cannot detect it. */
+import { KvctlError } from '../../lib/errors.ts';
+import type { NodeStatus, PromoteResponse } from '../../store/api/api.ts';
+import { type Cluster, commandsFor } from '../inspect/cluster-ref.ts';
+import { findLeader } from '../inspect/leader.ts';
+import { isReplaced, newestOf } from '../inspect/leader-rules.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+
+/** Throws `not_leader` for a leader that was cut off and replaced. It would report that it leads already. */
+export async function refuseReplacedLeader(cluster: Cluster, candidate: NodeStatus): Promise<void> {
+  if (candidate.phase !== 'open') return;
+  const { answers } = await findLeader(cluster);
+  if (!isReplaced(candidate, answers)) return;
+  const { node } = candidate;
+  const leader = newestOf(answers)?.leader ?? null;
+  const error = new KvctlError('not_leader', `${node} is cut off from ${leader}, which has replaced it as the leader`, { leader });
+  const steps = [
+    { kind: 'heal', nodes: [] },
+    { kind: 'promote', nodes: [node], isForced: false, isLastLeader: true },
+  ] as const;
+  throw error.shownAt(commandsFor(cluster), [steps]);
+}
+
+/** Returns the state after a leader has confirmed a quorum. After an unforced change, a majority has stored the earlier quorums, too. */
+export function withQuorum({ forced, ...state }: ClusterState, leader: string, quorum: number, isForced: boolean): ClusterState {
+  const changed = { ...state, spec: { ...state.spec, quorum } };
+  if (!isForced) return changed;
+  const lowest = forced?.leader === leader ? Math.min(forced.quorum, quorum) : quorum;
+  return { ...changed, forced: { leader, quorum: lowest } };
+}
+
+/** Returns a warning if a safe verdict does not cover the writes of a forced quorum; otherwise null. */
+export function forcedQuorumWarning(cluster: Cluster, response: PromoteResponse): string | null {
+  if (cluster.target === 'remote' || cluster.forced === undefined || response.forced) return null;
+  const { leader, quorum } = cluster.forced;
+  if (!response.missing.includes(leader) || quorum >= response.lossless_for_quorum) return null;
+  return `quorum ${quorum} was forced on ${leader}: writes that ${leader} acknowledged with that quorum may be lost`;
+}
