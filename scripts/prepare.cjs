@@ -5,7 +5,7 @@ const { spawnSync } = require('node:child_process');
 const { existsSync, mkdirSync, promises } = require('node:fs');
 const { basename, delimiter, dirname, join } = require('node:path');
 const { CLONE_DIRECTORY, isNewEnough, newerNode, tooOldMessage } = require('../bin/bootstrap/find-node.cjs');
-const { linkOrCopy, system } = require('../bin/bootstrap/system.cjs');
+const { linkOrCopy, npmEnvironment, system } = require('../bin/bootstrap/system.cjs');
 
 const ROOT = dirname(__dirname);
 const BIN = join(ROOT, 'node_modules', '.bin');
@@ -51,7 +51,7 @@ function installSkippedPackages(node) {
   const script = process.env['npm_execpath'] ?? '';
   // On Windows, the command `npm` would use the old Node beside it, whatever PATH says.
   const [program, words] = basename(script) === 'npm-cli.js' ? [node, [script, ...args]] : system.npmCommand(args);
-  return spawnSync(program, words, { cwd: ROOT, stdio: ['ignore', 'ignore', 'inherit'] }).status ?? 1;
+  return spawnSync(program, words, { cwd: ROOT, env: npmEnvironment(), stdio: ['ignore', 'ignore', 'inherit'] }).status ?? 1;
 }
 
 /** @param {string} node */

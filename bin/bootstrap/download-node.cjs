@@ -8,7 +8,7 @@ const { createHash } = require('node:crypto');
 const { mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } = require('node:fs');
 const { rm } = require('node:fs/promises');
 const { basename, dirname, join } = require('node:path');
-const { moveInPlace, system } = require('./system.cjs');
+const { moveInPlace, npmEnvironment, system } = require('./system.cjs');
 
 /** @typedef {{ name: string, version: string, integrity: string }} NodePackage */
 
@@ -69,7 +69,7 @@ async function downloadNode(wanted, cache, node) {
  * @returns {Promise<string>}
  */
 async function fetchProgram({ name, version, integrity }, directory, signal) {
-  const options = { cwd: directory, signal };
+  const options = { cwd: directory, env: npmEnvironment(), signal };
   // Without this file, npm would use the settings of a project in a directory above.
   writeFileSync(join(directory, 'package.json'), '{}');
   const args = ['pack', `${name}@${version}`, '--pack-destination=.', ...NPM_OPTIONS];
@@ -91,7 +91,7 @@ async function fetchProgram({ name, version, integrity }, directory, signal) {
  * @param {string} failure
  * @param {string} program
  * @param {string[]} args
- * @param {{ cwd: string, signal: AbortSignal }} options
+ * @param {{ cwd: string, env: NodeJS.ProcessEnv, signal: AbortSignal }} options
  * @returns {Promise<void>}
  */
 function run(failure, program, args, options) {

@@ -47,6 +47,11 @@ function isBare() {
   return existsSync(join(ROOT, 'src', 'cli')) && !existsSync(join(ROOT, 'node_modules', 'commander'));
 }
 
+/** Returns true for a package from a git URL whose script `prepare` has not run. It has neither sources nor a build. */
+function isUnbuilt() {
+  return !existsSync(join(ROOT, 'src', 'cli')) && !existsSync(join(ROOT, 'dist', 'build.json'));
+}
+
 /** @param {string} message */
 function refuse(message) {
   process.stderr.write(`kvctl: ${message}\n`);
@@ -63,6 +68,11 @@ function hideSqliteWarning() {
 }
 
 async function run() {
+  if (isUnbuilt())
+    return refuse(
+      'npm has installed kvctl without building it, as it does with the setting ignore-scripts. ' +
+        `Run \`${system.typedNpm} ci --no-ignore-scripts\` in your project, which also runs the scripts of its other packages`,
+    );
   hideSqliteWarning();
   const { compileCache, preferBuild, resolveEntry } = await import('../entry.mjs');
   const cache = compileCache(process.env);

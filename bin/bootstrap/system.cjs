@@ -92,4 +92,13 @@ async function moveInPlace(program, node) {
   }
 }
 
-module.exports = { linkOrCopy, moveInPlace, system: process.platform === 'win32' ? WINDOWS : POSIX };
+/**
+ * Returns the variables for an npm that a script of npm starts. npm passes `allow-scripts` of an .npmrc to scripts as a variable, and
+ * `npm install` refuses it in this form (https://github.com/npm/cli/issues/9783).
+ * @returns {NodeJS.ProcessEnv}
+ */
+function npmEnvironment() {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_config_allow[-_]scripts$/i.test(name)));
+}
+
+module.exports = { linkOrCopy, moveInPlace, npmEnvironment, system: process.platform === 'win32' ? WINDOWS : POSIX };

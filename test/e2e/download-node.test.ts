@@ -26,7 +26,9 @@ test('only a complete download with the right checksum stays, also after Ctrl-C 
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const start = (name: string, integrity: string, port = (server.address() as AddressInfo).port) => {
     const args = JSON.stringify([{ name, version: '1.0.0', integrity }, cache, join(cache, 'done', 'node')]);
-    const env = { PATH: process.env['PATH'], HOME: home.path, npm_config_registry: `http://127.0.0.1:${port}` };
+    // npm passes the settings of an .npmrc to its scripts in this form.
+    const settings = { npm_config_registry: `http://127.0.0.1:${port}`, npm_config_allow_scripts: 'esbuild' };
+    const env = { PATH: process.env['PATH'], HOME: home.path, ...settings };
     return spawn(process.execPath, ['-e', `require('./bin/bootstrap/download-node.cjs').downloadNode(...${args})`], {
       cwd: packageRoot,
       env,
