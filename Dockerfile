@@ -22,6 +22,8 @@ RUN node scripts/build.mjs /app && install -d -m 700 -o node -g node /volume/dat
 FROM node:24-slim AS node-only
 LABEL org.opencontainers.image.title="kvctl node" \
       org.opencontainers.image.licenses="MIT"
+# No program can gain privileges. The option no-new-privileges would ensure that too, but Docker's snap starts no container with it.
+RUN find / -xdev -type f -perm /6000 -exec chmod ug-s {} +
 # The first process passes signals on and reaps what health checks leave: Node does neither as process 1.
 COPY --from=build /usr/bin/tini-static /usr/local/bin/tini
 COPY --from=build --chown=node:node /volume/ /

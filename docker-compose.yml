@@ -10,23 +10,26 @@
 
 x-node: &node
   image: "${KVCTL_IMAGE:-kvctl-node}"
-  # n1 builds or pulls the image for all nodes.
-  pull_policy: never
   # A killed node stays down, so that its absence can be observed.
   restart: "no"
   mem_limit: "${NODE_MEMORY:-1g}"
+  # NODE_CPUS=0 lifts this limit, which some rootless engines refuse.
   cpus: "${NODE_CPUS:-1}"
   pids_limit: 100
   # A node needs its port and its volume, and nothing else of the system.
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
-  security_opt: ["no-new-privileges:true"]
   # Before it ends, a node answers the writes that it has accepted, which takes at most QUORUM_TIMEOUT_MS.
   stop_grace_period: "${STOP_GRACE:-15s}"
   logging:
     driver: json-file
     options: { max-size: 10m, max-file: "2" }
+
+# n1 builds or pulls the image for all nodes. It has the default policy, for which no name works in every Compose.
+x-follower: &follower
+  <<: *node
+  pull_policy: never
 
 x-environment: &environment
   PORT: "8000"
@@ -64,8 +67,6 @@ x-environment: &environment
 services:
   n1:
     <<: *node
-    # docker-compose 1.29 rejects the newer name `missing`.
-    pull_policy: if_not_present
     # Only one service builds the image that all use: builders that make six of one name at once can collide.
     build:
       context: .
@@ -77,27 +78,27 @@ services:
     ports: ["127.0.0.1:${PORT_PREFIX:-800}0:8000"]
     volumes: ["n1:/data"]
   n2:
-    <<: *node
+    <<: *follower
     environment: { <<: *environment, NODE_ID: n2, ROLE: follower }
     ports: ["127.0.0.1:${PORT_PREFIX:-800}1:8000"]
     volumes: ["n2:/data"]
   n3:
-    <<: *node
+    <<: *follower
     environment: { <<: *environment, NODE_ID: n3, ROLE: follower }
     ports: ["127.0.0.1:${PORT_PREFIX:-800}2:8000"]
     volumes: ["n3:/data"]
   n4:
-    <<: *node
+    <<: *follower
     environment: { <<: *environment, NODE_ID: n4, ROLE: follower }
     ports: ["127.0.0.1:${PORT_PREFIX:-800}3:8000"]
     volumes: ["n4:/data"]
   n5:
-    <<: *node
+    <<: *follower
     environment: { <<: *environment, NODE_ID: n5, ROLE: follower }
     ports: ["127.0.0.1:${PORT_PREFIX:-800}4:8000"]
     volumes: ["n5:/data"]
   n6:
-    <<: *node
+    <<: *follower
     environment: { <<: *environment, NODE_ID: n6, ROLE: follower }
     ports: ["127.0.0.1:${PORT_PREFIX:-800}5:8000"]
     volumes: ["n6:/data"]

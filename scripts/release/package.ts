@@ -24,11 +24,11 @@ export function makePackage(directory: string, image: string, repository: string
 
 /** Returns the same cluster as the given Compose file, with an image that is pulled instead of built. */
 function pullingFile(text: string, image: string): string {
-  const { services, volumes } = parse(text, { merge: true }) as { services: Record<string, { build?: object }>; volumes: object };
-  const pulling = Object.entries(services).map(([id, { build: _, ...service }]) => [
-    id,
-    { ...service, image, pull_policy: 'if_not_present' },
-  ]);
+  const { services, volumes } = parse(text, { merge: true }) as {
+    services: Record<string, { build?: object; pull_policy?: string }>;
+    volumes: object;
+  };
+  const pulling = Object.entries(services).map(([id, { build: _build, pull_policy: _policy, ...service }]) => [id, { ...service, image }]);
   // docker-compose 1.29 reads YAML 1.1, in which `restart: no` needs quotes.
   return HEADER + stringify({ services: Object.fromEntries(pulling), volumes }, { version: '1.1', lineWidth: 0 });
 }

@@ -7,7 +7,6 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findInPath } from '../../io/find-in-path.ts';
 import { pollFor } from '../../io/wait.ts';
 import { decodeLeniently } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -16,6 +15,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { compareMembers, type MemberChange } from '../../store/api/members.ts';
 import { DEFAULT_TIMEOUT_MS } from '../../store/client/kv-client.ts';
+import { containerProgram } from '../drivers/compose/program.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
 import { findsOtherData, whyStuck } from './leader.ts';
@@ -51,7 +51,7 @@ export function composeFileOfKvctl(directory: string | null): string | null {
  */
 export async function findComposeProjects(directory: string | null, onRefusal?: (error: KvctlError) => void): Promise<UserProject[]> {
   const file = composeFileOfKvctl(directory);
-  if (file === null || findInPath('docker') === null) return [];
+  if (file === null || containerProgram() === null) return [];
   const { projectsOf } = await import('../drivers/compose/user-project.ts');
   const { isEngineDown } = await import('../drivers/compose/docker.ts');
   const projects = await projectsOf(file).catch((error: unknown) => {

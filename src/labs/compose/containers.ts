@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PROJECT_LABEL } from '../../cluster/drivers/compose/containers.ts';
-import { type CommandOptions, docker, dockerInfo, composeText as runCompose } from '../../cluster/drivers/compose/docker.ts';
+import { type CommandOptions, docker, engineResources, composeText as runCompose } from '../../cluster/drivers/compose/docker.ts';
 import { projectNameOf, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -96,10 +96,8 @@ export class Containers {
   async #applyLimits(): Promise<void> {
     const { services } = this.#document;
     if (!this.#isTrusted) {
-      const [memory, processors, hasQuota] = (await dockerInfo('{{.MemTotal}} {{.NCPU}} {{.CPUCfsQuota}}')).split(' ');
-      // Without root, an engine often cannot limit processors, and then refuses to start a container that has such a limit.
-      const engine = { memory: Number(memory), processors: hasQuota === 'true' ? Number(processors) : Infinity };
-      this.#limits = limitsFor(services, engine);
+      const { memory, processors, canLimitProcessors } = await engineResources();
+      this.#limits = limitsFor(services, { memory, processors: canLimitProcessors ? processors : Infinity });
     }
     for (const [name, service] of Object.entries(services)) services[name] = this.#withLimits(service);
   }
@@ -116,7 +114,8 @@ export class Containers {
     // BuildKit reuses a file of an earlier build if the name of the context and the file's path, size and time are equal, as they can be
     // in two submissions. It does so only for the same client, and a new configuration directory makes a new client. Layers stay cached.
     const configuration = mkdtempSync(join(tmpdir(), 'kvctl-buildx-'));
-    const environment = { BUILDX_CONFIG: configuration, BUILDX_BUILDER: '' };
+    // The engine fetches the tokens of registries. The client would need the user's HTTPS_PROXY, which a submission could then read.
+    const environment = { BUILDX_CONFIG: configuration, BUILDX_BUILDER: '', BUILDKIT_NO_CLIENT_TOKEN: '1' };
     await this.#runCompose(command, { ...options, environment, signal: this.#signal, timeoutMs: BUILD_TIMEOUT_MS })
       .catch(rethrowWithReason)
       .finally(() => rmSync(configuration, { recursive: true, force: true }));

@@ -69,6 +69,13 @@ test('the commands of README.md use the containers, with the ports, the token an
   expect(await (await fetch(`http://127.0.0.1:${firstPort}/status`)).json()).toMatchObject({ write_quorum: 2 });
 });
 
+test('no file of the image has the setuid or the setgid bit', () => {
+  const find = (image: string) =>
+    docker('run', '--rm', '--network=none', '--user=0', image, ...'find / -xdev -type f -perm /6000'.split(' '));
+  expect(find('node:24-slim').stdout).toContain('/su');
+  expect(find(project)).toMatchObject({ exitCode: 0, stdout: '' });
+});
+
 test('a name, options of another cluster, and a copy of the file in another directory do not select the containers', async () => {
   expect((await kvctl('put -n default a 1')).stderr).toContain('no cluster "default" is known');
   expect((await kvctl('bench --followers 2 --dry-run')).stdout).toContain('temporary');

@@ -98,7 +98,7 @@ async function up(project: Project, service: string, recreates: 'never' | 'chang
     if (recreates === 'never' || (recreates === 'changed' && old.definition === definition)) return engine.start(old);
     await engine.remove(old);
   }
-  const labels = { [PROJECT_LABEL]: name, [SERVICE_LABEL]: service, 'com.docker.compose.oneoff': 'False' };
+  const labels = { [PROJECT_LABEL]: name, [SERVICE_LABEL]: service, 'com.docker.compose.container-number': '1' };
   const container = engine.create(launchOf(project, service), labels, definition);
   engine.networks.set(`${name}_default`, { [PROJECT_LABEL]: name });
   container.networks.add(`${name}_default`);

@@ -7,25 +7,29 @@
  */
 import { type ClusterPlan, CONTAINER_PORT, type NodePlan } from '../../spec/node-plan.ts';
 import { graceSeconds } from '../../spec/spec.ts';
+import type { EngineResources } from './docker.ts';
 
 /** The name of the image that `docker compose up` builds in the package. The images that kvctl builds also have a version. */
 export const IMAGE = 'kvctl-node';
 
 /** Returns the file of a cluster of kvctl's own nodes, whose image exists already. */
-export function renderClusterFile(plan: ClusterPlan, image: string): string {
+export function renderClusterFile(
+  plan: ClusterPlan,
+  image: string,
+  { canLimitProcessors }: Pick<EngineResources, 'canLimitProcessors'>,
+): string {
   return renderFile(plan, ({ id, port, data_dir, environment }) => ({
     image,
     environment: { ...environment, CLUSTER_TOKEN: null },
     ports: [`127.0.0.1:${port}:${CONTAINER_PORT}`],
     ...(data_dir === null ? {} : { volumes: [`${id}:/data`] }),
     mem_limit: '1g',
-    cpus: '1',
+    ...(canLimitProcessors && { cpus: '1' }),
     pids_limit: 100,
     // A node needs its port and its volume, and nothing else of the system.
     read_only: true,
     tmpfs: ['/tmp'],
     cap_drop: ['ALL'],
-    security_opt: ['no-new-privileges:true'],
     stop_grace_period: `${graceSeconds(environment)}s`,
   }));
 }

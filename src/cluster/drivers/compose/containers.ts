@@ -17,8 +17,8 @@ const LOGS_MS = 60_000;
 export const PROJECT_LABEL = 'com.docker.compose.project';
 export const VOLUME_LABEL = 'com.docker.compose.volume';
 export const SERVICE_LABEL = 'com.docker.compose.service';
-/** Leaves out containers that were made by `compose run`. */
-export const OF_SERVICE = 'com.docker.compose.oneoff=False';
+/** Leaves out containers that were made by `compose run`. The label `oneoff` would be more direct, but podman-compose does not set it. */
+export const OF_SERVICE = 'com.docker.compose.container-number';
 
 /** Maps Docker's states to ours. All others mean that the container has ended or not begun. */
 export const STATES: Readonly<Record<string, ProcessState>> = { running: 'running', restarting: 'running', paused: 'paused' };

@@ -1,8 +1,10 @@
 /**
  * Runs the command lines of Docker and Compose, without a shell, with a time limit, and with errors that say what to do.
  *
- * Compose is `docker compose` (version 2) or, where that is missing, `docker-compose` (1.29 and newer). A command that
- * must not be interrupted runs in a process group of its own, so that Ctrl-C in the terminal reaches only kvctl.
+ * "Docker" is the program that program.ts chooses, and may be Podman under either name. Compose is its command `compose` or, where that
+ * is missing, `docker-compose` (1.29 and newer) or `podman-compose`.
+ *
+ * A command that must not be interrupted runs in a process group of its own, so that Ctrl-C in the terminal reaches only kvctl.
  * Otherwise half of a `compose up` would go on inside Docker.
  */
 
@@ -11,6 +13,7 @@ import { execa } from 'execa';
 import { findInPath } from '../../../io/find-in-path.ts';
 import { host } from '../../../io/host/host.ts';
 import { type ErrorText, KvctlError } from '../../../lib/errors.ts';
+import { containerProgram } from './program.ts';
 
 export interface CommandOptions {
   /** Time limit in ms, after which the command is ended and an error is thrown; 0 for none. */
@@ -43,10 +46,15 @@ const QUERY_TIMEOUT_MS = 15_000;
 const PERMISSION_DENIED = /permission denied .*docker (?:daemon|api)|PermissionError|docker\w{0,30}: Access is denied/is;
 const DAEMON_UNREACHABLE =
   /cannot connect to the docker daemon|failed to connect to the docker api|error during connect|couldn't connect to docker daemon|error while fetching server api version/i;
+/** While Docker Desktop is stopped, `docker` and `docker-compose` in WSL are scripts that print this. */
+const DESKTOP_STOPPED = /could not be found in this WSL 2 distro/;
+/** Podman on macOS has no machine that runs, or a client of Docker gets no connection to Podman's socket. */
+const PODMAN_UNREACHABLE = /cannot connect to podman|connect to the docker (?:daemon|api) at \S{0,200}podman/i;
+export const START_PODMAN_SOCKET = 'systemctl --user start podman.socket';
 /** The engine refuses Docker or Compose because one of them is too old for the other. */
 const VERSION_MISMATCH = /client version \S+ is too (?:old|new)[^"\n]*/i;
 /** Commands of Docker that have subcommands, like `docker network connect`. */
-const COMMAND_GROUPS = new Set(['buildx', 'container', 'image', 'network', 'system', 'volume']);
+const COMMAND_GROUPS = new Set(['buildx', 'compose', 'container', 'image', 'network', 'system', 'volume']);
 /** How many lines of a failed command's output an error shows. */
 const LAST_LINES = 20;
 const USE_LOCAL_HINT = 'omit --target to run the nodes as local processes';
@@ -55,8 +63,14 @@ const USE_LOCAL_HINT = 'omit --target to run the nodes as local processes';
  * Returns the stdout of `docker ARGS` without its last line feed. Throws `no_engine`,
  * `interrupted`, or `node_failed` with Docker's message.
  */
-export function docker(args: readonly string[], options: CommandOptions): Promise<string> {
-  return run(['docker', ...args], options);
+export async function docker(args: readonly string[], options: CommandOptions): Promise<string> {
+  return run([requireProgram(), ...args], options);
+}
+
+function requireProgram(): string {
+  const program = containerProgram();
+  if (program === null) throw noDocker();
+  return program;
 }
 
 export interface ComposeProject {
@@ -115,17 +129,27 @@ export function findCompose(): Promise<ComposeFound> {
 }
 
 async function searchCompose(): Promise<ComposeFound> {
-  const candidates = [['docker', 'compose'], ['docker-compose']];
+  const program = requireProgram();
+  const candidates = [[program, 'compose'], [`${program}-compose`]];
   for (const command of candidates) {
-    const { stdout, exitCode } = await execute([...command, 'version', '--short'], { timeoutMs: QUERY_TIMEOUT_MS });
+    const { stdout, exitCode, words } = await execute([...command, 'version', '--short'], { timeoutMs: QUERY_TIMEOUT_MS });
     if (exitCode === 0) return { command, version: stdout.replace(/^v/, '') };
+    if (DESKTOP_STOPPED.test(words)) throw dockerError(words);
   }
-  if ((await execute(['docker', '--version'], { timeoutMs: QUERY_TIMEOUT_MS })).isMissing) throw noDocker();
+  const missing = program === 'podman' ? 'podman-compose 1.6 or newer' : 'the Compose plugin of Docker';
   throw new KvctlError(
     'no_engine',
-    orLocal('expected Docker Compose, but neither `docker compose` nor `docker-compose` works: install the Compose plugin of Docker'),
+    orLocal(`expected Docker Compose, but neither \`${program} compose\` nor \`${program}-compose\` works: install ${missing}`),
     { looked_for: candidates.map((words) => words.join(' ')) },
   );
+}
+
+/** Returns true if Compose is podman-compose, which `podman compose` and `docker compose` may run, too. */
+export async function isPodmanCompose(): Promise<boolean> {
+  const { command, version } = await findCompose();
+  // Only docker-compose 1 has such a version, too.
+  if (!version.startsWith('1.')) return false;
+  return (await run([...command, 'version'], { timeoutMs: QUERY_TIMEOUT_MS })).includes('podman-compose');
 }
 
 /** Returns the version of the Docker engine. Throws `no_engine` if it does not respond. */
@@ -138,21 +162,44 @@ export async function requireCompatibleCompose(): Promise<void> {
   await composeText('kvctl-doctor', 'services: { none: { image: none } }', ['ps', '--quiet'], { timeoutMs: QUERY_TIMEOUT_MS });
 }
 
-/** Returns what Docker tells of itself, by a template of `docker info`. Throws `no_engine` if it does not respond. */
-export function dockerInfo(format: string): Promise<string> {
-  return docker(['info', '--format', format], { timeoutMs: QUERY_TIMEOUT_MS });
+/** Returns the output of `docker info` for a template. Podman has other fields. Throws `no_engine` if the engine does not respond. */
+export async function dockerInfo(templates: { readonly docker: string; readonly podman: string }): Promise<string> {
+  const ask = (template: string): Promise<string> => docker(['info', '--format', template], { timeoutMs: QUERY_TIMEOUT_MS });
+  try {
+    return await ask(templates.docker);
+  } catch (error) {
+    if (error instanceof KvctlError && error.detail.output?.includes("can't evaluate field")) return ask(templates.podman);
+    throw error;
+  }
+}
+
+export interface EngineResources {
+  /** In bytes. */
+  readonly memory: number;
+  readonly processors: number;
+  /** Often false without root. Such an engine refuses to start a container that has the limit. */
+  readonly canLimitProcessors: boolean;
+}
+
+export async function engineResources(): Promise<EngineResources> {
+  const text = await dockerInfo({
+    docker: '{{.MemTotal}} {{.NCPU}} {{.CPUCfsQuota}}',
+    podman: '{{.Host.MemTotal}} {{.Host.CPUs}} {{range .Host.CgroupControllers}}{{if eq . "cpu"}}true{{end}}{{end}}',
+  });
+  const [memory, processors, hasQuota] = text.split(' ');
+  return { memory: Number(memory), processors: Number(processors), canLimitProcessors: hasQuota === 'true' };
 }
 
 async function run(command: readonly string[], options: CommandOptions): Promise<string> {
   const { exitCode, isMissing, isCanceled, timedOut, stdout, words } = await execute(command, options);
   if (exitCode === 0) return stdout;
   const shown = nameOf(command);
-  if (isMissing) throw command[0] === 'docker' ? noDocker() : new KvctlError('no_engine', `expected ${command[0]} on the PATH, it is gone`);
+  if (isMissing) throw new KvctlError('no_engine', `expected ${command[0]} on the PATH, it is gone`);
   if (isCanceled) throw new KvctlError('interrupted', `interrupted while running \`${shown}\``);
   if (timedOut) {
     throw new KvctlError(
       'no_engine',
-      `expected \`${shown}\` to end within ${options.timeoutMs / 1000} s, it did not: see whether \`docker version\` answers`,
+      `expected \`${shown}\` to end within ${options.timeoutMs / 1000} s, it did not: see whether \`${containerProgram()} version\` answers`,
     );
   }
   throw (
@@ -237,11 +284,9 @@ function orLocal(finding: string): ErrorText {
 }
 
 function noDocker(): KvctlError {
-  return new KvctlError(
-    'no_engine',
-    orLocal('expected `docker`, with `docker compose` or `docker-compose`, on the PATH, found no docker: install Docker'),
-    { looked_for: ['docker', 'docker compose', 'docker-compose'] },
-  );
+  return new KvctlError('no_engine', orLocal('expected `docker` or `podman` on the PATH, found neither: install Docker'), {
+    looked_for: ['docker', 'docker compose', 'docker-compose', 'podman'],
+  });
 }
 
 /** Returns the error if the output says that Docker cannot be reached or used, and null if it is about something else. */
@@ -253,6 +298,10 @@ export function dockerError(words: string): KvctlError | null {
     return refusal(`${expected} it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
   if (PERMISSION_DENIED.test(words))
     return refusal(orLocal(`${expected} its socket is closed to this user: add the user to the group docker (and log in again)`));
+  if (DESKTOP_STOPPED.test(words))
+    return refusal(orLocal(`${expected} Docker Desktop is stopped: start it, with its WSL integration enabled for this distribution`));
+  if (PODMAN_UNREACHABLE.test(words))
+    return refusal(orLocal(`expected Podman to answer on its socket: run \`${START_PODMAN_SOCKET}\` (macOS: \`podman machine start\`)`));
   if (DAEMON_UNREACHABLE.test(words))
     return refusal(orLocal(`${expected} it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`)`));
   return null;
@@ -260,14 +309,15 @@ export function dockerError(words: string): KvctlError | null {
 
 /** Returns true for the error of an engine that does not run, and so has no running containers. */
 export function isEngineDown({ cause }: KvctlError): boolean {
-  return typeof cause === 'string' && DAEMON_UNREACHABLE.test(cause) && !PERMISSION_DENIED.test(cause);
+  if (typeof cause !== 'string' || PERMISSION_DENIED.test(cause)) return false;
+  return [DAEMON_UNREACHABLE, DESKTOP_STOPPED, PODMAN_UNREACHABLE].some((pattern) => pattern.test(cause));
 }
 
 /** Returns the command's name for messages, for example `docker network connect`: without options, ids and names. */
 function nameOf([program = '', ...args]: readonly string[]): string {
   const isOption = (word: string | undefined) => word !== undefined && /^-./.test(word);
   const words = args.filter((word, index) => !isOption(word) && !isOption(args[index - 1]));
-  const isGroup = COMMAND_GROUPS.has(words[0] ?? '') || (words[0] === 'compose' && basename(program) === 'docker');
+  const isGroup = COMMAND_GROUPS.has(words[0] ?? '');
   return [basename(program), ...words.slice(0, isGroup ? 2 : 1)].join(' ');
 }
 

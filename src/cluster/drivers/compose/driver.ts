@@ -33,7 +33,7 @@ import {
   VOLUME_LABEL,
   volumesOf,
 } from './containers.ts';
-import { composeText, docker, dockerVersion, findCompose } from './docker.ts';
+import { composeText, docker, dockerVersion, engineResources, findCompose } from './docker.ts';
 import { ensureImage, imageName, pullImage } from './image.ts';
 import { viewLogs } from './logs.ts';
 
@@ -87,7 +87,7 @@ async function start({ state, paths, nodes, signal, onStep }: StartOptions): Pro
   // An existing container keeps its image; a new one gets the image of the present sources.
   const image = await ensureNodeImage(state.spec.store, { signal, onStep });
   if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted before the nodes were started');
-  const text = writeComposeFile(state, paths, image);
+  const text = await writeComposeFile(state, paths, image);
   const wanted = nodes.map(({ id }) => id);
   const isWanted = ({ node }: ObservedNode) => wanted.includes(node.id);
   // A restarted node is connected again. This must happen before it starts, because its port is published together with the network.
@@ -176,7 +176,7 @@ async function removeData(state: ClusterState, ids: readonly string[]): Promise<
 async function release(state: ClusterState, paths: ClusterPaths, purge: boolean): Promise<void> {
   await saveLogs(await observeContainers(state)).catch(() => {});
   const file = composeFilePath(paths);
-  const text = existsSync(file) ? readFileSync(file, 'utf8') : writeComposeFile(state, paths, imageName());
+  const text = existsSync(file) ? readFileSync(file, 'utf8') : await writeComposeFile(state, paths, imageName());
   await composeText(projectOf(state), text, ['down', '--remove-orphans', ...(purge ? ['--volumes'] : [])], {
     timeoutMs: UP_MS,
     environment: secretsOf(state),
@@ -199,10 +199,11 @@ function ensureNodeImage(store: StoreName, options: DriverOptions): Promise<stri
 }
 
 /** Writes the Compose file, so that users can read it, and returns its text. */
-function writeComposeFile(state: ClusterState, paths: ClusterPaths, image: string): string {
+async function writeComposeFile(state: ClusterState, paths: ClusterPaths, image: string): Promise<string> {
   const plan = planOf(state, paths);
   const { engine } = traitsOf(state.spec.store);
-  const text = engine === null ? renderClusterFile(plan, image) : renderEngineFile(plan, engine, state.born_at === null);
+  const text =
+    engine === null ? renderClusterFile(plan, image, await engineResources()) : renderEngineFile(plan, engine, state.born_at === null);
   replaceFile(composeFilePath(paths), text);
   return text;
 }

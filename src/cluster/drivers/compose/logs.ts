@@ -1,7 +1,7 @@
 /**
  * Reads the log of a node in a container: first what was kept of removed containers, then what Docker has of the present one.
  *
- * Docker puts a time with nanoseconds before every line, as a text that sorts by time. With it, following starts after the last line
+ * Docker puts a time with nanoseconds before every line. With it, following starts after the last line
  * shown, continues when a container is started again, and shows no line twice.
  */
 
@@ -16,7 +16,7 @@ import { docker } from './docker.ts';
 import { findContainerId, type UserProject } from './user-project.ts';
 
 interface Dated {
-  /** RFC 3339 with nine digits for the fraction of a second. */
+  /** RFC 3339 in UTC with nine digits for the fraction of a second, so that the texts sort by time. */
   readonly at: string;
   readonly line: LogLine;
 }
@@ -107,8 +107,10 @@ async function follow(log: ContainerLog, after: string, onLines: (lines: LogLine
   }
 }
 
-/** Returns nothing for a line that Docker itself printed. */
+/** Returns nothing for a line that Docker itself printed. Podman prints local time, and may omit trailing zeros. */
 function parseDated(node: string, text: string): Dated[] {
-  const [, at, line] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[.]\d{9}Z) (.*)$/s.exec(text) ?? [];
-  return at === undefined || line === undefined ? [] : [{ at, line: parseLogLine(node, line) }];
+  const [, time, fraction = '', zone, line] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:[.](\d{1,9}))?(Z|[+-]\d\d:\d\d) (.*)$/s.exec(text) ?? [];
+  if (line === undefined) return [];
+  const at = new Date(`${time}${zone}`).toISOString().replace('.000Z', `.${fraction.padEnd(9, '0')}Z`);
+  return [{ at, line: parseLogLine(node, line) }];
 }

@@ -1,4 +1,4 @@
-/** Finds the containers that a user has started from a Compose file, by the labels that both versions of Compose set. */
+/** Finds the containers that a user has started from a Compose file, by the labels that every Compose sets. */
 
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
@@ -6,6 +6,7 @@ import { host } from '../../../io/host/host.ts';
 import type { ProcessState } from '../../state/observe.ts';
 import { ASK_MS, OF_SERVICE, PROJECT_LABEL, SERVICE_LABEL, STATES } from './containers.ts';
 import { docker } from './docker.ts';
+import { containerProgram } from './program.ts';
 
 export interface UserProject {
   readonly name: string;
@@ -85,7 +86,13 @@ function containerOf({ Id, State, Config, NetworkSettings }: Inspected): NodeCon
 }
 
 function commandOf(project: string, labels: Inspected['Config']['Labels']): string {
-  const program = labels['com.docker.compose.version']?.startsWith('1.') ? 'docker-compose' : 'docker compose';
+  const program = composeOf(labels);
   const directory = basename(labels[DIRECTORY_LABEL] ?? '').toLowerCase();
   return project === directory.replace(/[^\w-]/g, '') ? program : `${program} -p ${host.quoteForShell(project)}`;
+}
+
+/** Returns the Compose that has created a container, because another one may not recognise it. */
+function composeOf(labels: Inspected['Config']['Labels']): string {
+  if ('io.podman.compose.version' in labels) return 'podman-compose';
+  return labels['com.docker.compose.version']?.startsWith('1.') ? 'docker-compose' : `${containerProgram()} compose`;
 }

@@ -69,7 +69,8 @@ export function containerDriver(engine: EngineName): Driver {
  * another one, so the gateway and the database would wait for each other.
  */
 async function requireHostNetwork(): Promise<void> {
-  const [version = '', options = ''] = (await dockerInfo('{{.ServerVersion}} {{.SecurityOptions}}')).split(/ (.*)/s);
+  const info = await dockerInfo({ docker: '{{.ServerVersion}} {{.SecurityOptions}}', podman: '{{.Version.Version}}' });
+  const [version = '', options = ''] = info.split(/ (.*)/s);
   if (!options.includes('name=rootless') || isAtLeast(version, ROOTLESS_VERSION)) return;
   const message =
     'expected a Docker whose containers can have the network of this machine, ' +
@@ -79,7 +80,7 @@ async function requireHostNetwork(): Promise<void> {
 
 /** Docker Desktop accepts `network_mode: host` even if host networking is off, and gives containers the network of its virtual machine. */
 async function explainNotReady(state: ClusterState): Promise<string | null> {
-  const system = await dockerInfo('{{.OperatingSystem}}');
+  const system = await dockerInfo({ docker: '{{.OperatingSystem}}', podman: '{{.Host.OS}}' });
   if (!system.includes('Docker Desktop')) return null;
   const containers = await observeContainers(state);
   if (!containers.some((container) => container.state === 'running')) return null;

@@ -35,8 +35,10 @@ function read(text: string, variables?: Readonly<Record<string, string>>): Compo
   return parse(fillIn(text, variables), { merge: true }) as ComposeFile;
 }
 
-function clusterFile(input: ClusterSpecInput = {}): string {
-  return renderClusterFile(planCluster(parseSpec({ ...input, target: 'compose' }), input.port ?? 8000, paths, TOKEN), 'kvctl-node:test');
+function clusterFile(input: ClusterSpecInput = {}, canLimitProcessors = true): string {
+  return renderClusterFile(planCluster(parseSpec({ ...input, target: 'compose' }), input.port ?? 8000, paths, TOKEN), 'kvctl-node:test', {
+    canLimitProcessors,
+  });
 }
 
 /** Returns a service without the parts in which the two files may differ: the image and how it is built, empty variables, and who manages it. */
@@ -119,6 +121,7 @@ test.each([
       expect(service.ports.every((port) => port.startsWith('127.0.0.1:'))).toBe(true);
       expect(service).toMatchObject({ restart: 'no', mem_limit: '1g', cpus: '1', pids_limit: 100, read_only: true, cap_drop: ['ALL'] });
       expect(service).not.toHaveProperty('deploy');
+      expect(service, "Docker's snap refuses no-new-privileges").not.toHaveProperty('security_opt');
       expect(service.volumes).toEqual([`${id}:/data`]);
     }
     expect(parse(text)).not.toHaveProperty('version');
@@ -135,6 +138,16 @@ test.each([0, 1, 9])('kvctl writes the file of a cluster of %i followers, on the
   expect(Object.values(services).map(({ environment }) => environment['ROLE'])).toEqual(['leader', ...Array(followers).fill('follower')]);
 });
 
+test('an engine that cannot limit processors gets all other limits', () => {
+  const { cpus: _, ...others } = read(clusterFile()).services['n1']!;
+  expect(read(clusterFile({}, false)).services['n1']).toEqual(others);
+});
+
+test('docker-compose.yml names only the pull policy that both Podman and docker-compose 1.29 accept', () => {
+  const policies = Object.values(read(PACKAGE_FILE).services).map(({ pull_policy: policy }) => policy);
+  expect(policies).toEqual([undefined, ...Array(5).fill('never')]);
+});
+
 test('a cluster in memory has no volumes', () => {
   const { services, volumes } = read(clusterFile({ store: 'memory' }));
   expect(volumes).toEqual({});
@@ -149,6 +162,6 @@ test('the token is in no file, but reaches the nodes by the environment of the o
 test('a value arrives as it was planned, whatever is special in it to Compose or to YAML', () => {
   const odd = `\${HOME} $$ "quoted" #: - {x}`;
   const spec = { ...parseSpec({ target: 'compose' }), settings: { DIALECT: odd } };
-  const { services } = read(renderClusterFile(planCluster(spec, 8000, paths, TOKEN), 'kvctl-node:test'));
+  const { services } = read(renderClusterFile(planCluster(spec, 8000, paths, TOKEN), 'kvctl-node:test', { canLimitProcessors: true }));
   expect(services['n1']?.environment['DIALECT']).toBe(odd);
 });

@@ -6,7 +6,14 @@ import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { composeText, dockerError, docker as runDocker } from '../../../../src/cluster/drivers/compose/docker.ts';
+import {
+  composeText,
+  dockerError,
+  engineResources,
+  findCompose,
+  isEngineDown,
+  docker as runDocker,
+} from '../../../../src/cluster/drivers/compose/docker.ts';
 import { imageName } from '../../../../src/cluster/drivers/compose/image.ts';
 import { imageNameOf, removeProject } from '../../../../src/cluster/drivers/compose/submission-projects.ts';
 import { freeProject } from '../../../../src/cluster/lifecycle/prepare.ts';
@@ -150,10 +157,38 @@ test.each([
   ],
   ['start it', "Error while fetching server API version: ('Connection aborted.', FileNotFoundError(2, 'No such file or directory'))"],
   ['group docker', "Error while fetching server API version: ('Connection aborted.', PermissionError(13, 'Permission denied'))"],
+  ['podman.socket', 'Cannot connect to the Docker daemon at unix:///run/user/1000/podman/podman.sock.'],
   ['no advice', 'Error response from daemon: driver failed programming external connectivity: port is already allocated'],
   ['no advice', 'EACCES: permission denied, mkdir /data'],
 ])('the advice for other versions of Docker and Compose has "%s" if they say: %s', (advice, words) => {
   expect(dockerError(words)?.message ?? 'no advice').toContain(advice);
+});
+
+/** Leaves only these shell scripts in PATH. */
+function installOnly(programs: Readonly<Record<string, string>>): void {
+  const directory = makeHome();
+  for (const [name, script] of Object.entries(programs)) withProgram(directory, name, script);
+  vi.stubEnv('PATH', directory);
+  onTestFinished(() => void vi.unstubAllEnvs());
+}
+
+test('Podman is used only if no docker is installed', async () => {
+  installOnly({ podman: '[ "$1" != compose ] && echo podman', 'podman-compose': 'echo 1.6.0', 'docker-compose': 'echo 1.29.2' });
+  expect(await runDocker(['ps'], { timeoutMs: 60_000 })).toBe('podman');
+  expect(await findCompose()).toEqual({ command: ['podman-compose'], version: '1.6.0' });
+  installOnly({ podman: 'echo podman', docker: 'echo Cannot connect to the Docker daemon; exit 1' });
+  await expect(runDocker(['ps'], { timeoutMs: 60_000 })).rejects.toSatisfy(isEngineDown);
+});
+
+test('a docker that runs Podman is asked for its resources with the fields of Podman', async () => {
+  installOnly({ docker: `case "$3" in *.Host.*) echo '4096 2 ' ;; *) echo "can't evaluate field MemTotal"; exit 125 ;; esac` });
+  expect(await engineResources()).toEqual({ memory: 4096, processors: 2, canLimitProcessors: false });
+});
+
+test('the script that a stopped Docker Desktop leaves in WSL is a stopped engine, and not a missing Compose', async () => {
+  installOnly({ docker: `echo "The command 'docker' could not be found in this WSL 2 distro."; exit 1` });
+  await expect(findCompose()).rejects.toThrow('Docker Desktop is stopped');
+  await expect(runDocker(['ps'], { timeoutMs: 60_000 })).rejects.toSatisfy(isEngineDown);
 });
 
 test('the name of a submission’s images stays the same, and does not follow from its directory', () => {
