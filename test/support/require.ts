@@ -15,6 +15,7 @@ type Requirement =
   | 'rails'
   | 'history'
   | 'kubernetes'
+  | 'podman'
   | 'pods'
   | 'swarm'
   | 'zsh'
