@@ -1,4 +1,8 @@
-/** The message for a submission that could not be graded, with the cause. Students must not lose marks because of the grader's network. */
+/**
+ * The message for a submission that could not be graded, with the cause.
+ *
+ * Invariant: a submission is blamed only on evidence. A failure of Docker that does not point to its files or programs is the machine's.
+ */
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type ErrorDetail, KvctlError } from '../lib/errors.ts';
@@ -14,7 +18,23 @@ const CULPRITS = {
 const MACHINE = ['no_engine', 'io', 'interrupted'];
 /** Docker and package managers say this if the machine lacks something or has another processor, or if the registry refuses. */
 const NOT_THERE =
-  /name resolution|no such host|could not resolve|getaddrinfo E|network is unreachable|i\/o timeout|timed out|timeout exceeded|(tls|ssl)[ :]{1,3}handshake|handshake (failure|failed)|\bx509: |connection (refused|reset)|no route to host|no space left|toomanyrequests:|too many requests|cannot allocate memory|port is already allocated|external connectivity|ports are not available|bind host port|address pools|no matching manifest|exec format error/i;
+  /name resolution|no such host|could not resolve|getaddrinfo E|network is unreachable|i\/o timeout|timed out|timeout exceeded|(tls|ssl)[ :]{1,3}handshake|handshake (failure|failed)|\bx509: |connection (refused|reset)|no route to host|no space left|toomanyrequests:|too many requests|cannot allocate memory|port is already allocated|external connectivity|ports are not available|bind host port|address pools|no matching manifest|exec format error|runc run failed: (?!.{0,80}exec: ")/i;
+/** What BuildKit, the classic builder, Podman and Compose say about the files and programs of a submission. */
+const OF_SUBMISSION: readonly RegExp[] = [
+  // The Dockerfile is missing or malformed.
+  /dockerfile parse error|unknown instruction|failed to read dockerfile: open |cannot locate specified dockerfile|dockerfile.{0,40} cannot be empty/i,
+  /no build stage|file with no instructions|target stage .{1,200} could not be found|failed to reach build target|failed to process "|invalid containerPort/i,
+  // A file or an image that it names does not exist.
+  /": not found|(COPY|ADD) failed: (file not found|stat |no source|forbidden)|copier: stat|lstat \S{1,200}buildkit-mount/,
+  /unable to prepare context: (path|.{0,60}Dockerfile path)|build path .{1,500} does not exist|mkdir.{1,500} not a directory/,
+  /source metadata for \S{1,300} \S{1,300} not found|manifest unknown|manifest for \S{1,300} not found|pull access denied|invalid reference format/i,
+  // A step of the build has run, and failed.
+  /did not complete successfully: exit code|returned a non-zero code|executor failed running|while running runtime: exit status/,
+  // The command, the user or a mount of a container does not fit its image.
+  /container process.{0,60}exec: "|crun: executable file|no command specified|unable to find (user|group)|mount a directory onto a file|mount path must be absolute|needs to be an absolute path/i,
+  // A service on which others depend has failed.
+  /dependency failed to start|is unhealthy|didn't complete successfully|has no healthcheck configured/,
+];
 /** A compiler names the file and the line. What follows is the submission's own text, unless Go downloads a module there. */
 const SOURCE_LINE = /\w\.(?:go|java|kt|rs|cs|c|cc|cpp|h|ts|js|py)[:(]\[?\d(?!.{0,500}\b(?:dial tcp|https:))/;
 /** A program prints this if the network was down, or if it used a wrong address. */
@@ -28,6 +48,9 @@ function culpritOf({ code, detail }: Trouble): keyof typeof CULPRITS {
   if (start === 'slow') return 'slow';
   const isNotThere = start !== 'program' && output.split('\n').some((line) => NOT_THERE.test(line) && !SOURCE_LINE.test(line));
   if (MACHINE.includes(code) || isNotThere || detail.needs_newer_compose) return 'machine';
+  const isOfDocker = detail.output !== undefined && start !== 'program';
+  const hasEvidence = detail.is_rejected === true || OF_SUBMISSION.some((pattern) => pattern.test(output));
+  if (isOfDocker && !hasEvidence) return 'machine';
   return detail.is_unrecognised ? 'unrecognised' : 'submission';
 }
 

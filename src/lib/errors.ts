@@ -176,6 +176,8 @@ type DecisiveDetail = {
   readonly start?: 'build' | 'program' | 'slow' | undefined;
   /** `node_failed`: the last lines that Docker, Compose or a submission printed. */
   readonly output?: string | undefined;
+  /** `node_failed`: Compose works, and rejects the files of a submission. */
+  readonly is_rejected?: boolean | undefined;
   /** `node_failed`: only Compose 2 accepts the file. */
   readonly needs_newer_compose?: boolean | undefined;
 };

@@ -10,7 +10,7 @@
  */
 
 import { basename, dirname, relative, resolve } from 'node:path';
-import { compose, findCompose } from '../../cluster/drivers/compose/docker.ts';
+import { compose, findCompose, isPodmanCompose, START_PODMAN_SOCKET } from '../../cluster/drivers/compose/docker.ts';
 import { imageNameOf } from '../../cluster/drivers/compose/submission-projects.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Result } from '../../lib/result.ts';
@@ -79,6 +79,7 @@ export interface Tester {
 }
 
 const CONFIG_TIMEOUT_MS = 60_000;
+const CORRECT_FILE = 'services: { none: { image: none } }';
 const TEST_SERVICE = /(^|[-_.])(tests?|tester|integration)([-_.\d]|$)/i;
 /** Settings by which Compose starts a service several times, or others before it. kvctl starts one container, when the nodes run. */
 const ORCHESTRATION_SETTINGS = new Set(['depends_on', 'deploy', 'restart', 'scale']);
@@ -147,6 +148,7 @@ export async function readSubmission(directory: string, given: SubmissionOptions
   const file = findComposeFile(root);
   const files = [file, ...overrideOf(file)] as const;
   if (!given.isTrusted) requireNoOutsideReads(files, root);
+  if (await isPodmanCompose()) throw podmanComposeError();
   const mapping = given.mapping ?? (await findMapping(root, dirname(file), given.signal));
   const options = { ...given, mapping };
   const withoutProfiles = await resolveCompose([], files, options);
@@ -180,7 +182,11 @@ async function resolveCompose(profiles: readonly string[], files: readonly strin
   // Its author starts Compose in this directory, where every shell sets the variable.
   const environment = { PWD: dirname(file) };
   const limits = { timeoutMs: CONFIG_TIMEOUT_MS, signal, environment, inherits: isTrusted ? 'all' : 'none' } as const;
-  const text = await compose({ project: 'kvctl-check', file }, [...more, 'config'], limits).catch(rethrowWithCause);
+  const text = await compose({ project: 'kvctl-check', file }, [...more, 'config'], limits).catch(async (error: unknown) => {
+    // This throws if Compose rejects a correct file, too.
+    await compose({ project: 'kvctl-check', file: '-' }, ['config'], { ...limits, input: CORRECT_FILE });
+    return rethrowWithCause(error, file);
+  });
   const resolved = parseResolved(text);
   return { resolved, profiles, nodes: findComposeNodes(asMapping(resolved['services']), options.mapping?.parts) };
 }
@@ -291,15 +297,28 @@ function dependenciesOf({ depends_on: services }: YamlMapping): string[] {
 }
 
 /** Rethrows the error of Compose. Its first version refuses some files that its second one takes, and does not say so. */
-function rethrowWithCause(error: unknown): never {
+function rethrowWithCause(error: unknown, file: string): never {
   if (!(error instanceof KvctlError)) throw error;
   // `config` does not use the Docker socket, so a denied permission is about a file that the Compose file names, like .env.
   const [, deniedPath] = /Errno 13\] Permission denied: '([^']+)'/.exec(String(error.cause)) ?? [];
   if (error.code === 'no_engine' && deniedPath !== undefined)
     throw new KvctlError('usage', `expected to read ${deniedPath}, got "permission denied": change its permissions`, {}, error);
-  if (!/contains (true|false), which is an invalid type/.test(error.detail.output ?? '')) throw error;
+  const { output } = error.detail;
+  // The file exists, but a snap sees only some directories.
+  if (output === undefined || ['open', 'stat'].some((call) => output.includes(`${call} ${file}: `))) throw error;
+  if (!/contains (true|false), which is an invalid type/.test(output))
+    throw new KvctlError(error.code, error.message, { ...error.detail, is_rejected: true }, error);
   const advice = 'docker-compose 1 takes no true or false without quotes, Compose 2 does: install Compose 2 on this machine';
   throw new KvctlError(error.code, `${error.message}\n${advice}`, { ...error.detail, needs_newer_compose: true }, error);
+}
+
+function podmanComposeError(): KvctlError {
+  return advised(
+    'no_engine',
+    'podman-compose lacks options that kvctl needs to run a submission',
+    ". Install Docker's client and Docker Compose, and let them use Podman's socket:\n" +
+      `  ${START_PODMAN_SOCKET}\n  export DOCKER_HOST=unix://$XDG_RUNTIME_DIR/podman/podman.sock\n  export DOCKER_BUILDKIT=0`,
+  );
 }
 
 function refusalError(file: string, refused: readonly string[]): KvctlError {

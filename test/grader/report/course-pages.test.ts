@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { dockerError } from '../../../src/cluster/drivers/compose/docker.ts';
 import { namesOf, Pages } from '../../../src/grader/report/course-pages.ts';
 import { rethrowWithReason } from '../../../src/labs/compose/containers.ts';
-import { blameOf, failedStart, forStudent, gradingErrorOf, rewordForAuthor } from '../../../src/labs/grading-error.ts';
+import { blameOf, failedStart, forStudent, gradingErrorOf, isTemporary, rewordForAuthor } from '../../../src/labs/grading-error.ts';
 import { findComposeFile } from '../../../src/labs/source-files.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { directoryWith } from '../../labs/directory.ts';
@@ -66,6 +66,38 @@ test('a page does not follow a link, which another user could have put there', (
   expect(readFileSync(join(elsewhere, 'anna.md'), 'utf8')).toMatch(/^older/);
 });
 
+const FAILED_STEP = 'failed to solve: process "/bin/sh -c make" did not complete successfully: exit code: 1';
+
+test.each([
+  'error getting credentials - err: exec: "docker-credential-desktop": executable file not found in $PATH, out: ``',
+  'compose build requires buildx 0.17 or later',
+  'runc create failed: unable to start container process: error setting cgroup config',
+  `runc run failed: unable to start container process: error during container init\n${FAILED_STEP}`,
+  `Temporary failure in name resolution\n${FAILED_STEP}`,
+  '',
+])('a failure of Docker without evidence is that of the machine, and is not stored: %j', (output) => {
+  const error = new KvctlError('node_failed', '', { output });
+  expect([blameOf(error), isTemporary(error)]).toEqual(['this machine or its network', true]);
+});
+
+test.each([
+  FAILED_STEP,
+  "The command '/bin/sh -c nosuch' returned a non-zero code: 127",
+  'failed to solve: dockerfile parse error on line 2: unknown instruction: RUNN (did you mean RUN?)',
+  'failed to solve: failed to read dockerfile: open Dockerfile: no such file or directory',
+  'unable to prepare context: unable to evaluate symlinks in Dockerfile path: lstat Dockerfile: no such file or directory',
+  'failed to solve: target stage "x" could not be found',
+  'failed to solve: failed to compute cache key: failed to calculate checksum of ref 90da::o9gv: "/a.txt": not found',
+  'failed to solve: lstat /var/lib/docker/tmp/buildkit-mount1180647812/src: no such file or directory',
+  'failed to solve: no:1: failed to resolve source metadata for example.org/no:1: example.org/no:1: not found',
+  'runc create failed: unable to start container process: exec: "pyton": executable file not found in $PATH: unknown',
+  "Error response from daemon: the working directory 'app' is invalid, it needs to be an absolute path",
+  'dependency failed to start: container lab-f1-1 has no healthcheck configured',
+])('what Docker finds in the files is the fault of the submission: %j', (output) => {
+  const error = new KvctlError('node_failed', '', { output });
+  expect([blameOf(error), isTemporary(error)]).toEqual(['the submission', false]);
+});
+
 test.each([
   ['no_engine', {}, 'this machine or its network'],
   ['node_failed', { output: 'Temporary failure in name resolution' }, 'this machine or its network'],
@@ -73,10 +105,10 @@ test.each([
   ['node_failed', { output: 'Get "https://example.org/v2/": net/http: TLS handshake timeout' }, 'this machine or its network'],
   ['node_failed', { output: 'x509: certificate signed by unknown authority' }, 'this machine or its network'],
   ['node_failed', { output: 'main.go:5:2: example.org/a@v1: dial tcp: lookup example.org: no such host' }, 'this machine or its network'],
-  ['node_failed', { output: './handshake.go:12:2: undefined: x' }, 'the submission'],
+  ['node_failed', { output: `./handshake.go:12:2: undefined: x\n${FAILED_STEP}` }, 'the submission'],
   ['node_failed', { output: 'COPY failed: stat tls_handshake.py: file does not exist' }, 'the submission'],
-  ['node_failed', { output: './x509.go:3:1: undefined: TooManyRequests' }, 'the submission'],
-  ['node_failed', { output: './main.go:9:2: "timed out" (untyped string constant) is not used' }, 'the submission'],
+  ['node_failed', { output: `./x509.go:3:1: undefined: TooManyRequests\n${FAILED_STEP}` }, 'the submission'],
+  ['node_failed', { output: `./main.go:9:2: "timed out" (untyped string constant) is not used\n${FAILED_STEP}` }, 'the submission'],
   ['node_failed', { needs_newer_compose: true }, 'this machine or its network'],
   ['usage', { is_unrecognised: true }, 'kvctl, which does not recognise it'],
   ['usage', {}, 'the submission'],

@@ -1,7 +1,8 @@
 /** Submissions that are read, started and measured, with a stand-in for Docker. test/grader/e2e has the real one. */
 
-import { realpathSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { realpathSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
 import { blameOf } from '../../../src/labs/grading-error.ts';
 import { type LabOptions, readLab, startLab } from '../../../src/labs/lab.ts';
 import { hasDataVolume, isTestService, type Tester } from '../../../src/labs/submission/plan.ts';
@@ -39,8 +40,8 @@ function planText({ tester, sandboxed, start }: Awaited<ReturnType<typeof readLa
 goldenTests(import.meta, async () => {
   let composeError: string | undefined;
   const docker = await startDocker();
-  docker.intercept = ({ words }) =>
-    words.at(-1) === 'config' && composeError !== undefined ? { fails: true, output: composeError } : undefined;
+  docker.intercept = ({ words, stdin }) =>
+    words.at(-1) === 'config' && stdin === '' && composeError !== undefined ? { fails: true, output: composeError } : undefined;
   /** The file has a leader and f1 with the members of `nodes`, and the services of the body. */
   const plan = command({
     options: { trusted: flag, nodes: text.optional(), 'compose-error': text.optional() },
@@ -57,6 +58,35 @@ goldenTests(import.meta, async () => {
     },
   });
   return { commands: { plan } };
+});
+
+test.each([
+  ['rejects only its file', 'the submission', (file: string) => (file === '-' ? undefined : 'colour is not allowed')],
+  ['rejects every file', 'this machine or its network', () => 'ModuleNotFoundError: distutils'],
+  ['does not see its file', 'this machine or its network', (file: string) => (file === '-' ? undefined : `open ${file}: no such file`)],
+])('if Compose %s, a submission fails by the fault of %s', async (_, culprit, errorFor) => {
+  const docker = await startDocker();
+  docker.intercept = ({ words }) => {
+    const output = words.at(-1) === 'config' ? errorFor(`${words.at(-2)}`) : undefined;
+    return output === undefined ? undefined : { fails: true, output };
+  };
+  expect(blameOf(await failureOf(open(nodesWith(''))))).toBe(culprit);
+});
+
+test('podman-compose is refused, with the socket as the alternative', async () => {
+  const docker = await startDocker();
+  docker.intercept = ({ words }) => ({ fails: false, output: words.includes('--short') ? '1.6.0' : 'podman-compose version 1.6.0' });
+  expect(await failureOf(open(nodesWith('')))).toMatchObject({ code: 'no_engine', message: expect.stringContaining('podman.sock') });
+});
+
+test('a build leaves the tokens of registries to the engine, and does not get the address of the proxy', async () => {
+  const docker = await startDocker();
+  const wrapper = directoryWith({});
+  const script = `case "$*" in *' build '*) echo "[$BUILDKIT_NO_CLIENT_TOKEN] [$HTTPS_PROXY]"; exit 1 ;; esac`;
+  writeFileSync(join(wrapper, 'docker'), `#!/bin/sh\n${script}\nexec '${docker.directory}/docker' "$@"\n`, { mode: 0o755 });
+  vi.stubEnv('PATH', `${wrapper}:${docker.path}`).stubEnv('HTTPS_PROXY', 'http://teacher:secret@127.0.0.1:1');
+  const { submission } = await open(nodesWith('', 'build: .'));
+  await expect(submission.up(() => {})).rejects.toThrow('[1] []');
 });
 
 test('a test service is refused if a program contains its fixed address, which would be removed', async () => {
