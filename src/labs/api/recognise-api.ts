@@ -294,7 +294,7 @@ export function* readCalls(write: DialectCall): Iterable<DialectCall> {
   const writePath = write.path.replace(/\/(\{.*)?$/, '');
   const paths = new Set([writePath, ...READ_PATHS.map((each) => prefix + each), ...READ_PATHS]);
   const byPath = [...paths].map((path): DialectCall => ({ method: 'GET', path: `${path}/{key}`, ok }));
-  const byQuery = [...paths].map((path): DialectCall => ({ method: 'GET', path, query: { key: '{key}' }, ok }));
+  const byQuery = [...paths].flatMap((path) => queryReadsAt(path, write));
   yield* write.path.includes('{key}') ? [...byPath, ...byQuery] : [...byQuery, ...byPath];
   yield { method: 'GET', path: '/{key}', ok };
   for (const path of new Set([...DUMP_PATHS.map((each) => prefix + each), ...DUMP_PATHS])) yield { method: 'GET', path, ok };
@@ -303,15 +303,25 @@ export function* readCalls(write: DialectCall): Iterable<DialectCall> {
 /** Returns the candidate reads at these paths. A store that takes the key of a write in the body may do so for a read, too. */
 function readsAt(paths: readonly string[], write: DialectCall): DialectCall[] {
   const ok = { status: 200, body: null };
-  const [keyMember] = Object.entries(write.body ?? {}).find(([, template]) => template === '{key}') ?? [];
+  const keyMember = keyMemberOf(write);
   const gets = paths.flatMap((path): DialectCall[] => [
     { method: 'GET', path: withKey(path), ok },
-    { method: 'GET', path, query: { key: '{key}' }, ok },
+    ...queryReadsAt(path, write),
     { method: 'GET', path, ok },
   ]);
   if (keyMember === undefined) return gets;
   const others = paths.filter((path) => path !== write.path);
   return [...gets, ...others.map((path): DialectCall => ({ method: 'POST', path, body: { [keyMember]: '{key}' }, ok }))];
+}
+
+/** The parameter is `key`, or has the name that the key has in the write. */
+function queryReadsAt(path: string, write: DialectCall): DialectCall[] {
+  const names = new Set(['key', keyMemberOf(write) ?? 'key']);
+  return [...names].map((name) => ({ method: 'GET', path, query: { [name]: '{key}' }, ok: { status: 200, body: null } }));
+}
+
+function keyMemberOf({ body }: DialectCall): string | undefined {
+  return Object.entries(body ?? {}).find(([, template]) => template === '{key}')?.[0];
 }
 
 /** Puts reads with the key in their path first, and those without a key last, because a read of all keys ignores its query. */
@@ -380,7 +390,8 @@ function unreachable({ url, answer: responseBody }: LabExchange): KvctlError {
 function notRecognised({ url }: LabNode, attempts: readonly LabExchange[], given?: DialectCall): KvctlError {
   const lacked =
     given === undefined ? 'none of the usual paths for writing (/write, /set, /put, /kv, /store, ...)' : `no ${callText(given)}`;
-  const [first] = attempts;
+  // If a write was accepted, the read is what is missing.
+  const first = attempts.find(({ status }) => status !== null && status < 300) ?? attempts[0];
   const closest =
     first === undefined
       ? `it has ${lacked}`

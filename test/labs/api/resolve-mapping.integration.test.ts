@@ -36,6 +36,10 @@ const deeper: Store = ({ call, name, body }, data) => {
   if (call.startsWith('DELETE ')) return [200];
   return call.startsWith('GET /api/get/') ? read(data, name, (value) => ({ data: { version: 3, value } })) : [404];
 };
+const shortNames: Store = ({ call, query, body }, data) => {
+  if (call === 'POST /write') return write(data, member(body, 'k'), member(body, 'v'));
+  return call === 'GET /read' ? read(data, query.get('k') ?? '', (v) => ({ v })) : [404];
+};
 const failing: Store = ({ call, name, body }, data) => {
   if (call.startsWith('PUT /kv/')) return write(data, name, typeof body === 'string' ? body : undefined, [500]);
   return call.startsWith('GET /kv/') ? read(data, name, (value) => value) : [404];
@@ -90,6 +94,8 @@ const STORES: Readonly<Record<string, readonly [leader: Store, others?: Others]>
   'accepts only letters and digits': [(request, data) => (/\W/.test(`${member(request.body, 'key')}`) ? [400] : usual(request, data))],
   'is not ready at first': [(request, data) => (data.set(`${data.size}`, 0).size < 3 ? [503] : usual(request, data))],
   'has other names, and a DELETE that does nothing': [deeper],
+  'calls the key k, also in a query': [shortNames],
+  'accepts k and v, and has no read': [(request, data) => (request.call === 'POST /write' ? shortNames(request, data) : [404])],
   'takes a bare value, and answers 500': [failing],
   'takes any path for a key': [anyPath],
   'ends a request with a body, and shows all keys at once': [withoutBodies],
