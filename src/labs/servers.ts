@@ -1,6 +1,7 @@
 /** Describes servers that are not made by kvctl: their addresses, their API, and what their owner says about them. */
 
 import type { Distribution } from '../lib/distribution.ts';
+import type { Result } from '../lib/result.ts';
 import type { Ms } from '../lib/units.ts';
 import type { DialectCall, Mapping } from '../store/api/labs/dialect.ts';
 
@@ -33,6 +34,8 @@ export interface LabServers {
   readonly variables?: readonly string[];
   /** The values of those for the delays. */
   readonly delayValues?: Readonly<Record<string, string>>;
+  /** Delays for `NodeControl.setDelays` whose minimum is not 0. */
+  readonly raisedMinimum?: { readonly minMs: Ms; readonly maxMs: Ms; readonly values: Readonly<Record<string, string>> };
   /** Those of `variables` that the program only seems to read, so that no submission is accused for not obeying them. */
   readonly guessed?: readonly string[];
   /** True if quorum and delays are told by a Compose file, and not by options. */
@@ -75,6 +78,8 @@ export interface NodeControl {
    * Absent if that is not possible.
    */
   readonly setQuorum?: (quorum: number) => Promise<number>;
+  /** Restarts them likewise, with this quorum and these variables for the delays. Fails if a program ends. */
+  readonly setDelays?: (values: Readonly<Record<string, string>>, quorum: number) => Promise<Result<null>>;
   /** Returns the last lines that this node printed. Absent if its output cannot be read. */
   readonly outputOf?: (node: LabNode, lines: number) => Promise<string>;
   /** Returns which limits of kvctl the nodes have reached, one line each. Absent if kvctl sets none. */

@@ -406,3 +406,22 @@ test('the page of a student, and the terminal of the teacher', async () => {
     expect(counted, 'the counts add up').toBe(later.checks.filter((check) => check.part === part).length);
   }
 });
+
+test('the commands for a mistake that needs overlapping writes send them at the same time', async () => {
+  const replies = [
+    replyTo('alone', 'refused'),
+    ...[replyTo('a'), replyTo('b', 'refused')].map((reply) => ({ ...reply, sentMs: 5, endMs: 9 })),
+  ];
+  const context = contextOf({ outage: { withoutQuorum: { quorum: 3, alive: 2, replies } } });
+  const earlyWhileOverlapping = { quorum: 5, writes: 40, early: [{ reply: replyTo('a'), lacking: [reading('f1', 'a')] }] };
+  const timing = async () => ({ ...timingOf({}), earlyWhileOverlapping });
+  const reportFor = async (check: Check) => {
+    const result = { ...check, ...(await check.run({ ...context, timing })), tookMs: 1 };
+    return reportOf([result], context.subject, { name: 'lab', addresses: new Map(), environment: {} });
+  };
+  expect(gradePage(await reportFor(AT_QUORUM))).toMatch(/^for other in \$\(seq 4\); do .*POST.* & done$/m);
+  const enforced = await reportFor(QUORUM_ENFORCED);
+  const out = new Output({ format: 'table', color: 'never', isQuiet: false }, process);
+  for (const text of [gradePage(enforced), showReport(out, enforced).table()])
+    expect(text).toMatch(/"alone".*'\n[^&]*"a".* &\n.*"b".* &\n *wait\n/);
+});

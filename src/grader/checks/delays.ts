@@ -10,6 +10,7 @@ import type { WatchedWrite } from '../harness/watch-write.ts';
 import { judgeDelays, judgeSending } from '../inference/arrival-order.ts';
 import { judgeRange, mayBeRange } from '../inference/delay-range.ts';
 import { isComplete, middleOf } from '../inference/timed-write.ts';
+import { checkMinimum } from './minimum-delay.ts';
 
 export const CONCURRENT_REPLICATION: Check = {
   id: 'concurrent-replication',
@@ -144,11 +145,10 @@ export const DELAY_RANGE: Check = {
       );
     }
     switch (range.kind) {
-      case 'in-range':
-        return pass(
-          `What the followers needed fits delays of ${stated}, with about ${range.overheadMs.toFixed(0)} ms on top for everything else.`,
-          figures,
-        );
+      case 'in-range': {
+        const why = `What the followers needed fits delays of ${stated}, with about ${range.overheadMs.toFixed(0)} ms on top for everything else.`;
+        return checkMinimum(subject, pass(why, figures));
+      }
       case 'other':
         if (subject.isDelayGuessed) return unknown(`The delays are not the ${stated} that this run asked for. ${GUESSED}`, figures);
         return {

@@ -5,6 +5,7 @@ import { shows } from '../../labs/api/client.ts';
 import { wordsOf } from '../../labs/api/exchange.ts';
 import { count, list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, failed, pass, unknown } from '../harness/check.ts';
+import { diagnosedKind } from '../harness/measure-timing.ts';
 import { type IndeterminateKey, isSameReading, type Outage } from '../harness/run-outage.ts';
 import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import { whyQuorumUntestable } from './quorum.ts';
@@ -31,7 +32,7 @@ export const QUORUM_ENFORCED: Check = {
     if (caveat !== null) return unknown(`${finding.why} ${caveat}`);
     // A leader that needs too few followers while all are up also needs too few when some are down. The same holds for too many.
     // Any other combination is two mistakes.
-    const hasSameCause = ['ignores-switch', isEarly ? 'early' : 'late'].includes(timing.diagnosis.kind);
+    const hasSameCause = ['ignores-switch', isEarly ? 'early' : 'late'].includes(diagnosedKind(timing));
     return hasSameCause ? { ...finding, followsFrom: ['at-quorum'] } : finding;
   },
 };
@@ -69,12 +70,17 @@ function judgeEnforced({ errorMessage, withQuorum, withoutQuorum }: Outage, subj
   const followers = subject.followers.length;
   const falseAcks = (withoutQuorum?.replies ?? []).filter(({ outcome }) => outcome === 'success');
   if (withoutQuorum !== null && falseAcks.length > 0) {
+    const [first, ...later] = withoutQuorum.replies;
+    const onlyLater = first?.outcome !== 'success';
+    const order = onlyLater
+      ? ` The first write was sent alone, and failed. The other ${later.length} were then sent at the same time.`
+      : '';
     return failed(
-      'counted errors',
+      onlyLater ? 'shared state' : 'counted errors',
       `${withoutQuorum.alive} of ${count(followers, 'follower')} ${withoutQuorum.alive === 1 ? 'was' : 'were'} up and the quorum was ${withoutQuorum.quorum ?? 'at least 1'}, ` +
         `and ${falseAcks.length} of ${count(withoutQuorum.replies.length, 'write')} ${falseAcks.length === 1 ? 'was' : 'were'} acknowledged: ${falseAcks[0]?.status} ` +
-        `(${wordsOf(falseAcks[0] as Reply)})${falseAcks.length < withoutQuorum.replies.length ? '. It gives up on the quorum after a while' : ''}.`,
-      falseAcks,
+        `(${wordsOf(falseAcks[0] as Reply)}).${order}`,
+      withoutQuorum.replies,
     );
   }
   const refused = (withQuorum?.replies ?? []).filter(({ outcome }) => outcome !== 'success');

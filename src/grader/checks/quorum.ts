@@ -5,7 +5,8 @@ import { askFor } from '../../labs/api/mapping-file.ts';
 import { list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
 import type { Cause } from '../harness/failure-hints.ts';
-import type { Timing } from '../harness/measure-timing.ts';
+import { diagnosedKind, type Timing } from '../harness/measure-timing.ts';
+import { type EarlyWhileOverlapping, OVERLAPPING_WRITES, SINGLE_WRITES } from '../harness/overlapping-writes.ts';
 import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import type { WatchedWrite } from '../harness/watch-write.ts';
 import { judgeDelays, judgeSending } from '../inference/arrival-order.ts';
@@ -26,8 +27,9 @@ export const AT_QUORUM: Check = {
     const { subject } = context;
     const measured = await context.timing();
     const finding = judgeAtQuorum(subject, measured);
-    const caveat = finding.verdict === 'fail' ? whyQuorumUntestable(subject, measured, measured.diagnosis.kind === 'early') : null;
-    return caveat === null ? finding : unknown(`${OBSERVATIONS[measured.diagnosis.kind] ?? ''} ${caveat}`.trim(), finding.figures);
+    const kind = diagnosedKind(measured);
+    const caveat = finding.verdict === 'fail' ? whyQuorumUntestable(subject, measured, kind === 'early') : null;
+    return caveat === null ? finding : unknown(`${OBSERVATIONS[kind] ?? ''} ${caveat}`.trim(), finding.figures);
   },
 };
 
@@ -69,7 +71,8 @@ export function whyQuorumUntestable(
   return null;
 }
 
-function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes }: Timing): CheckFinding {
+function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes, earlyWhileOverlapping }: Timing): CheckFinding {
+  if (earlyWhileOverlapping) return tooEarlyWhileOverlapping(earlyWhileOverlapping);
   const figures = tableOf(writes);
   const all = subject.followers.length;
   const [variable] = subject.target.variables ?? [];
@@ -143,13 +146,27 @@ function tooEarly({ proofs, rule }: DiagnosisOf<'early'>, writes: readonly Watch
   const [{ quorum }] = proofs as [WatchedWrite];
   const early = proofs.filter((write) => write.quorum === quorum).length;
   const all = writes.filter((write) => write.quorum === quorum).length;
-  const shown = quorum === 1 ? 'no follower' : `fewer than ${quorum} followers`;
   return failed(
     earlyCauseOf(rule),
-    `Success comes too early: at quorum ${quorum}, ${shown} had the value yet when ${early} of ${all} writes were acknowledged.${tooFewHint(rule)}`,
+    `Success comes too early: ${earlyText(quorum, early, all)}.${tooFewHint(rule)}`,
     proofs.slice(0, 2).flatMap(earlyRequests),
     tableOf(writes),
   );
+}
+
+function tooEarlyWhileOverlapping({ quorum, writes, early }: EarlyWhileOverlapping): CheckFinding {
+  const finding = failed(
+    'shared counter',
+    `Success comes too early if ${OVERLAPPING_WRITES} writes are sent at the same time: ${earlyText(quorum, early.length, writes)}. ` +
+      `That did not happen with ${SINGLE_WRITES} writes that were sent one at a time.`,
+    early.slice(0, 2).flatMap(({ reply, lacking }) => [reply, ...lacking]),
+  );
+  return { ...finding, overlappingWrites: OVERLAPPING_WRITES };
+}
+
+function earlyText(quorum: number | null, early: number, writes: number): string {
+  const followers = quorum === 1 ? 'no follower' : `fewer than ${quorum} followers`;
+  return `at quorum ${quorum}, ${followers} had the value yet when ${early} of ${writes} writes were acknowledged`;
 }
 
 function tooLate(diagnosis: DiagnosisOf<'late'>, writes: readonly WatchedWrite[], followers: number): CheckFinding {

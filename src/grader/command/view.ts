@@ -2,13 +2,14 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import type { CommandResult, Output } from '../../cli/output/output.ts';
-import { curlOf, outcomeOf, preparationOf, type RequestRow } from '../../labs/api/exchange.ts';
+import { outcomeOf, preparationOf, type RequestRow } from '../../labs/api/exchange.ts';
 import { markdownRows } from '../../lib/markdown.ts';
 import { list, markdownText, oneLine, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { PART_TITLES } from '../harness/check.ts';
 import { type CheckRow, type Counts, changesText, countsText, type GradeReport } from '../report/document.ts';
 import { FILES_COST_NOTHING, gradePage, NO_POINTS_LOST, remarksOf } from '../report/markdown.ts';
+import { commandsOf, groupConcurrentWrites } from '../report/reproduce.ts';
 
 const SHOWN_REQUESTS = 3;
 const SHOWN_LINES = 10;
@@ -194,8 +195,12 @@ function blocks(out: Output, checks: readonly CheckRow[]): string[] {
         .filter((line) => line !== '')
         .map((line) => out.paint('dim', `${INDENT}${visible(line)}`)),
       ...(isTimed && requests.length > 0 ? [`${INDENT}Only the times show it. \`-o md\` prints a script that repeats them.`] : []),
-      ...requests
-        .flatMap((row, index) => [preparationOf(row, requests[index - 1]), ...(isTimed ? [] : [curlOf(row)]), `  ${outcomeOf(row)}`])
+      ...groupConcurrentWrites(requests)
+        .flatMap((rows, index, groups) => [
+          preparationOf(rows[0] as RequestRow, groups[index - 1]?.[0]),
+          ...(isTimed ? [] : commandsOf(rows)),
+          ...rows.map((row) => `  ${outcomeOf(row)}`),
+        ])
         .filter((line) => line !== '')
         .map((line) => out.paint('dim', `${INDENT}${line}`)),
     ].join('\n');

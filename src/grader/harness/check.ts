@@ -73,6 +73,8 @@ export interface CheckFinding {
   readonly figures: readonly Figures[];
   /** What to send to several new keys, if single requests show the failure only by chance. */
   readonly race?: Race;
+  /** How many writes to send at the same time, if the times of a single one do not show the failure. */
+  readonly overlappingWrites?: number;
   /** What a program of the submission printed, if that shows the failure. */
   readonly output?: string;
   /** The node that printed it; undefined for a test. */

@@ -24,6 +24,8 @@ export const CAUSES = {
   'too early': 'The leader counts itself as a follower, or it does not wait for its requests, because an `await` or a `join` is missing.',
   'no wait':
     'The leader does not wait for its requests, because an `await` or a `join` is missing, or followers confirm before they store.',
+  'shared counter':
+    'All writes share one counter of confirmations, where each needs its own, or followers confirm a write that they still hold back.',
   'list order': 'The leader waits for the responses in the order of its list: count them as they arrive, in Python with `as_completed`.',
   'late look': 'The leader counts the responses only from time to time, in a loop with `sleep`.',
   'delayed response': 'The follower waits before it responds: the delay belongs in the leader, before each message.',
@@ -31,12 +33,16 @@ export const CAUSES = {
   'cancelled requests':
     'The remaining requests end when the leader responds: their tasks are cancelled, or their HTTP client or thread pool is closed.',
   'counted errors': 'The leader counts a failed message as a response, or responds without comparing their number with the quorum.',
+  'shared state': 'All writes share one counter of confirmations, or the leader lowers its quorum after a follower has failed.',
   'first error': 'The first failed message ends the whole write: catch the error of each message, and count the successes.',
   // The delays.
   'one by one': 'The leader sends in a loop that waits for each response: start a thread or a task for each follower, and wait afterwards.',
   'fixed delay': 'The program draws the delay of each follower once, when it starts, and not for each message.',
   'shared delay': 'The program draws one delay before its loop over the followers.',
   'other unit': 'The program takes seconds for milliseconds or the reverse, has its delays as constants, or waits at a second place, too.',
+  'no minimum': 'The program draws its delays from 0: a delay is `min + random * (max - min)`.',
+  'added minimum':
+    'The program does not convert the minimum to a number (in JavaScript, `"50" + 437` is `"50437"`), or computes `min + random * max`.',
   // Messages that overtake each other, and deletes.
   'no version':
     'The follower stores whatever arrives: number the writes in the leader, and let the follower ignore a number lower than the stored one.',

@@ -6,6 +6,7 @@ import { diagnoseTiming, type TimingDiagnosis } from '../inference/quorum-timing
 import { medianOf } from '../inference/robust-stats.ts';
 import { isComplete } from '../inference/timed-write.ts';
 import { findLost, type ProbeResult } from './calibrate.ts';
+import { type EarlyWhileOverlapping, findEarlyWhileOverlapping } from './overlapping-writes.ts';
 import { type Mismatch, mapConcurrently, type SystemUnderTest } from './system-under-test.ts';
 import { type WatchedWrite, watchWrite } from './watch-write.ts';
 
@@ -14,6 +15,8 @@ export interface Timing {
   readonly diagnosis: TimingDiagnosis<WatchedWrite>;
   /** What followers still lacked, some time later, of writes that were answered with success. */
   readonly lost: readonly Mismatch[];
+  /** If this is found, it replaces `diagnosis`, whose rules assume that writes do not affect each other. */
+  readonly earlyWhileOverlapping?: EarlyWhileOverlapping | null;
 }
 
 /** Enough writes for the statistics in judge/, whose files say how reliable they are. */
@@ -59,7 +62,7 @@ export async function measureTiming(subject: SystemUnderTest, probe: ProbeResult
     const rounds = diagnosis.kind === 'unclear' ? MAX_ROUNDS : MAX_ROUNDS_FOR_ARRIVALS;
     if (round >= rounds || watchedMs > MAX_MS || !isWorthMore(subject, writes, diagnosis)) {
       subject.pace = pace;
-      return { writes, diagnosis, lost };
+      return { writes, diagnosis, lost, earlyWhileOverlapping: await findEarlyWhileOverlapping(subject) };
     }
   }
 }
@@ -96,4 +99,8 @@ function isWorthMore({ pace, followers }: SystemUnderTest, writes: readonly Watc
 function usualReadMs(writes: readonly WatchedWrite[]): number {
   const reads = writes.flatMap((write) => write.reads.flatMap(({ first }) => first ?? []));
   return reads.length === 0 ? 0 : medianOf(reads.map(({ sentMs, endMs }) => endMs - sentMs));
+}
+
+export function diagnosedKind({ diagnosis, earlyWhileOverlapping }: Timing): TimingDiagnosis['kind'] {
+  return earlyWhileOverlapping ? 'early' : diagnosis.kind;
 }

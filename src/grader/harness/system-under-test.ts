@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type PollOptions, pollFor, until } from '../../io/wait.ts';
 import { Api, type Reading, type Reply, shows } from '../../labs/api/client.ts';
-import type { ExchangeSettings } from '../../labs/api/exchange.ts';
+import { assignments, type ExchangeSettings } from '../../labs/api/exchange.ts';
 import { askFor } from '../../labs/api/mapping-file.ts';
 import { FIRST_PACE, type GradingPace } from '../../labs/polling-intervals.ts';
 import type { LabNode, NodeControl } from '../../labs/servers.ts';
@@ -125,10 +125,10 @@ export class SystemUnderTest {
     return { environment, stopped };
   }
 
-  #recordSettings(): void {
+  #recordSettings(delayValues = this.target.delayValues): void {
     const [quorumVariable] = this.target.variables ?? [];
     const isSet = quorumVariable !== undefined && this.quorumsSet.size > 0;
-    const environment = isSet ? { [quorumVariable]: `${this.quorum}`, ...this.target.delayValues } : {};
+    const environment = isSet ? { [quorumVariable]: `${this.quorum}`, ...delayValues } : {};
     const stopped = [...new Set(this.#currentlyStopped.map(({ name, container }) => container ?? name))];
     this.#settingsHistory.push({ environment, stopped, sinceMs: performance.now() });
   }
@@ -159,6 +159,29 @@ export class SystemUnderTest {
     this.quorum = await this.control.setQuorum(quorum);
     this.quorumsSet.add(this.quorum);
     this.#recordSettings();
+  }
+
+  /**
+   * Restarts all nodes with these delays for the duration of `work`, and then with the usual delays. Returns null if they
+   * do not start with them.
+   */
+  async withDelays<T>(values: Readonly<Record<string, string>>, work: () => Promise<T>): Promise<T | null> {
+    const setDelays = this.control?.setDelays;
+    const { quorum } = this;
+    if (setDelays === undefined || quorum === null) return null;
+    this.onDetail(`starting the servers with ${assignments(values).join(' ')}`);
+    const restore = async (): Promise<void> => {
+      const restored = await setDelays(this.target.delayValues ?? {}, quorum);
+      if (!restored.ok) throw new KvctlError('node_failed', restored.message);
+      this.#recordSettings();
+    };
+    try {
+      const started = await setDelays(values, quorum);
+      this.#recordSettings(values);
+      return started.ok ? await work() : null;
+    } finally {
+      if (!this.signal.aborted) await restore();
+    }
   }
 
   async pause(ms: Ms): Promise<void> {

@@ -151,7 +151,7 @@ export function diagnoseTiming<W extends TimedWrite>(writes: readonly W[], readM
  */
 function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], followers: number, slowMs: number): TimingDiagnosis<W> {
   const proofs = known.filter((write) => isEarly(write, write.quorum));
-  const isProvenEarly = proofs.length >= Math.max(MIN_PROOFS, PROOF_SHARE * known.length);
+  const isProvenEarly = provesEarly(proofs.length, known.length);
   // No rule can be fitted to arrivals that were not observed.
   if (!known.some(({ arrivals }) => arrivals.some(({ byMs }) => Number.isFinite(byMs))))
     return isProvenEarly
@@ -192,6 +192,11 @@ function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], fo
     return { kind: 'late', waitsForAll, example, quorum, lateMs, rule, countsNoOthers };
   }
   return tooClose(rule);
+}
+
+/** Returns true if enough of the writes were seen to be acknowledged too early. */
+export function provesEarly(early: number, writes: number): boolean {
+  return early >= Math.max(MIN_PROOFS, PROOF_SHARE * writes);
 }
 
 /** Recognises a leader that follows the correct rule as if, at each quorum, it had only that many followers. */

@@ -89,6 +89,8 @@ export interface Evidence {
   readonly output_of?: string;
   /** What repeats the failure if these requests alone do so only by chance. */
   readonly race?: { readonly writes: number; readonly gap_ms: number; readonly is_deleted: boolean };
+  /** How many writes were sent at the same time, if the times of a single one do not show the failure. */
+  readonly overlapping_writes?: number;
 }
 
 export interface RunFacts {
@@ -137,6 +139,7 @@ export function reportOf(results: readonly CheckResult[], { target, originMs }: 
         ...(output === undefined ? {} : { output }),
         ...(outputOf === undefined ? {} : { output_of: outputOf }),
         ...(race === undefined ? {} : { race: { writes: race.writes, gap_ms: race.gapMs, is_deleted: race.isDeleted } }),
+        ...(result.overlappingWrites === undefined ? {} : { overlapping_writes: result.overlappingWrites }),
       },
     };
   });

@@ -126,7 +126,7 @@ function section(row: CheckRow, report: GradeReport): string {
 function commandsFor({ evidence, is_timed: isTimed = false, expected = '' }: CheckRow, report: GradeReport): string[] {
   const { requests, race } = evidence;
   if (race !== undefined) return repeatRace(requests, report, race);
-  if (isTimed) return repeatTimes(requests.slice(0, SHOWN_TIMES), report, expected);
+  if (isTimed) return repeatTimes(requests.slice(0, SHOWN_TIMES), report, expected, evidence.overlapping_writes);
   const next = requests.findIndex(({ method }, index) => index >= SHOWN_REQUESTS && method !== 'GET');
   return repeatRequests(next === -1 ? requests : requests.slice(0, next), report);
 }

@@ -62,24 +62,26 @@ export function repeatRequests(rows: readonly RequestRow[], { compose }: Pick<Au
     const gapMs = before === undefined ? 0 : first.at_ms - before.at_ms - before.ms;
     const pause = gapMs < MIN_SLEEP_MS ? '' : `sleep ${Math.min(MAX_SLEEP_SECONDS, Math.ceil(gapMs / 1000))}\n`;
     const isAlone = group.length === 1;
-    const commands = isAlone ? curlOf(first) : [...group.map((row) => `${curlOf(row)} &`), 'wait'].join('\n');
+    const commands = commandsOf(group).join('\n');
     const outcomes = isAlone ? markdownText(outcomeOf(first)) : outcomesOf(group);
     return [...setupSteps(first, groups[index - 1]?.[0], compose), codeBlock(pause + commands, 'sh'), outcomes];
   });
 }
 
 /** Returns a script that prints when the leader acknowledges a write, and when each follower has it. */
-export function repeatTimes(rows: readonly RequestRow[], nodes: AuthorsNodes, expected: string): string[] {
+export function repeatTimes(rows: readonly RequestRow[], nodes: AuthorsNodes, expected: string, overlappingWrites = 1): string[] {
   const [first] = rows;
   if (first === undefined) return [];
   // The evidence may have a second write with reads of its own.
   const next = rows.findIndex((row, index) => index > 0 && row.method !== 'GET');
   const firstWriteRows = next === -1 ? rows : rows.slice(0, next);
+  const otherWrites = overlappingWrites - 1;
+  const written = otherWrites === 0 ? 'a new key' : `a new key, at the same time as ${otherWrites} others`;
   return [
     ...setupSteps(first, undefined, nodes.compose),
-    'This script writes a new key. It prints when the leader acknowledges the write, and when each follower returns it. ' +
+    `This script writes ${written}. It prints when the leader acknowledges the write, and when each follower returns it. ` +
       `Run it a few times. ${markdownText(expected)}`,
-    codeBlock(timingScript(nodes), 'sh'),
+    codeBlock(timingScript(nodes, otherWrites), 'sh'),
     'kvctl saw, for example:',
     firstWriteRows
       .map(
@@ -102,12 +104,17 @@ export function repeatRace(rows: readonly RequestRow[], nodes: AuthorsNodes, rac
   ];
 }
 
+/** Returns the lines of a shell that send these requests at the same time. */
+export function commandsOf(group: readonly RequestRow[]): string[] {
+  return group.length === 1 ? group.map(curlOf) : [...group.map((row) => `${curlOf(row)} &`), 'wait'];
+}
+
 function outcomesOf(rows: readonly RequestRow[]): string {
   return rows.map((row) => `- ${markdownText(outcomeOf(row))}`).join('\n');
 }
 
 /** Puts writes together that were under way at the same time, because one after the other they would not show the failure. */
-function groupConcurrentWrites(rows: readonly RequestRow[]): RequestRow[][] {
+export function groupConcurrentWrites(rows: readonly RequestRow[]): RequestRow[][] {
   const groups: RequestRow[][] = [];
   for (const row of rows) {
     const last = groups.at(-1)?.at(-1);
@@ -188,7 +195,8 @@ export function startCommand({
   return [command, ...options.map((word) => shellWord(visible(word))), 'up --build'].join(' ');
 }
 
-function timingScript({ mapping, leader, followers, follower_names: names = [] }: AuthorsNodes): string {
+function timingScript({ mapping, leader, followers, follower_names: names = [] }: AuthorsNodes, otherWrites: number): string {
+  const overlap = `for other in $(seq ${otherWrites}); do (key="$key"n$other; ${curl(leader, mapping.write)} > /dev/null) & done`;
   const read = mapping.followerRead ?? mapping.read;
   const polls = followers.map((url, index) => {
     const has = `at ${shellWord(visible(names[index] ?? url))} has it`;
@@ -199,6 +207,7 @@ function timingScript({ mapping, leader, followers, follower_names: names = [] }
     'key=test$(date +%s)',
     "start=$(perl -MTime::HiRes=time -e 'print time')",
     `at() { perl -MTime::HiRes=time -e 'printf "%.3f s: %s\\n", time - shift, "@ARGV"' $start "$@"; }`,
+    ...(otherWrites === 0 ? [] : [overlap]),
     `(${curl(leader, mapping.write)} > /dev/null; at the leader acknowledges it) &`,
     ...polls,
     'wait',

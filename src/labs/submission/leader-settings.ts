@@ -18,7 +18,7 @@ import { LeaderStarter, type Restartable, START_KEY, WRITE_MS } from './leader-s
 
 export interface SubmittedSettings
   extends Required<Pick<LabServers, 'delay' | 'ownDelay' | 'delayInOtherUnit' | 'variables' | 'refusals'>>,
-    Pick<LabServers, 'delayValues'> {
+    Pick<LabServers, 'delayValues' | 'raisedMinimum'> {
   /** The submission's own control, with a `setQuorum` that also sets the delays. There is no `setQuorum` if the quorum cannot be set. */
   readonly control: NodeControl;
   /** Sets longer delays, for servers at which these were not to be told apart; null if there are no longer ones to set. */
@@ -30,6 +30,8 @@ const MIN_DELAY_MS = 150;
 const MAX_DELAY_MS = 1_000;
 /** By how much longer delays are longer. */
 const LONGER = 2.5;
+/** A raised minimum is this share of the maximum, so that a wrong formula puts most delays outside of the range. */
+const RAISED_SHARE = 0.8;
 const READS = 20;
 
 /** Finds out how to set quorum and delays, and sets delays that are long enough to tell the followers apart. */
@@ -67,6 +69,8 @@ export async function leaderSettings(
       delayInOtherUnit: delay?.unit === null ? uniform(0, choice.unit === 's' ? maxMs / 1000 : 1000 * maxMs) : null,
       variables: [quorum.name, ...Object.keys(delayValues)],
       delayValues,
+      raisedMinimum: raiseMinimum(choice),
+      control: { ...ownControl, setDelays: (values, wanted) => leader.setDelays(values, wanted) },
       withLongerDelays: maxMs < MAX_DELAY_MS ? () => settingsWith(Math.min(MAX_DELAY_MS, LONGER * maxMs)) : null,
     };
   };
@@ -82,8 +86,18 @@ function delaysToTry(maxMs: Ms, unit: Unit): Ms[] {
   return unit === 's' && maxMs % 1000 !== 0 ? [maxMs, 1000 * Math.ceil(maxMs / 1000)] : [maxMs];
 }
 
-function variablesFor(choice: DelaySettings & { maxMs: Ms; unit: Unit }): Variables {
+type DelayChoice = DelaySettings & { readonly maxMs: Ms; readonly unit: Unit };
+
+function variablesFor(choice: DelayChoice): Variables {
   return withBounds(choice, 0, choice.maxMs / MS_OF[choice.unit]);
+}
+
+/** Keeps the maximum, for which the timeouts of the program are known to suffice, unless it may take only whole seconds. */
+function raiseMinimum(choice: DelayChoice): NonNullable<LabServers['raisedMinimum']> {
+  const isWholeSeconds = choice.unit === 's' && choice.maxMs % 1000 === 0;
+  const minMs = isWholeSeconds ? choice.maxMs : Math.round(RAISED_SHARE * choice.maxMs);
+  const maxMs = isWholeSeconds ? choice.maxMs + 1000 : choice.maxMs;
+  return { minMs, maxMs, values: withBounds(choice, minMs / MS_OF[choice.unit], maxMs / MS_OF[choice.unit]) };
 }
 
 /** Returns a delay that is long enough to tell the followers apart, which takes longer ones if the servers or this machine are slow. */

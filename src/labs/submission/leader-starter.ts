@@ -96,6 +96,12 @@ export class LeaderStarter {
     return quorum === this.#inForce ? ok(null) : this.#start(quorum);
   }
 
+  /** Starts the leader with exactly these delays and this quorum. Later starts keep the delays. */
+  setDelays(delays: Variables, quorum: number): Promise<Result<null>> {
+    this.#delays = delays;
+    return this.#start(quorum);
+  }
+
   /** Starts the leader with this quorum, or with the next one that it takes, and returns that. */
   async setQuorum(wanted: number): Promise<number> {
     let message = '';

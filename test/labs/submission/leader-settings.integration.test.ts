@@ -91,6 +91,12 @@ describe('the delays', () => {
     expect(await settings.withLongerDelays?.()).toMatchObject({ delay: { max: 375 } });
   });
 
+  test('get a minimum within their range', async () => {
+    const { settings, starts } = await configure({});
+    await settings.control.setDelays?.(settings.raisedMinimum?.values ?? {}, 3);
+    expect(starts.at(-1)).toEqual({ WRITE_QUORUM: '3', MIN_DELAY: '120', MAX_DELAY: '150' });
+  });
+
   test('are longer for slow reads, and are not raised beyond a second', async () => {
     const { settings } = await configure({ leaderReadMs: 20 });
     expect(settings.delay).toMatchObject({ max: 500 });
@@ -101,6 +107,7 @@ describe('the delays', () => {
     const file = { WRITE_QUORUM: '3', MIN_DELAY_S: '0', MAX_DELAY_S: '2' };
     const { settings } = await configure({ file, refuses: ({ MAX_DELAY_S }) => !Number.isInteger(Number(MAX_DELAY_S)) });
     expect(settings.delayValues).toEqual({ MIN_DELAY_S: '0', MAX_DELAY_S: '1' });
+    expect(settings.raisedMinimum?.values).toEqual({ MIN_DELAY_S: '1', MAX_DELAY_S: '2' });
     expect(settings.refusals).toEqual(['It does not start with MIN_DELAY_S=0 and MAX_DELAY_S=0.15, which kvctl had set.']);
   });
 

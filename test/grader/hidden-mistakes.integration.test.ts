@@ -1,0 +1,95 @@
+/** The mistakes that single writes with a minimum delay of 0 do not show. e2e/check-mistakes.test.ts has them in containers. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { checkMinimum } from '../../src/grader/checks/minimum-delay.ts';
+import { pass } from '../../src/grader/harness/check.ts';
+import { CAUSES } from '../../src/grader/harness/failure-hints.ts';
+import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
+import { findEarlyWhileOverlapping } from '../../src/grader/harness/overlapping-writes.ts';
+import { SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
+import type { NodeControl } from '../../src/labs/servers.ts';
+import { fail, ok } from '../../src/lib/result.ts';
+import { pass as passTime, type Store, startStore, stopClock, USUAL, usual } from '../labs/small-store.ts';
+
+/** Gets a function that stores the write at follower 0 or 1. The write is acknowledged when it returns. */
+type Replicate = (storeAt: (follower: 0 | 1) => void) => Promise<void>;
+
+async function start(
+  replicate: Replicate,
+  more: Partial<GradedServers> = {},
+  control: NodeControl | null = null,
+): Promise<SystemUnderTest> {
+  const copies = [new Map<string, unknown>(), new Map<string, unknown>()] as const;
+  const lead: Store = async (request) => {
+    await replicate((follower) => void usual(request, copies[follower]));
+    return [200];
+  };
+  const followers = await Promise.all(copies.map((data, index) => startStore(usual, { name: `f${index}`, data })));
+  const target = { mapping: USUAL, leader: await startStore(lead), followers, quorum: 2, delay: null, isDurable: false, timeoutMs: 60_000 };
+  const subject = new SystemUnderTest({ ...target, ...more }, control, new AbortController().signal);
+  subject.pace = { ...subject.pace, pollMs: 2, watchMs: 20, overheadMs: 0 };
+  return subject;
+}
+
+/** Nothing is sent after the acknowledgement, so that even the slowest read sees an early one. */
+function counting(counterOf: () => { acks: number }): Replicate {
+  return async (storeAt) => {
+    const counter = counterOf();
+    for (const follower of [0, 1] as const) {
+      await delay(10);
+      storeAt(follower);
+      if (++counter.acks >= 2) return;
+    }
+  };
+}
+
+test('a leader with one counter for all writes is early while they overlap', async () => {
+  const shared = { acks: 0 };
+  const found = await findEarlyWhileOverlapping(await start(counting(() => Object.assign(shared, { acks: 0 }))));
+  expect(found?.early[0]).toMatchObject({ reply: { status: 200 }, lacking: [{ node: 'f1', status: 404 }] });
+});
+
+test.each([
+  ['is correct', 0],
+  ['counts itself', 1],
+])('the overlap is not blamed if the leader %s', async (_, acks) => {
+  expect(await findEarlyWhileOverlapping(await start(counting(() => ({ acks }))))).toBeNull();
+});
+
+const after = (ms: number): Replicate => {
+  return async (storeAt) => {
+    await delay(ms);
+    storeAt(0);
+    storeAt(1);
+  };
+};
+
+async function minimumOf(replicate: Replicate, minMs: number, maxMs: number, refusesMinimum = false) {
+  const starts: unknown[] = [];
+  const setDelays: NodeControl['setDelays'] = async ({ MIN }) => {
+    starts.push(MIN);
+    return refusesMinimum && MIN !== '0' ? fail('it ended') : ok(null);
+  };
+  const delays = { delayValues: { MIN: '0' }, raisedMinimum: { minMs, maxMs, values: { MIN: `${minMs}` } } };
+  const subject = await start(replicate, delays, { stop: async () => {}, start: async () => {}, setDelays });
+  const finding = await checkMinimum(subject, pass('It fits.'));
+  expect(starts, 'later checks get the usual delays').toEqual([`${minMs}`, '0']);
+  return finding;
+}
+
+test('delays of exactly the minimum pass', async () => {
+  expect(await minimumOf(after(20), 20, 60_000)).toEqual(pass('It fits.'));
+});
+
+test('delays below the minimum fail', async () => {
+  expect(await minimumOf(after(0), 60_000, 70_000)).toMatchObject({ verdict: 'fail', cause: CAUSES['no minimum'] });
+});
+
+test('delays far above the maximum fail', async () => {
+  stopClock();
+  expect(await minimumOf(async () => passTime(50_000), 1, 2)).toMatchObject({ verdict: 'fail', cause: CAUSES['added minimum'] });
+});
+
+test('servers that refuse the minimum pass, and the reason says that it was not tested', async () => {
+  expect(await minimumOf(after(0), 20, 30, true)).toMatchObject({ verdict: 'pass', why: expect.stringContaining('not start with MIN=20') });
+});
