@@ -49,6 +49,12 @@ class ByProject extends BaseSequencer {
   }
 }
 
+// scripts/prepare.cjs provides a newer Node.
+if (Number.parseInt(process.versions.node, 10) < 24)
+  throw new Error(
+    `the tests cannot run on Node ${process.version}, and npm has not installed a newer one, as with ignore-scripts: run \`npm run prepare\``,
+  );
+
 export default defineConfig({
   test: {
     reporters: ['default', new SkipReporter()],
