@@ -191,7 +191,8 @@ async function checkDocker(): Promise<DoctorCheck> {
     const engine = await dockerVersion();
     const { command, version } = await findCompose();
     await requireCompatibleCompose();
-    return check('docker', 'ok', `Docker ${engine} answers, with Compose ${version} (\`${command.join(' ')}\`)`, null);
+    const name = command[0]?.startsWith('podman') ? 'Podman' : 'Docker';
+    return check('docker', 'ok', `${name} ${engine} answers, with Compose ${version} (\`${command.join(' ')}\`)`, null);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     return check('docker', 'ok', 'not usable; local clusters do not need it', `for containers: ${reason}`);
