@@ -1,8 +1,8 @@
 /** The tables in the documents must agree with the code. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { PARITY_MEANINGS, ROW_MEANINGS, STALE_MEANINGS, WAIT_MEANINGS } from '../../src/bench/analysis/threshold-meanings.ts';
-import { PARITY_METRICS, ROW_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/analysis/threshold-metrics.ts';
+import { ROW_METRICS } from '../../src/bench/analysis/metrics/row-metrics.ts';
+import { PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/analysis/metrics/step-metrics.ts';
 import { API_ERRORS } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
 import { isUpdating } from '../support/datadriven/golden-tests.ts';
@@ -25,17 +25,17 @@ const settingTable = [
 ];
 
 const SCHEMA = 'src/bench/scenario/schema.ts';
-const MEANINGS = 'src/bench/analysis/threshold-meanings.ts';
+const METRICS = 'src/bench/analysis/metrics';
 const REFERENCE = 'scenario-reference.md';
 
 it.each([
   { page: 'http.md', name: 'errors', source: 'src/lib/errors.ts', table: errorTable },
   { page: 'http.md', name: 'settings', source: 'src/store/api/settings.ts', table: settingTable },
   ...Object.entries(scenarioTables()).map(([name, table]) => ({ page: REFERENCE, name, source: SCHEMA, table })),
-  { page: REFERENCE, name: 'row-metrics', source: MEANINGS, table: metricTable(ROW_METRICS, ROW_MEANINGS) },
-  { page: REFERENCE, name: 'stale-metrics', source: MEANINGS, table: metricTable(STALE_METRICS, STALE_MEANINGS) },
-  { page: REFERENCE, name: 'parity-metrics', source: MEANINGS, table: metricTable(PARITY_METRICS, PARITY_MEANINGS) },
-  { page: REFERENCE, name: 'wait-metrics', source: MEANINGS, table: metricTable(WAIT_METRICS, WAIT_MEANINGS) },
+  { page: REFERENCE, name: 'row-metrics', source: METRICS, table: metricTable(ROW_METRICS) },
+  { page: REFERENCE, name: 'stale-metrics', source: METRICS, table: metricTable(STALE_METRICS) },
+  { page: REFERENCE, name: 'parity-metrics', source: METRICS, table: metricTable(PARITY_METRICS) },
+  { page: REFERENCE, name: 'wait-metrics', source: METRICS, table: metricTable(WAIT_METRICS) },
 ])('$page has the table $name of $source', ({ page, name, source, table }) => {
   const file = new URL(`../../docs/${page}`, import.meta.url);
   const open = `<!-- ${name}: made from ${source} by \`npm run test:update\` -->\n`;

@@ -1,7 +1,7 @@
 /** Generates the tables of docs/scenario-reference.md. Each function throws for a field or a name that has no description or example. */
 import { parse } from 'yaml';
 import { z } from 'zod';
-import type { Vocabulary } from '../../src/bench/analysis/threshold.ts';
+import type { Metric } from '../../src/bench/analysis/metrics/metric.ts';
 import { ACTION_KINDS, promotionStep, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from '../../src/bench/scenario/schema.ts';
 
 interface Schema {
@@ -88,14 +88,10 @@ export function scenarioTables(): Readonly<Record<string, readonly string[]>> {
   };
 }
 
-export function metricTable({ numbers, functions, words }: Vocabulary, meanings: Readonly<Record<string, string>>): string[] {
-  const names = [...numbers, ...functions, ...Object.keys(words)];
-  const undefinedNames = names.filter((name) => !Object.hasOwn(meanings, name));
-  if (undefinedNames.length > 0) throw new Error(`${undefinedNames} have no meaning`);
-  const rows = Object.entries(meanings).map(([name, meaning]) => {
-    if (!names.includes(name)) throw new Error(`thresholds do not accept ${name}`);
-    const values = words[name];
-    return [`\`${functions.includes(name) ? `${name}(N)` : name}\``, values === undefined ? meaning : `${meaning}: ${codeList(values)}`];
-  });
+export function metricTable(metrics: readonly Metric[]): string[] {
+  const rows = metrics.map(({ names, hasArgument, words, meaning }) => [
+    codeList(hasArgument ? [`${names[0]}(N)`] : names),
+    words === undefined ? meaning : `${meaning}: ${codeList(words)}`,
+  ]);
   return table(['name', 'meaning'], rows);
 }

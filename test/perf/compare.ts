@@ -36,11 +36,11 @@ async function measure(delay: string, busyThreads: number): Promise<Run> {
   } finally {
     await Promise.all(threads.map((thread) => thread.terminate()));
   }
-  const { samples, result } = await readRun(folder);
-  const rows = result.sweeps.flatMap(({ results }) => results);
+  const { samples, loads } = await readRun(folder);
+  const rows = loads.flatMap((load) => load.rows);
   const figures = rows.map((row) => `${row.avg_latency_ms?.toFixed(1)} ms (others_busy ${row.others_busy?.toFixed(2)})`);
   console.log(`delay ${delay}, ${busyThreads} busy threads: ${figures.join(', ')}`);
-  return rowsOfSamples(samples, result.sweeps);
+  return rowsOfSamples(samples, loads);
 }
 
 /** The load alternates between `busyThreads` and twice as many, because a constant load would slow both runs of a pair alike. */

@@ -4,9 +4,9 @@ import { descriptorOf, traitsOf } from '../../databases/traits.ts';
 import { survivedFailures } from '../../lib/majority.ts';
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
 import { existingAdvice, type Placement } from './advice.ts';
-import { toleratedOutagesIn } from './metrics.ts';
 import { computeTradeoffs, type MeasuredCost, withRecommendation } from './quorum-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, QuorumResult, QuorumTradeoffs, RunResult } from './result-schema.ts';
+import { toleratedOutagesIn } from './row-figures.ts';
 import { followerIds, observedSlowFollower } from './slow-follower.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;

@@ -1,4 +1,4 @@
-/** The rule that places a time in a part of a load: in a phase, or in a row named `from=`. */
+/** The rule that places a time in a part of a load: in a phase, or in a segment. */
 import type { Ms } from '../../lib/units.ts';
 
 /** A time on a boundary belongs to the later part, however the two were rounded. */

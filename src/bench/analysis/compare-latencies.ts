@@ -5,18 +5,14 @@
  * might have been faster (compare-bounds.ts).
  */
 import { Prng } from '../../lib/prng.ts';
+import { percentile } from '../../lib/quantile.ts';
 import { bootstrap, type Interval, pairedInterval, welch } from '../stats/confidence-intervals.ts';
-import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
+import { mean } from '../stats/statistics.ts';
 import type { Doubt } from './compare-bounds.ts';
 import { haveSameRandomDelays } from './compare-pairing.ts';
+import { ROW_METRICS } from './metrics/row-metrics.ts';
 
-/** The figures of latency, each with the smallest number of successful writes for which its interval can be trusted. */
-export const LATENCY_FIGURES = [
-  { figure: 'mean', field: 'mean', minWrites: 20 },
-  { figure: 'p(50)', field: 'median', minWrites: 20 },
-  { figure: 'p(95)', field: 'p95', minWrites: 20 },
-  { figure: 'p(99)', field: 'p99', minWrites: 100 },
-] as const;
+export const LATENCY_FIGURES = ROW_METRICS.flatMap(({ comparedLatencies = [] }) => comparedLatencies);
 
 /** One row of one run. */
 export interface TimedRow {
@@ -44,6 +40,7 @@ export const NO_INTERVAL: Uncertainty = { ci95: null, bounds: [-Infinity, Infini
 
 /** The change of one figure, b minus a. */
 export interface Difference extends Uncertainty {
+  readonly figure: string;
   readonly a: number | null;
   readonly b: number | null;
   readonly isPaired: boolean;
@@ -52,19 +49,17 @@ export interface Difference extends Uncertainty {
 /** What varies by chance: the writes within two single runs, or the runs of two series. */
 export type SamplingUnit = 'write' | 'run';
 
-type LatencyDifference = Difference & { readonly figure: (typeof LATENCY_FIGURES)[number]['figure'] };
 /** The latencies of each run. */
 type Latencies = readonly (readonly number[])[];
 
 interface Side extends Omit<Doubt, 'overheadShare'> {
   readonly measured: Latencies;
-  readonly summaries: readonly LatencySummary[];
   /** The latencies without the overhead that is in doubt; null if none is. */
   readonly fastest: Latencies | null;
 }
 
 /** Each side gives the same row of each of its runs. */
-export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): LatencyDifference[] {
+export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): Difference[] {
   const a = sideOf(runsA);
   const b = sideOf(runsB);
   const writeCounts = [...a.measured, ...b.measured].map(({ length }) => length);
@@ -77,8 +72,8 @@ export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly Tim
   const withFastestA = a.fastest === null ? asMeasured : intervalsOf(a.fastest, b.measured, isPaired);
   const withFastestB = b.fastest === null ? asMeasured : intervalsOf(a.measured, b.fastest, isPaired);
 
-  return LATENCY_FIGURES.map(({ figure, field, minWrites }, i) => {
-    const values = { figure, a: averageOf(a, field), b: averageOf(b, field), isPaired };
+  return LATENCY_FIGURES.map(({ figure, statistic, minWrites }, i) => {
+    const values = { figure, a: averageOf(a, statistic), b: averageOf(b, statistic), isPaired };
     const measured = asMeasured[i];
     if (measured == null || Math.min(...writeCounts) < minWrites) return { ...values, ...NO_INTERVAL };
     // The change is smallest if only b was disturbed, and largest if only a was.
@@ -98,8 +93,8 @@ function withOpenEnds([low, high]: Interval, a: Side, b: Side): Interval {
   return [mayBeLower ? -Infinity : low, mayBeHigher ? Infinity : high];
 }
 
-function averageOf({ summaries }: Side, field: (typeof LATENCY_FIGURES)[number]['field']): number | null {
-  return summaries.length === 0 ? null : mean(summaries.map((run) => run[field]));
+function averageOf({ measured }: Side, statistic: 'mean' | number): number | null {
+  return measured.length === 0 ? null : mean(ofEachRun(measured, statistic));
 }
 
 function sideOf(runs: readonly TimedRow[]): Side {
@@ -107,7 +102,6 @@ function sideOf(runs: readonly TimedRow[]): Side {
   const measured = timed.map(({ writes }) => writes.map(({ latencyMs }) => latencyMs));
   return {
     measured,
-    summaries: summariesOf(measured),
     fastest: timed.some(({ doubt }) => doubt.overheadShare > 0) ? timed.map(fastestLatencies) : null,
     isOpenAbove: timed.length < runs.length || runs.some(({ doubt }) => doubt.isOpenAbove),
     isOpenBelow: runs.some(({ doubt }) => doubt.isOpenBelow),
@@ -119,22 +113,20 @@ function fastestLatencies({ writes, doubt }: TimedRow): number[] {
   return writes.map(({ latencyMs, delayMs }) => latencyMs - doubt.overheadShare * Math.max(0, latencyMs - (delayMs ?? 0)));
 }
 
-function summariesOf(runs: Latencies): LatencySummary[] {
-  return runs.flatMap((latencies) => summarise(latencies) ?? []);
+function ofEachRun(runs: Latencies, statistic: 'mean' | number): number[] {
+  return runs.map((latencies) => (statistic === 'mean' ? mean(latencies) : percentile(Float64Array.from(latencies).sort(), statistic)));
 }
 
-function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean): Interval[] {
+function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean): (Interval | undefined)[] {
   if (a === undefined || b === undefined) return [];
+  const statistics = LATENCY_FIGURES.map(({ statistic }) => statistic);
+  const percentiles = statistics.filter((each) => each !== 'mean').sort((x, y) => x - y);
   // The seed is fixed, so that the same two runs always compare alike.
-  return bootstrap(a, b, { percentiles: [50, 95, 99], isPaired, prng: new Prng(1) });
+  const [ofMean, ...ofPercentiles] = bootstrap(a, b, { percentiles, isPaired, prng: new Prng(1) });
+  return statistics.map((each) => (each === 'mean' ? ofMean : ofPercentiles[percentiles.indexOf(each)]));
 }
 
 function intervalsOfRuns(a: Latencies, b: Latencies, isPaired: boolean): (Interval | null)[] {
-  const before = summariesOf(a);
-  const after = summariesOf(b);
   const intervalOf = isPaired ? pairedInterval : welch;
-  return LATENCY_FIGURES.map(({ field }) => {
-    const figureOf = (run: LatencySummary): number => run[field];
-    return intervalOf(before.map(figureOf), after.map(figureOf));
-  });
+  return LATENCY_FIGURES.map(({ statistic }) => intervalOf(ofEachRun(a, statistic), ofEachRun(b, statistic)));
 }

@@ -3,7 +3,7 @@ import { EXIT } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { jsonStart } from '../../lib/text.ts';
 import { LATENCY_FIGURES } from './compare-latencies.ts';
-import { absoluteChange, type Change, nameOfFigure, SHARE_FIGURES } from './compare-runs.ts';
+import { absoluteChange, type Change, SHARE_FIGURES } from './compare-runs.ts';
 
 /** A limit of --fail-on or --expect: by how much a figure may grow. */
 export interface Limit {
@@ -24,11 +24,12 @@ export function parseLimit(text: string, option: Limit['option'] = '--fail-on'):
   const [expectedOperator, otherOption] = option === '--expect' ? ['<', '--fail-on'] : ['>', '--expect'];
   if (operator !== undefined && operator !== expectedOperator)
     return fail(`${option} takes a limit with ${expectedOperator}; use ${otherOption} for one with ${operator}`);
-  const figure = SHARE_FIGURES.find((name) => nameOfFigure(name) === given) ?? given;
-  const isShare = SHARE_FIGURES.some((name) => name === figure);
+  const share = SHARE_FIGURES.find((each) => each.name === given || each.figure === given);
+  const figure = share?.figure ?? given;
+  const isShare = share !== undefined;
   const isKnown = isShare || LATENCY_FIGURES.some((each) => each.figure === figure);
   if (isKnown && !(isShare && unit === 'ms')) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
-  const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map(nameOfFigure)].join(', ');
+  const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map((each) => each.name)].join(', ');
   return fail(
     `expected a limit like "p(95) ${expectedOperator} 10%" or "mean{quorum=3} ${expectedOperator} 20ms", of one of ${names} (shares in % only), got ${jsonStart(text)}`,
   );

@@ -2,29 +2,27 @@
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
 import { type Interval, newcombe, type Trials, welch } from '../stats/confidence-intervals.ts';
 import { doubtOf, NO_DOUBT } from './compare-bounds.ts';
-import {
-  compareLatencies,
-  type Difference,
-  type LATENCY_FIGURES,
-  NO_INTERVAL,
-  type SamplingUnit,
-  type TimedRow,
-} from './compare-latencies.ts';
+import { compareLatencies, type Difference, NO_INTERVAL, type SamplingUnit, type TimedRow } from './compare-latencies.ts';
 import type { DurabilityTrial } from './durability.ts';
-import type { BenchResult } from './result-schema.ts';
+import type { Load } from './loads.ts';
+import { ROW_METRICS } from './metrics/row-metrics.ts';
+import { termNamed } from './threshold.ts';
 
-export const SHARE_FIGURES = ['failed', 'lost_alone', 'lost_safely'] as const;
-/** How people name a figure that has another name in files. */
-const FIGURE_NAMES: Readonly<Record<string, string>> = { lost_alone: 'lost_unsafely' };
+export const ROW_SHARES = ROW_METRICS.flatMap(({ names: [name], comparedShare }) =>
+  comparedShare ? { figure: name, name, ...comparedShare } : [],
+);
 
-export const nameOfFigure = (figure: string): string => FIGURE_NAMES[figure] ?? figure;
+/** The shares of a row, and those of `bench --durability`. Files have the `figure`, and tables and limits the `name`. */
+export const SHARE_FIGURES = [
+  ...ROW_SHARES,
+  { figure: 'lost_alone', name: 'lost_unsafely', noun: 'writes lost in an unsafe promotion' },
+  { figure: 'lost_safely', name: 'lost_safely', noun: 'writes lost in a safe promotion' },
+];
 
-type Figure = (typeof SHARE_FIGURES)[number] | (typeof LATENCY_FIGURES)[number]['figure'];
-
-/** How one figure of one row differs between run a and run b. Of every figure, less is better. */
+/** How one figure of one row differs between run a and run b. */
 export interface Change {
   readonly row: string;
-  readonly figure: Figure;
+  readonly figure: string;
   /** Latencies are in milliseconds, shares from 0 to 1. */
   readonly unit: 'ms' | 'share';
   /** Null if the run has nothing to compute it from, for example because no write succeeded. */
@@ -50,22 +48,20 @@ export interface Change {
 export interface ComparedRowData extends TimedRow {
   /** For example `quorum=3`; rows of the same name are compared. */
   readonly row: string;
-  readonly shares: Readonly<Partial<Record<Figure, Trials>>>;
+  readonly shares: Readonly<Partial<Record<string, Trials>>>;
 }
 
-/** Returns the rows of a run from its requests by row. A write that was due and never sent counts as failed. */
-export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, sweeps: readonly BenchResult[]): ComparedRowData[] {
+/** Returns the rows of a run from its requests by row. */
+export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, loads: readonly Load[]): ComparedRowData[] {
+  const results = loads.flatMap(({ rows }) => rows);
   return [...samples].map(([row, requests]) => {
-    const result = sweeps.flatMap(({ results }) => results).find((each) => each.row === row);
+    const result = results.find((each) => each.row === row);
     const writes = measured(requests, 'put');
     const successes = writes.filter((sample) => sample.ok).sort((x, y) => sequenceOf(x) - sequenceOf(y));
-    // Dropped requests have no samples, so they are divided into writes and reads like those that were sent.
-    const writeShare = writes.length / Math.max(1, writes.length + measured(requests, 'get').length);
-    const due = writes.length + Math.ceil((result?.dropped ?? 0) * writeShare);
     return {
       row,
       writes: successes.map((sample) => ({ latencyMs: latencyOf(sample), delayMs: sample.floorMs })),
-      shares: { failed: { hits: due - successes.length, trials: due } },
+      shares: Object.fromEntries(ROW_SHARES.map(({ figure, count }) => [figure, count(requests, result)])),
       doubt: result === undefined ? NO_DOUBT : doubtOf(result),
     };
   });
@@ -104,10 +100,8 @@ export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number)
   });
 }
 
-type FigureDifference = Difference & { readonly figure: Figure };
-
 /** The order of the members is that of the columns of CSV. */
-function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, difference: FigureDifference, minChange: number): Change {
+function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, difference: Difference, minChange: number): Change {
   const { row, unit, doubted_run } = subject;
   const { figure, a, b, isPaired, ci95, bounds, atMost } = difference;
   return {
@@ -120,7 +114,7 @@ function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, differe
     change: a === null || b === null ? null : b - a,
     ci95_low: ci95?.[0] ?? null,
     ci95_high: ci95?.[1] ?? null,
-    verdict: verdictOf(bounds, absoluteChange(minChange, { unit, a })),
+    verdict: verdictOf(figure, bounds, absoluteChange(minChange, { unit, a })),
     is_doubted: doubted_run !== null,
     doubted_run,
     at_least: Number.isFinite(bounds[0]) ? bounds[0] : null,
@@ -134,8 +128,8 @@ function markedRun(a: readonly TimedRow[], b: readonly TimedRow[]): Change['doub
   return b.some(isMarked) ? 'b' : null;
 }
 
-function compareShares(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): FigureDifference[] {
-  return SHARE_FIGURES.flatMap((figure): FigureDifference[] => {
+function compareShares(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): Difference[] {
+  return SHARE_FIGURES.flatMap(({ figure }): Difference[] => {
     const trialsOf = (runs: readonly ComparedRowData[]): Trials[] =>
       runs.flatMap(({ shares }) => shares[figure] ?? []).filter(({ trials }) => trials > 0);
     const before = trialsOf(a);
@@ -176,8 +170,9 @@ export function absoluteChange(fraction: number, { unit, a }: Pick<Change, 'unit
 }
 
 /** A change counts only if the whole interval lies beyond the smallest change that matters. */
-function verdictOf([low, high]: Interval, minChange: number): Change['verdict'] {
-  if (low > minChange) return 'worse';
-  if (high < -minChange) return 'better';
+function verdictOf(figure: string, [low, high]: Interval, minChange: number): Change['verdict'] {
+  const isMoreBetter = termNamed(ROW_METRICS, figure)?.better === 'more';
+  if (low > minChange) return isMoreBetter ? 'better' : 'worse';
+  if (high < -minChange) return isMoreBetter ? 'worse' : 'better';
   return low >= -minChange && high <= minChange ? 'same' : 'inconclusive';
 }

@@ -14,6 +14,8 @@ const interval = z.tuple([number, number]);
 /** How often a read at a follower, some time after the acknowledgement of a write, did not see that write. */
 export const staleReadsSchema = z.object({
   name: z.string(),
+  /** The name of the step in the scenario file. If that step sweeps the quorum, `name` adds it. */
+  step: z.string(),
   quorum: count,
   followers: count,
   delay: z.string(),

@@ -1,27 +1,67 @@
-/** The loads of a run. A load is one row, unless a change of its settings has split it into several. */
-import type { BenchResult, QuorumResult, RunResult } from './result-schema.ts';
+/**
+ * The model of a run. `summary.json` keeps the rows, the comparisons of the replicas and the timelines in separate lists. `withLoads`
+ * joins them into loads, which the verdict, the report and `compare` read.
+ *
+ * A load is one row of a sweep. A split load has a sweep to itself, with a row for each segment between two changes of its settings.
+ */
+import type { ParityRow } from '../../cluster/model/parity-schema.ts';
+import { type BenchResult, INTERRUPTED, type LoadFacts, type QuorumResult, type RunResult, type Timeline } from './result-schema.ts';
 
-export interface MeasuredLoad {
-  /** The name of its step, which is the subject of its expectations. */
-  readonly name: string;
+export interface Load extends LoadFacts {
   readonly sweep: BenchResult;
   readonly rows: readonly [QuorumResult, ...QuorumResult[]];
+  /** Has what is measured once, at the end of a load: the lost writes, the dropped requests and the parity. */
+  readonly lastRow: QuorumResult;
+  readonly firstLeader: string;
+  /** The replicas when the last write was acknowledged, and after they had time to catch up. */
+  readonly atLastAck: readonly ParityRow[];
+  readonly settled: readonly ParityRow[];
+  /** True if Ctrl-C ended the load, or the wait for its followers. */
+  readonly isInterrupted: boolean;
+  /** Its phases and outages; undefined if nothing happened during the load. */
+  readonly timeline: Timeline | undefined;
 }
 
-/** Returns the loads in the order in which they ran. */
-export function loadsOf({ sweeps }: Pick<RunResult, 'sweeps'>): MeasuredLoad[] {
-  return sweeps.flatMap((sweep): MeasuredLoad[] => {
+/** A result with its loads, in the order in which they ran. Only the result is stored. */
+export type Run<Result = RunResult> = Result & { readonly loads: readonly Load[] };
+
+type Recorded = Pick<RunResult, 'sweeps' | 'parity' | 'steps' | 'timelines'>;
+
+export function withLoads<Result extends Recorded>(result: Result): Run<Result> {
+  const loads = result.sweeps.flatMap((sweep) => {
     const [first, ...others] = sweep.results;
-    if (first !== undefined && sweep.sweep.parameter === 'from') return [{ name: sweep.name, sweep, rows: [first, ...others] }];
-    return sweep.results.map((row) => ({ name: row.row, sweep, rows: [row] }));
+    if (sweep.is_split && first !== undefined) return buildLoad([first, ...others], sweep, result);
+    return sweep.results.map((row) => buildLoad([row], sweep, result));
   });
+  return { ...result, loads };
 }
 
-export function totalOf(rows: readonly QuorumResult[], member: 'requests' | 'successes' | 'fails'): number {
+function buildLoad(rows: Load['rows'], sweep: BenchResult, { parity, steps, timelines }: Recorded): Load {
+  const [first] = rows;
+  const { name } = first.load;
+  const comparisons = parity.filter(({ step }) => step === name);
+  return {
+    ...first.load,
+    sweep,
+    rows,
+    lastRow: rows.at(-1) ?? first,
+    firstLeader: first.leaders?.[0] ?? sweep.cluster.leader,
+    atLastAck: comparisons.find(({ moment }) => moment === 'last ack')?.rows ?? [],
+    settled: comparisons.find(({ moment }) => moment === 'settled')?.rows ?? [],
+    isInterrupted: steps.some(({ step, detail }) => step === name && detail === INTERRUPTED),
+    timeline: timelines?.find(({ load }) => load === name),
+  };
+}
+
+export function isDisturbed(load: LoadFacts): boolean {
+  return load.has_actions || load.has_new_leader;
+}
+
+export function totalOf(rows: readonly QuorumResult[], member: 'requests' | 'successes' | 'fails' | 'replication_unacked'): number {
   return rows.reduce((sum, row) => sum + row[member], 0);
 }
 
 /** Returns a lower bound of the acknowledged writes that were lost; undefined if they were not counted. */
-export function lostIn({ rows }: MeasuredLoad): number | undefined {
-  return rows.at(-1)?.lost;
+export function lostIn({ lastRow }: Load): number | undefined {
+  return lastRow.lost;
 }

@@ -17,6 +17,9 @@ import { findingSchema } from './verdict/finding.ts';
 const number = z.number();
 const maybe = z.number().nullable();
 
+/** The `detail` of a step that Ctrl-C ended. */
+export const INTERRUPTED = 'interrupted';
+
 export const runSchema = z.object({
   schema_version: z.literal(1),
   kind: z.enum(['bench', 'run', 'durability', 'chaos']),
@@ -124,6 +127,9 @@ export type RunResult = Document<z.infer<typeof runSchema>>;
 export type BenchResult = RunResult['sweeps'][number];
 export type Parameter = BenchResult['sweep']['parameter'];
 export type QuorumResult = BenchResult['results'][number];
+/** A row as a testbed measures it. The recorder adds its place in the run. */
+export type RowFigures = Omit<QuorumResult, 'value' | 'load'>;
+export type LoadFacts = QuorumResult['load'];
 export type ReadResult = NonNullable<QuorumResult['reads']>;
 export type Workload = BenchResult['workload'];
 export type BenchCluster = BenchResult['cluster'];

@@ -1,16 +1,15 @@
 /** Concludes a run: collects the findings in its data, has verdict/decide.ts judge them, and words the reason. */
 import { count } from '../../lib/text.ts';
-import { loadsOf } from './loads.ts';
+import { isDisturbed, type Run, withLoads } from './loads.ts';
+import type { Scope } from './metrics/metric.ts';
+import { ROW_METRICS } from './metrics/row-metrics.ts';
+import { PARITY_METRICS, STALE_METRICS } from './metrics/step-metrics.ts';
 import type { ExpectationResult, RunResult } from './result-schema.ts';
-import { metricsIn } from './threshold-metrics.ts';
+import { termsIn } from './threshold.ts';
 import { chaosFindings } from './verdict/chaos-findings.ts';
-import { decide, decidingFindings, type Policy, worstFirst } from './verdict/decide.ts';
+import { decide, decidingFindings, type JudgedThreshold, type Policy, worstFirst } from './verdict/decide.ts';
 import { describeFinding, type Finding, findingAt, type Place, runFinding } from './verdict/finding.ts';
 import { loadFindings } from './verdict/load-findings.ts';
-import { partialValues } from './verdict/partial-values.ts';
-
-/** The `detail` of a step that Ctrl-C ended. */
-export const INTERRUPTED = 'interrupted';
 
 export interface Ending {
   readonly isInterrupted: boolean;
@@ -28,17 +27,19 @@ export interface Accepted {
 }
 
 export type Conclusion = Required<Pick<RunResult, 'verdict' | 'reason' | 'findings'>>;
-type Measured = Omit<RunResult, keyof Conclusion>;
+type Unconcluded = Omit<RunResult, keyof Conclusion>;
+type Measured = Run<Unconcluded>;
 
 /** @param recorded the findings of the steps that the other data of the run do not show */
-export function conclude(run: Measured, ending: Ending, accepted: Accepted, recorded: readonly Finding[] = []): Conclusion {
+export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted, recorded: readonly Finding[] = []): Conclusion {
+  const run = withLoads(result);
   const found = [
     ...endingFindings(ending),
     ...(run.chaos === null ? [] : chaosFindings(run.chaos)),
     ...durabilityFindings(run),
     ...parityFindings(run),
     ...programFindings(run),
-    ...loadsOf(run).flatMap(loadFindings),
+    ...run.loads.flatMap(loadFindings),
     ...run.expectations.flatMap((expectation) => thresholdFindings(expectation, run)),
     ...recorded,
   ];
@@ -58,22 +59,23 @@ export function withLateInterrupt(run: RunResult): RunResult {
 }
 
 function policyOf(run: Measured, accepted: Accepted): Policy {
-  // A row lists its leaders only if actions were planned, or if a failover happened.
-  const disturbed = loadsOf(run).filter(({ rows }) => rows[0].leaders !== undefined);
   return {
     // Only `bench` accepts no failures.
     isScenario: accepted.failures,
     acceptsInconclusive: accepted.inconclusive,
-    thresholds: run.expectations.map((each) => ({ ...placeOf(each, run), metrics: metricsIn(each.threshold), isMet: each.is_met })),
-    disturbedSteps: disturbed.map(({ name }) => name),
+    thresholds: run.expectations.map((each) => resolveThreshold(each, run)),
+    disturbedSteps: run.loads.filter(isDisturbed).map(({ name }) => name),
   };
 }
 
-/** The subject of an expectation is a step, a row of a load, or a point of stale reads. */
-function placeOf({ step: subject }: ExpectationResult, run: Measured): Place {
-  const load = loadsOf(run).find(({ rows }) => rows.some(({ row }) => row === subject));
+/** Finds the place and the metrics of an expectation. Its subject is a point of stale reads, a parity step, or else a load or its row. */
+export function resolveThreshold({ step: subject, threshold, is_met: isMet }: ExpectationResult, run: Measured): JudgedThreshold {
   const reads = run.stale_reads.find(({ points }) => points.some(({ row }) => row === subject));
-  return { step: load?.name ?? reads?.name ?? subject, row: subject };
+  if (reads !== undefined) return { step: reads.name, row: subject, metrics: termsIn(threshold, STALE_METRICS), isMet };
+  const isParityStep = run.parity.some(({ step, moment }) => step === subject && moment === 'looked');
+  if (isParityStep) return { step: subject, row: subject, metrics: termsIn(threshold, PARITY_METRICS), isMet };
+  const load = run.loads.find(({ rows }) => rows.some(({ row }) => row === subject));
+  return { step: load?.name ?? subject, row: subject, metrics: termsIn(threshold, ROW_METRICS), isMet };
 }
 
 function endingFindings({ isInterrupted, error }: Ending): Finding[] {
@@ -95,19 +97,28 @@ function parityFindings({ parity }: Measured): Finding[] {
 }
 
 /** A program that starts with none of the quorums was not measured. */
-function programFindings({ sweeps }: Measured): Finding[] {
-  const refusals = sweeps.flatMap(({ results }) => results).map((row) => row.not_set);
+function programFindings({ loads }: Measured): Finding[] {
+  const refusals = loads.map(({ lastRow }) => lastRow.not_set);
   const [first] = refusals;
   return first === undefined || refusals.includes(undefined) ? [] : [runFinding('broken_cluster', first)];
 }
 
 function thresholdFindings(expectation: ExpectationResult, run: Measured): Finding[] {
-  const place = placeOf(expectation, run);
-  if (expectation.is_met) return partialValues(expectation, place, run);
+  const { metrics, isMet, ...place } = resolveThreshold(expectation, run);
+  if (isMet) {
+    const omissions = new Set(metrics.flatMap(({ whyPartial }) => whyPartial?.(scopeOf(place, run)) ?? []));
+    return [...omissions].map((omission) => findingAt(place, 'unchecked', `${expectation.threshold} ${omission}`));
+  }
   const text = `expected ${expectation.threshold}, got ${describeGot(expectation.got)}`;
   if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', `${text}; this machine may be too slow or too busy`)];
   // Chaos always requires that the replicas become equal. That is not a threshold of the user.
   return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
+}
+
+function scopeOf({ step, row }: Place, { loads, parity }: Measured): Scope {
+  const rowsOfLoad = loads.find(({ name }) => name === step)?.rows ?? [];
+  const rows = row === step ? rowsOfLoad : rowsOfLoad.filter((each) => each.row === row);
+  return { rows, rowsOfLoad, comparisons: parity.filter((each) => each.step === step) };
 }
 
 /** Returns false if the run has nothing to draw. */

@@ -2,8 +2,8 @@
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { quantileKth } from '../stats/order-statistic.ts';
 import { mean } from '../stats/statistics.ts';
-import { followersOf } from './metrics.ts';
 import type { QuorumResult } from './result-schema.ts';
+import { followersOf } from './row-figures.ts';
 
 /** The number of evenly spaced quantiles that stand for the distribution. They give its spread within 1 % for uniform delays. */
 const QUANTILES = 100;

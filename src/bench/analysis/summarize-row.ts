@@ -17,9 +17,9 @@ import { lockWait } from '../stats/row-locks.ts';
 import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
 import type { Caveat } from './caveats.ts';
 import { correlatedInterval, isMostlyRampDown } from './figure-limits.ts';
-import { toleratedOutagesIn } from './metrics.ts';
 import { reorderingOf } from './reordering.ts';
-import type { QuorumResult, ReadResult } from './result-schema.ts';
+import type { ReadResult, RowFigures } from './result-schema.ts';
+import { toleratedOutagesIn } from './row-figures.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 import { awaitedFollower } from './slow-follower.ts';
 import { longestGap } from './write-outage.ts';
@@ -48,8 +48,8 @@ interface RowInput {
   /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
   readonly isBeyondModel: boolean;
   readonly parityAtLastAck: ParityTotals;
-  readonly cutOff?: QuorumResult['cut_off'];
-  readonly parityMethod?: QuorumResult['parity_method'];
+  readonly cutOff?: RowFigures['cut_off'];
+  readonly parityMethod?: RowFigures['parity_method'];
   /** Time from the last answer until all replicas were equal; null if that took too long. */
   readonly settleMs: Ms | null;
   /** Share of the time in which the event loop of the load generator was busy, 0 to 1. */
@@ -70,12 +70,12 @@ interface RowInput {
   readonly lockedInFlight?: number;
   /** The leaders during the load, in order, and the number of acknowledged writes that were lost; absent if that was not checked. */
   readonly leaders?: readonly string[] | undefined;
-  readonly losses?: Pick<QuorumResult, 'lost' | 'lost_unprotected'>;
+  readonly losses?: Pick<RowFigures, 'lost' | 'lost_unprotected'>;
   /** Number of requests of an open loop that were due but never sent, because too many waited for their answers. */
   readonly dropped: number;
 }
 
-export function summarizeRow(run: RowInput): QuorumResult {
+export function summarizeRow(run: RowInput): RowFigures {
   const writes = measured(run.samples, 'put');
   const acknowledged = writes.filter((sample) => sample.ok).sort((a, b) => a.startMs - b.startMs);
   const latencies = acknowledged.map(latencyOf);
@@ -164,7 +164,7 @@ function summarizeReads(samples: readonly Sample[]): ReadResult | null {
   return { ...requestCounts(reads), ...latencyFields(summarise(reads.filter((sample) => sample.ok).map(latencyOf))) };
 }
 
-function requestCounts(samples: readonly Sample[]): Pick<QuorumResult, 'requests' | 'successes' | 'fails'> {
+function requestCounts(samples: readonly Sample[]): Pick<RowFigures, 'requests' | 'successes' | 'fails'> {
   const successes = samples.filter((sample) => sample.ok).length;
   return { requests: samples.length, successes, fails: samples.length - successes };
 }
@@ -183,7 +183,7 @@ function latencyFields(latency: LatencySummary | null): Record<keyof typeof LATE
  * Estimates how long writes waited for row locks. A write without contention takes the simulated delays plus the database's overhead,
  * for which the 10th percentile of all overheads is used.
  */
-function estimateRowLockWait(run: RowInput, writes: readonly Sample[], floors: readonly Floor[]): Pick<QuorumResult, 'row_locks_ms'> {
+function estimateRowLockWait(run: RowInput, writes: readonly Sample[], floors: readonly Floor[]): Pick<RowFigures, 'row_locks_ms'> {
   const modelMs = modelLatencyMs(run);
   if (run.lockedInFlight === undefined || modelMs === null || floors.length === 0) return {};
   const overheads = floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs).sort((a, b) => a - b);

@@ -22,10 +22,25 @@ const reads = z.object({
   p999_latency_ms: numberOrNull.optional(),
 });
 
+/** What happened in a load as a whole. All rows of a split load have the same record. */
+const load = z.object({
+  /** The name of the step that ran it. It is also that of its row, unless the load was split. */
+  name: z.string(),
+  /** True if the scenario planned actions in `during`. */
+  has_actions: z.boolean(),
+  /** True if another node became the leader, by a promotion or a failover. */
+  has_new_leader: z.boolean(),
+  /** True if the leader could not be read after the last response, so that no follower was compared with it. */
+  ended_without_leader: z.boolean(),
+});
+
 /** One row of a table: the writes under one quorum. Latencies are those of successful writes, as the client saw them. */
 const row = reads.extend({
   /** Unique in the run: `quorum=3`, in a scenario with the name of its step in front, `three-down quorum=3`. */
   row: z.string(),
+  /** The value of the swept parameter, as it was written. */
+  value: z.string(),
+  load,
   /** The write quorum in force when the load began. */
   quorum: count,
   /** Delays of the followers that were up when the load began, as in `--delay`. The model is computed from them. */
@@ -48,9 +63,9 @@ const row = reads.extend({
    * write succeeded at all; absent in runs of older versions.
    */
   gap: z.object({ ms: number, at_ms: number, is_over: z.boolean() }).nullable().optional(),
-  /** In a row named `from=`, the failed writes that were sent before its change had taken effect; absent if none. */
+  /** In a segment of a split load, the failed writes that were sent before its change had taken effect; absent if none. */
   fails_before_change: count.optional(),
-  /** The leaders during the load, in order. Absent if nothing was planned to happen meanwhile. */
+  /** The leaders during the load, in order. Absent if it had neither actions nor a new leader. */
   leaders: z.array(z.string()).optional(),
   /** Acknowledged writes that were missing at the end. Absent if they were not counted. */
   lost: count.optional(),
@@ -218,15 +233,19 @@ const PARAMETERS = [
   'value_bytes',
   'read_share',
   'failover',
-  /** Parts of one load, by the time from which their settings were in force. */
+  /** The segments of a split load, by the time from which their settings were in force. */
   'from',
 ] as const;
 
 /** A table: rows that differ in one parameter. A load outside of a sweep is a table of one row. */
 export const sweepSchema = z.object({
   schema_version: z.literal(1),
-  /** `bench`, or the name of the step of a scenario. */
+  /** `step`, followed by the values in `fixed`. */
   name: z.string(),
+  /** `bench`, or the name of the step in the scenario file. */
+  step: z.string(),
+  /** True if the rows are the segments of one load, between changes of its quorum or its network. */
+  is_split: z.boolean(),
   sweep: z.object({
     parameter: z.enum(PARAMETERS),
     /** One per row, in the order in which they ran. */

@@ -18,13 +18,20 @@ export interface Threshold {
   readonly comparison: Comparison;
 }
 
-export interface Vocabulary {
-  /** Names of numbers, e.g. `mean`. */
-  readonly numbers: readonly string[];
-  /** Names of numbers with an argument, e.g. `p` for `p(95)`. */
-  readonly functions: readonly string[];
-  /** Names of figures that are words, e.g. `parity`, each with its possible values. */
-  readonly words: Readonly<Record<string, readonly string[]>>;
+/** Something that a threshold can name. */
+export interface Term {
+  /** Its name, followed by its synonyms. */
+  readonly names: readonly [string, ...string[]];
+  /** True for `p`, as in `p(95)`. */
+  readonly hasArgument?: true;
+  /** Its possible values from the best to the worst, if it is a word and not a number. */
+  readonly words?: readonly string[];
+}
+
+export type Vocabulary = readonly Term[];
+
+export function termNamed<Entry extends Term>(vocabulary: readonly Entry[], name: string): Entry | undefined {
+  return vocabulary.find(({ names }) => names.includes(name));
 }
 
 /** A number that is at least this, and may be any greater one. */
@@ -38,8 +45,10 @@ export interface UncertainWord {
   readonly mayHide: readonly string[];
 }
 
+export type Value = number | string | AtLeast | UncertainWord | null;
+
 /** Returns the value of a figure by its name and argument, or null if it does not exist. */
-export type Lookup = (name: string, argument: number | null) => number | string | AtLeast | UncertainWord | null;
+export type Lookup = (name: string, argument: number | null) => Value;
 
 export interface ThresholdJudgement {
   /** Value of the left side, `>1483` if only a bound of it is known; null if one of the two sides has no value. */
@@ -91,23 +100,23 @@ function comparisonIn(text: string): Comparison | null {
 
 /** Returns what was expected instead; null if there is no mistake. */
 function mistakeIn({ left, operator, right }: Comparison, vocabulary: Vocabulary): string | null {
-  const { words } = vocabulary;
-  if (left.type !== 'Identifier' || !Object.hasOwn(words, left.name)) return mistakeOf(left, vocabulary) ?? mistakeOf(right, vocabulary);
-  const allowed = words[left.name] ?? [];
-  const isRight = (operator === '==' || operator === '!=') && right.type === 'Identifier' && allowed.includes(right.name);
-  return isRight ? null : `${left.name} == or != one of ${allowed.join(', ')}`;
+  const allowed = termNamed(vocabulary, nameOf(left))?.words;
+  if (allowed === undefined) return mistakeOf(left, vocabulary) ?? mistakeOf(right, vocabulary);
+  const isRight = (operator === '==' || operator === '!=') && allowed.includes(nameOf(right));
+  return isRight ? null : `${nameOf(left)} == or != one of ${allowed.join(', ')}`;
 }
 
 /** Does the same for one side of a comparison of numbers. */
 function mistakeOf(expression: Expression, vocabulary: Vocabulary): string | null {
-  const { numbers, functions, words } = vocabulary;
   const figure = `a figure among ${describeVocabulary(vocabulary)}`;
   switch (expression.type) {
     case 'Literal':
       return typeof expression.value === 'number' ? null : figure;
-    case 'Identifier':
-      if (Object.hasOwn(words, expression.name)) return `${expression.name} alone on the left, because it is a word`;
-      return numbers.includes(expression.name) ? null : figure;
+    case 'Identifier': {
+      const term = termNamed(vocabulary, expression.name);
+      if (term?.words) return `${expression.name} alone on the left, because it is a word`;
+      return term === undefined || term.hasArgument ? figure : null;
+    }
     case 'UnaryExpression':
       return expression.operator === '-' ? mistakeOf(expression.argument, vocabulary) : figure;
     case 'BinaryExpression':
@@ -116,13 +125,17 @@ function mistakeOf(expression: Expression, vocabulary: Vocabulary): string | nul
     case 'CallExpression': {
       const { name, argument } = callOf(expression);
       if (name === 'abs' && argument !== undefined) return mistakeOf(argument, vocabulary);
-      if (!functions.includes(name)) return figure;
+      if (!termNamed(vocabulary, name)?.hasArgument) return figure;
       const value = argument?.type === 'Literal' ? Number(argument.value) : 0;
       return value > 0 && value <= 100 ? null : `${name}(…) of a number above 0 and up to 100`;
     }
     default:
       return figure;
   }
+}
+
+function nameOf(expression: Expression): string {
+  return expression.type === 'Identifier' ? expression.name : '';
 }
 
 /** Returns name and argument of a call like `p(95)`. */
@@ -134,26 +147,27 @@ function callOf({ callee, arguments: given }: Extract<Expression, { readonly typ
 export function judge({ comparison: { left, operator, right } }: Threshold, lookup: Lookup): ThresholdJudgement {
   const found = left.type === 'Identifier' ? wordOf(lookup(left.name, null)) : null;
   if (found !== null) {
-    const named = right.type === 'Identifier' ? right.name : '';
+    const named = nameOf(right);
     const isTrue = (named === found.word) === (operator === '==');
     return { got: found.word, isMet: isTrue && !found.mayHide.includes(named) };
   }
-  const [got, wanted] = [evaluate(left, lookup), evaluate(right, lookup)];
+  const got = evaluate(left, lookup);
+  const wanted = evaluate(right, lookup);
   if (!isKnown(got) || !isKnown(wanted)) return { got: null, isMet: false };
   return { got: textOf(got), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
 }
 
-function wordOf(value: ReturnType<Lookup>): UncertainWord | null {
+function wordOf(value: Value): UncertainWord | null {
   if (typeof value === 'string') return { word: value, mayHide: [] };
   return typeof value === 'object' && value !== null && 'word' in value ? value : null;
 }
 
-/** Returns the figures that a threshold names, with `p` for `p(95)`. In `verdict==ok`, `ok` is a value and not a figure. */
-export function figuresIn(text: string, { words }: Vocabulary): string[] {
+/** Returns the terms that a threshold names. In `verdict==ok`, `ok` is a value and not a term. */
+export function termsIn<Entry extends Term>(text: string, vocabulary: readonly Entry[]): Entry[] {
   const comparison = comparisonIn(text);
   if (comparison === null) return [];
-  const { left } = comparison;
-  return left.type === 'Identifier' && Object.hasOwn(words, left.name) ? [left.name] : namesIn(comparison);
+  const left = termNamed(vocabulary, nameOf(comparison.left));
+  return left?.words ? [left] : namesIn(comparison).flatMap((name) => termNamed(vocabulary, name) ?? []);
 }
 
 function namesIn(expression: Expression): string[] {
@@ -211,7 +225,7 @@ function evaluate(expression: Expression, lookup: Lookup): Range {
   }
 }
 
-function rangeOf(value: ReturnType<Lookup>): Range {
+function rangeOf(value: Value): Range {
   if (typeof value === 'object' && value !== null && 'atLeast' in value) return [value.atLeast, Infinity];
   return typeof value === 'number' ? [value, value] : NOTHING;
 }
@@ -229,6 +243,6 @@ function hullOf(a: Range, b: Range, operation: (x: number, y: number) => number)
 }
 
 /** Returns all names for a message: `mean, p(…), parity`. */
-export function describeVocabulary({ numbers, functions, words }: Vocabulary): string {
-  return [...numbers, ...functions.map((name) => `${name}(…)`), ...Object.keys(words)].join(', ');
+export function describeVocabulary(vocabulary: Vocabulary): string {
+  return vocabulary.flatMap(({ names, hasArgument }) => (hasArgument ? `${names[0]}(…)` : names)).join(', ');
 }

@@ -1,6 +1,6 @@
 /**
  * The timeline of a load. An event has one time, at which it began, and a request has one time, at which it was due. Both count from
- * the beginning of the load. `cutLoad` compares the two, for the phases and for the rows named `from=`.
+ * the beginning of the load. `cutLoad` compares the two, for the phases and for the segments of a split load.
  *
  * A timeline uses only what a run folder has, so runs of older versions get one too. It records what followed what, and no cause.
  */
@@ -9,7 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { summarise } from '../stats/statistics.ts';
 import { partAt } from './boundary.ts';
-import { loadsOf, type MeasuredLoad } from './loads.ts';
+import { type Load, withLoads } from './loads.ts';
 import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
 import { judgePhase } from './row-reliability.ts';
 import { outagesOf } from './write-outage.ts';
@@ -27,8 +27,7 @@ interface Boundary {
 /** Returns a scenario with its timelines. A stored timeline is kept only if the requests of its load are gone. */
 export function addTimelines(result: RunResult, samples: Samples): RunResult {
   if (result.kind !== 'run') return result;
-  const stored = new Map(result.timelines?.map((timeline) => [timeline.load, timeline]));
-  const timelines = loadsOf(result).flatMap((load) => timelineOf(load, result.marks, samples) ?? stored.get(load.name) ?? []);
+  const timelines = withLoads(result).loads.flatMap((load) => timelineOf(load, result.marks, samples) ?? load.timeline ?? []);
   return { ...result, timelines };
 }
 
@@ -64,10 +63,10 @@ export function downNodes(faults: readonly Mark[]): string[] {
 }
 
 /** Returns null if nothing happened during the load, or if its requests are missing. */
-function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples): Timeline | null {
+function timelineOf(load: Load, marks: readonly Mark[], samples: Samples): Timeline | null {
   const [first] = load.rows;
   const originMs = first.began_ms;
-  const boundaries = boundariesOf(marks, originMs, load.rows.at(-1)?.ended_ms ?? originMs);
+  const boundaries = boundariesOf(marks, originMs, load.lastRow.ended_ms);
   const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => measuredFrom(samples.get(row) ?? [], beganMs - originMs));
   if (boundaries.length === 1 || requests.length === 0) return null;
   const writes = requests.filter(({ op }) => op === 'put');
@@ -85,16 +84,15 @@ function timelineOf(load: MeasuredLoad, marks: readonly Mark[], samples: Samples
   return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases) };
 }
 
-function quorumAfter(past: readonly Mark[], { rows: [first] }: MeasuredLoad): number {
+function quorumAfter(past: readonly Mark[], { rows: [first] }: Load): number {
   const lastChange = past.findLast(({ quorum }) => quorum !== undefined);
   return lastChange?.quorum ?? first.quorum;
 }
 
-function leaderAfter(past: readonly Mark[], { rows: [first], sweep }: MeasuredLoad): string {
-  const initialLeader = first.leaders?.[0] ?? sweep.cluster.leader;
+function leaderAfter(past: readonly Mark[], { firstLeader }: Load): string {
   const changes = past.filter(({ kind }) => kind === 'promote' || kind === 'takeover');
   const lastChange = changes.sort((a, b) => a.at_ms - b.at_ms).at(-1);
-  return lastChange?.nodes[0] ?? initialLeader;
+  return lastChange?.nodes[0] ?? firstLeader;
 }
 
 /** Returns the nodes that were down once the `past` events of a load had taken effect. The load began at `originMs`. */

@@ -13,36 +13,39 @@ import type { Ms } from '../../lib/units.ts';
 import { reliabilityOf } from '../analysis/caveats.ts';
 import { counterfactual } from '../analysis/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
-import { needsLatency } from '../analysis/metrics.ts';
-import type {
-  BenchCluster,
-  BenchResult,
-  ChaosResult,
-  Counterfactual,
-  DurabilityResult,
-  ExpectationResult,
-  ParityColumn,
-  QuorumResult,
-  RunResult,
-  StaleReads,
-  StepResult,
-  Workload,
+import { isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
+import { ROW_METRICS, type RowEvidence } from '../analysis/metrics/row-metrics.ts';
+import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
+import {
+  type BenchCluster,
+  type BenchResult,
+  type ChaosResult,
+  type Counterfactual,
+  type DurabilityResult,
+  type ExpectationResult,
+  INTERRUPTED,
+  type ParityColumn,
+  type QuorumResult,
+  type RowFigures,
+  type RunResult,
+  type StaleReads,
+  type StepResult,
+  type Workload,
 } from '../analysis/result-schema.ts';
 import { overlappingQuorums } from '../analysis/row-reliability.ts';
-import { conclude, type Ending, INTERRUPTED } from '../analysis/run-verdict.ts';
-import { judge, type Lookup, type Threshold } from '../analysis/threshold.ts';
-import {
-  idealMetrics,
-  isMetWhenFaster,
-  metricsIn,
-  parityMetrics,
-  type RowEvidence,
-  rowMetrics,
-  staleMetrics,
-} from '../analysis/threshold-metrics.ts';
+import { conclude, type Ending } from '../analysis/run-verdict.ts';
+import { judge, termsIn } from '../analysis/threshold.ts';
 import { type Finding, failedRequests, findingAt, wholeStep } from '../analysis/verdict/finding.ts';
 import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
-import { type DurabilityStep, type Expectation, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
+import {
+  type DurabilityStep,
+  type Expectation,
+  type ExperimentPlan,
+  type MeasureStep,
+  rowsOf,
+  type Step,
+  type SweepPlan,
+} from '../plan/plan.ts';
 import { Marks } from './marks.ts';
 
 /** The cluster as it was when a row was measured. */
@@ -56,15 +59,20 @@ export interface RowMeasurements extends RowEvidence {
   readonly trace: readonly WriteTrace[];
   /** When the replicas were compared: right after the last ack, and when the followers had caught up. */
   readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
+  readonly hasNewLeader?: boolean;
+  readonly endedWithoutLeader?: boolean;
 }
 
 /** A segment begins when its change of the settings does, so its first requests may still have the old settings. */
 export interface SegmentEvidence extends RowEvidence {
+  /** When it begins, like `3s`. */
+  readonly value: string;
   /** The same without the requests that were sent before the change had taken effect. */
   readonly afterChange?: RowEvidence;
 }
 
 interface SweepData {
+  readonly plan: SweepPlan;
   cluster: ClusterFacts | null;
   readonly rows: QuorumResult[];
   readonly counterfactuals: Counterfactual[];
@@ -98,10 +106,7 @@ export class Recorder {
   readonly #parity: ParityColumn[] = [];
   readonly #staleReads: StaleReads[] = [];
   readonly #expectations: ExpectationResult[] = [];
-  /** The expectations of the plan that have been judged, by `expectationKey`. */
-  readonly #judged = new Set<string>();
-  /** What each row would show on a machine that takes no time, by its name. */
-  readonly #ideals = new Map<string, Lookup>();
+  readonly #judged = new Set<Expectation>();
   readonly #trials: DurabilityTrial[] = [];
   readonly #findings: Finding[] = [];
   #chaos: ChaosResult | null = null;
@@ -113,7 +118,7 @@ export class Recorder {
   constructor(plan: ExperimentPlan, cluster: ClusterFacts = NO_CLUSTER) {
     this.#plan = plan;
     this.cluster = cluster;
-    this.#sweeps = plan.sweeps.map(() => ({ cluster: null, rows: [], counterfactuals: [], parity: [] }));
+    this.#sweeps = plan.sweeps.map((planned) => ({ plan: planned, cluster: null, rows: [], counterfactuals: [], parity: [] }));
   }
 
   /**
@@ -125,9 +130,7 @@ export class Recorder {
     const { row: rowResult, cluster } = measurements;
     const stepName = step.step;
     sweep.cluster ??= cluster;
-    const rows = segments.length === 0 ? [rowResult] : segments.map(rowOfSegment);
-    const origin = step.quorumFrom === undefined ? {} : { quorum_from: step.quorumFrom };
-    sweep.rows.push(...rows.map((row) => (row.quorum === step.quorum ? { ...row, ...origin } : row)));
+    sweep.rows.push(...tableRows(step, sweep.plan, measurements, segments));
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
     sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
     sweep.parity = mergeParity(sweep.parity, measurements.settled);
@@ -135,27 +138,26 @@ export class Recorder {
       this.#parity.push({ step: stepName, moment, at_ms, rows: [...rows] });
     addComparison('last ack', measurements.comparedAtMs.atLastAck, measurements.atLastAck);
     addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
-    if (this.#plan.accepted.slowMachine) {
-      this.#ideals.set(stepName, idealMetrics(rowResult, measurements.trace, step.load.rate));
-      for (const { row } of segments) this.#ideals.set(row.row, idealMetrics(row, [], step.load.rate));
+    for (const expectation of this.#expectationsOf(stepName)) {
+      if (segments.length === 0 || !isAboutLatency(expectation)) this.#judgeExpectation(expectation, ROW_METRICS, measurements);
     }
-    this.#judge(stepName, rowMetrics(measurements), ({ text }) => segments.length === 0 || !isAboutLatency(text));
     for (const segment of segments) this.#judgeSegment(segment, rowResult);
   }
 
   /** The load's expectations about latency apply to each segment. A segment can also be the subject of expectations itself. */
-  #judgeSegment(segment: SegmentEvidence, { row: step, lost, dropped }: QuorumResult): void {
+  #judgeSegment(segment: SegmentEvidence, { row: step, lost, dropped }: RowFigures): void {
     const name = segment.row.row;
     // Lost writes and dropped requests are counted only for the whole load.
-    const metricsOf = (evidence: RowEvidence): Lookup => rowMetrics({ ...evidence, row: { ...evidence.row, lost, dropped } });
-    const ofAll = metricsOf(segment);
-    const afterChange = metricsOf(segment.afterChange ?? segment);
+    const withTotals = (evidence: RowEvidence): RowEvidence => ({ ...evidence, row: { ...evidence.row, lost, dropped } });
+    const ofAll = withTotals(segment);
+    const afterChange = withTotals(segment.afterChange ?? segment);
     for (const expectation of this.#plan.expectations) {
       const { subject, threshold } = expectation;
-      const applies = subject === name || (subject === step && isAboutLatency(threshold.text));
+      const applies = subject === name || (subject === step && isAboutLatency(expectation));
       if (!applies) continue;
-      const needsChange = !judge(threshold, ofAll).isMet && judge(threshold, afterChange).isMet;
-      this.#judgeExpectation(expectation, needsChange ? afterChange : ofAll, name);
+      const isMetBy = (evidence: RowEvidence): boolean => judge(threshold, lookupOf(ROW_METRICS, evidence)).isMet;
+      const needsChange = !isMetBy(ofAll) && isMetBy(afterChange);
+      this.#judgeExpectation(expectation, ROW_METRICS, needsChange ? afterChange : ofAll, name);
       const remark = `${threshold.text} leaves out the requests that were sent before the change had taken effect`;
       if (needsChange) this.recordFindings([findingAt({ step, row: name }, 'unchecked', remark)]);
     }
@@ -163,7 +165,7 @@ export class Recorder {
 
   /** Judges a load that is in no table. */
   judgeLoad(step: string, evidence: RowEvidence): void {
-    this.#judge(step, rowMetrics(evidence));
+    this.#judge(step, ROW_METRICS, evidence);
     this.recordFindings(failedRequests(wholeStep(step), 'write', evidence.row.fails, evidence.row.requests));
   }
 
@@ -180,12 +182,12 @@ export class Recorder {
   recordParity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
     // In the results, `looked` marks a comparison that was a step of its own, and not the end of a load.
     this.#parity.push({ step, moment: 'looked', at_ms: atMs, rows: [...rows] });
-    this.#judge(step, parityMetrics(rows));
+    this.#judge(step, PARITY_METRICS, rows);
   }
 
   recordStaleReads(found: StaleReads): void {
     this.#staleReads.push(found);
-    for (const point of found.points) this.#judge(point.row, staleMetrics(point, found));
+    for (const point of found.points) this.#judge(point.row, STALE_METRICS, { ...found, ...point });
   }
 
   /** Records findings that do not follow from the other results. */
@@ -214,7 +216,7 @@ export class Recorder {
   result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }, ofTestbed: readonly Finding[] = []): RunResult {
     const begun = new Set(this.#steps.map(({ step }) => step));
     const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
-    const unjudged = this.#plan.expectations.filter(({ subject, threshold }) => !this.#judged.has(expectationKey(subject, threshold)));
+    const unjudged = this.#plan.expectations.filter((expectation) => !this.#judged.has(expectation));
     // `shows` is the conclusion to report if all expectations are met. `accepted` says which failures the verdict tolerates.
     const { kind, name, why, shows, testbed, seed, accepted } = this.#plan;
     const measured = {
@@ -256,21 +258,19 @@ export class Recorder {
   }
 
   #sweepResult(index: number): BenchResult {
-    const { name, parameter, fixed, values, load } = this.#plan.sweeps[index] as ExperimentPlan['sweeps'][number];
-    const { rows, parity, counterfactuals, cluster } = this.#sweeps[index] as SweepData;
+    const { plan, rows, parity, counterfactuals, cluster } = this.#sweeps[index] as SweepData;
+    const { name, scenarioStep = name, parameter, fixed, load } = plan;
     const { leaderUrl, ...facts } = cluster ?? this.cluster;
-    // A load that was split where its settings changed is a sweep over the start times of its segments, a parameter named `from`.
-    // The plan does not have these times, so they are taken from the names of the rows, which end in `from=<time>`.
-    const isSegmented = parameter === 'from';
+    const isSplit = rowsOf(this.#plan).some((step) => step.sweep === index && step.isSplit);
+    // Only the run shows which segments a split load reaches.
+    const values = isSplit ? rows.map(({ value }) => value) : plan.values;
     const zoneOf = (id: string) => (this.#plan.zones === undefined ? {} : { zone: this.#plan.zones[id] });
     return {
       schema_version: 1,
       name,
-      sweep: {
-        parameter,
-        values: isSegmented ? rows.map(({ row }) => row.slice(row.lastIndexOf('=') + 1)) : values,
-        ...(fixed && { fixed }),
-      },
+      step: scenarioStep,
+      is_split: isSplit,
+      sweep: { parameter, values, ...(fixed && { fixed }) },
       leader_url: leaderUrl,
       seed: this.#plan.seed,
       workload: workloadOf(load),
@@ -297,31 +297,49 @@ export class Recorder {
     return isComplete ? row : { ...row, ...reliabilityOf([{ code: 'interrupted' }, ...row.caveats]) };
   }
 
-  #judge(subject: string, lookup: Lookup, isSelected: (threshold: Threshold) => boolean = () => true): void {
-    const own = this.#plan.expectations.filter((each) => each.subject === subject && isSelected(each.threshold));
-    for (const expectation of own) this.#judgeExpectation(expectation, lookup, subject);
+  #expectationsOf(subject: string): Expectation[] {
+    return this.#plan.expectations.filter((each) => each.subject === subject);
+  }
+
+  #judge<Data>(subject: string, metrics: readonly Metric<Data>[], data: Data): void {
+    for (const expectation of this.#expectationsOf(subject)) this.#judgeExpectation(expectation, metrics, data);
   }
 
   /** The result is reported under `name`. */
-  #judgeExpectation({ subject, threshold }: Expectation, lookup: Lookup, name: string): void {
-    const { got, isMet } = judge(threshold, lookup);
-    this.#judged.add(expectationKey(subject, threshold));
-    const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, lookup, this.#ideals.get(name));
+  #judgeExpectation<Data>(expectation: Expectation, metrics: readonly Metric<Data>[], data: Data, name = expectation.subject): void {
+    const { threshold } = expectation;
+    const { got, isMet } = judge(threshold, lookupOf(metrics, data));
+    this.#judged.add(expectation);
+    const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, metrics, data);
     this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...(isTooSlow && { is_inconclusive: true }) });
   }
 }
 
-function rowOfSegment({ row, afterChange }: SegmentEvidence): QuorumResult {
-  const early = row.fails - (afterChange?.row ?? row).fails;
-  return early === 0 ? row : { ...row, fails_before_change: early };
+/** Returns the rows that a load adds to its table, each with the record of the load. */
+function tableRows(step: MeasureStep, sweep: SweepPlan, whole: RowMeasurements, segments: readonly SegmentEvidence[]): QuorumResult[] {
+  const load = {
+    name: step.step,
+    has_actions: step.during.length > 0,
+    has_new_leader: whole.hasNewLeader ?? false,
+    ended_without_leader: whole.endedWithoutLeader ?? false,
+  };
+  const parts = segments.length > 0 ? segments : [{ ...whole, value: sweptValue(step, sweep, whole.row) }];
+  return parts.map(({ row, value, afterChange }: SegmentEvidence) => {
+    const earlyFails = row.fails - (afterChange?.row ?? row).fails;
+    const early = earlyFails > 0 && { fails_before_change: earlyFails };
+    const inherited = step.quorumFrom !== undefined && row.quorum === step.quorum && { quorum_from: step.quorumFrom };
+    return { ...row, ...early, ...inherited, value, load };
+  });
 }
 
-function isAboutLatency(threshold: string): boolean {
-  return needsLatency(metricsIn(threshold));
+/** A row shows the quorum that was in force. A split load that ended before its first change has its name in place of a time. */
+function sweptValue(step: MeasureStep, { parameter }: SweepPlan, row: RowFigures): string {
+  if (parameter === 'quorum') return `${row.quorum}`;
+  return step.isSplit ? step.step : step.value;
 }
 
-function expectationKey(subject: string, threshold: Threshold): string {
-  return `${subject}\n${threshold.text}`;
+function isAboutLatency({ threshold }: Expectation): boolean {
+  return termsIn(threshold.text, ROW_METRICS).some(({ latencyOf }) => latencyOf === 'writes');
 }
 
 function workloadOf(load: LoadOptions): Workload {

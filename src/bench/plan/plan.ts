@@ -53,6 +53,8 @@ export type SweptValues = Readonly<Partial<Record<Parameter, string>>>;
 /** One table of the results. Its rows differ in one parameter. */
 export interface SweepPlan {
   readonly name: string;
+  /** The name of the step in the scenario file, if `name` adds the values of `fixed` to it. */
+  readonly scenarioStep?: string;
   readonly parameter: Parameter;
   /** The values of the other parameters of the same step, which all rows of this table have. */
   readonly fixed?: SweptValues;
@@ -125,9 +127,10 @@ export function changesSettings({ kind }: Action): boolean {
   return kind === 'quorum' || kind === 'network';
 }
 
-/** Returns the name of the row for the part of a load that begins when its settings change, like `ramp from=3s`. */
-export function partName(step: string, fromMs: Ms): string {
-  return `${step} from=${fromMs % 1000 === 0 ? `${fromMs / 1000}s` : `${fromMs}ms`}`;
+/** Names the segment of a split load that begins at this time: its `value` is like `3s`, and its `row` like `ramp from=3s`. */
+export function nameSegment(step: string, fromMs: Ms): { readonly row: string; readonly value: string } {
+  const value = fromMs % 1000 === 0 ? `${fromMs / 1000}s` : `${fromMs}ms`;
+  return { row: `${step} from=${value}`, value };
 }
 
 interface StepBase {
@@ -175,6 +178,8 @@ export interface MeasureStep extends StepBase {
  */
 export interface StaleStep extends StepBase {
   readonly kind: 'stale-reads';
+  /** The name of the step in the scenario file, to which `step` may add a quorum. */
+  readonly scenarioStep: string;
   readonly writes: number;
   readonly keys: number;
   /** Selects the followers to read from; they take turns. */

@@ -17,7 +17,6 @@ import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
-import type { Parameter } from '../analysis/result-schema.ts';
 import { cdfKth, expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { type Condition, whyInapplicable } from './condition.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
@@ -48,10 +47,7 @@ const CLUSTER_SETUP_MS = 3_200;
 
 type PlannedRow = Pick<MeasureStep, 'step' | 'value' | 'label' | 'load' | 'isSplit' | 'quorumFrom'>;
 
-interface Sweep {
-  readonly name: string;
-  readonly parameter: Parameter;
-  readonly fixed?: SweptValues;
+interface Sweep extends Pick<SweepPlan, 'name' | 'scenarioStep' | 'parameter' | 'fixed'> {
   readonly rows: readonly PlannedRow[];
   /** True if the cluster is measured as it is, because the only value is in force already. */
   readonly isInForce?: boolean;
@@ -130,14 +126,14 @@ export class Planner {
   }
 
   /** Adds a table, with a step for each row that sets its value and measures it. */
-  sweep({ name, parameter, fixed, rows, isInForce = false, prepare }: Sweep): Result<null> {
+  sweep({ rows, isInForce = false, prepare, ...table }: Sweep): Result<null> {
     const { load } = rows[0] as PlannedRow;
     const sweepIndex = this.#sweeps.length;
-    this.#sweeps.push({ name, parameter, ...(fixed && { fixed }), store: this.#store, values: rows.map(({ value }) => value), load });
+    this.#sweeps.push({ ...table, store: this.#store, values: rows.map(({ value }) => value), load });
     for (const row of rows) {
       const during = prepare?.(row) ?? ok([]);
       if (!during.ok) return during;
-      const set = isInForce ? ok(NO_CHANGE) : parseSettings({ ...fixed, [parameter]: row.value });
+      const set = isInForce ? ok(NO_CHANGE) : parseSettings({ ...table.fixed, [table.parameter]: row.value });
       if (!set.ok) return set;
       const added = this.#addRow({ sweep: sweepIndex, ...row, set: set.value, during: during.value });
       if (!added.ok) return added;

@@ -1,12 +1,13 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
-import { halfInterval, throughputIn, toleratedOutagesIn } from '../analysis/metrics.ts';
+
 import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
+import { halfInterval, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
 import { latencyCell, percent, signed } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 
 /** A line of a table. A forecast has no measured `row`, and only a sweep of several quorums has a `tradeoff`. */
-export interface Load {
+export interface TableLine {
   readonly row?: SweptRow | undefined;
   readonly tradeoff?: QuorumTradeoffs['quorums'][number] | undefined;
   /** True if the mean of this quorum or of the one before is not reliable. */
@@ -18,7 +19,7 @@ export type TableId = 'latency' | 'details' | 'failover' | 'reads' | 'forecast';
 
 /** What decides whether a table has a column. */
 export interface TableFacts {
-  readonly loads: readonly Load[];
+  readonly lines: readonly TableLine[];
   /** False for a user's own program, whose rules and single delays kvctl does not know. */
   readonly hasKnownRules: boolean;
   /** True if the copies and the followers that may be down follow from the quorum of each row. */
@@ -27,7 +28,7 @@ export interface TableFacts {
   readonly isDisturbed: boolean;
 }
 
-interface Column extends ColumnDefinition<Load> {
+interface Column extends ColumnDefinition<TableLine> {
   readonly tables: readonly TableId[];
   readonly isShown?: (facts: TableFacts) => boolean;
 }
@@ -45,7 +46,7 @@ const COLUMNS: readonly Column[] = [
     ...COUNT,
     tables: ['latency', 'details', 'reads'],
     isBrief: true,
-    isShown: ({ loads }) => loads.some(({ row }) => (row?.fails ?? 0) > 0),
+    isShown: ({ lines }) => lines.some(({ row }) => (row?.fails ?? 0) > 0),
     value: of(({ fails }) => `${fails}`),
   },
   {
@@ -93,7 +94,7 @@ const COLUMNS: readonly Column[] = [
     ...MS,
     tables: ['details', 'forecast'],
     priority: 'high',
-    isShown: ({ loads }) => loads.some(({ tradeoff }) => tradeoff?.more != null),
+    isShown: ({ lines }) => lines.some(({ tradeoff }) => tradeoff?.more != null),
     value: ({ tradeoff }) => (tradeoff?.more == null ? null : signed(tradeoff.more.ms)),
     isUnreliable: ({ isIncreaseUnreliable = false }) => isIncreaseUnreliable,
   },
@@ -103,7 +104,7 @@ const COLUMNS: readonly Column[] = [
     wrapAt: 15,
     tables: ['details'],
     priority: 'lowest',
-    isShown: ({ loads }) => loads.some(({ tradeoff }) => tradeoff?.more?.ci95_ms != null),
+    isShown: ({ lines }) => lines.some(({ tradeoff }) => tradeoff?.more?.ci95_ms != null),
     value: increaseInterval,
   },
   {
@@ -192,15 +193,15 @@ const COLUMNS: readonly Column[] = [
   },
 ];
 
-export function columnsOf(table: TableId, facts: TableFacts): readonly ColumnDefinition<Load>[] {
+export function columnsOf(table: TableId, facts: TableFacts): readonly ColumnDefinition<TableLine>[] {
   return COLUMNS.filter(({ tables, isShown }) => tables.includes(table) && (isShown?.(facts) ?? true));
 }
 
-function of<Value>(value: (row: SweptRow) => Value): (load: Load) => Value | null {
+function of<Value>(value: (row: SweptRow) => Value): (line: TableLine) => Value | null {
   return ({ row }) => (row === undefined ? null : value(row));
 }
 
-function latency(member: keyof SweptRow & (`${string}_latency_ms` | 'model_ms')): (load: Load) => string | null {
+function latency(member: keyof SweptRow & (`${string}_latency_ms` | 'model_ms')): (line: TableLine) => string | null {
   return ({ row }) => latencyCell(row?.[member]);
 }
 
@@ -208,7 +209,7 @@ function percentile(member: 'p95_latency_ms' | 'p99_latency_ms' | 'p999_latency_
   return { ...MS, value: latency(member), isThin: isThin(member) };
 }
 
-function isThin(member: string): (load: Load) => boolean {
+function isThin(member: string): (line: TableLine) => boolean {
   return ({ row }) => row?.thin.includes(member) ?? false;
 }
 
@@ -220,8 +221,8 @@ export function hasProtectionColumns(facts: TableFacts): boolean {
   return facts.showsProtection && !hasNewLeader(facts);
 }
 
-function hasNewLeader({ loads }: TableFacts): boolean {
-  return loads.some(({ row }) => (row?.leaders?.length ?? 0) > 1 || (row?.lost ?? 0) > 0);
+function hasNewLeader({ lines }: TableFacts): boolean {
+  return lines.some(({ row }) => row?.load.has_new_leader || (row?.lost ?? 0) > 0);
 }
 
 function outageOf({ gap = null }: SweptRow): number | string | null {
@@ -229,7 +230,7 @@ function outageOf({ gap = null }: SweptRow): number | string | null {
 }
 
 /** Without an acknowledged write there is no copy to count. */
-function copiesOf({ row, tradeoff }: Load): string | null {
+function copiesOf({ row, tradeoff }: TableLine): string | null {
   const quorum = row?.quorum ?? tradeoff?.quorum;
   return quorum === undefined || row?.successes === 0 ? null : `${quorum + 1}`;
 }
@@ -240,7 +241,7 @@ function samplingOf({ floor_ms: drawn, model_ms: model }: SweptRow): string | nu
 }
 
 /** Returns `39 to 72`, or both ends with their signs if one is negative. */
-function increaseInterval({ tradeoff }: Load): string | null {
+function increaseInterval({ tradeoff }: TableLine): string | null {
   if (tradeoff?.more?.ci95_ms == null) return null;
   const [low, high] = tradeoff.more.ci95_ms;
   const end = (value: number): string => (low < 0 ? signed(value) : signed(value).replace('+', ''));

@@ -2,13 +2,13 @@
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { LimitResult } from '../analysis/compare-limits.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare-parity.ts';
-import { type Change, nameOfFigure } from '../analysis/compare-runs.ts';
+import { type Change, SHARE_FIGURES } from '../analysis/compare-runs.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   { heading: 'row', value: ({ row }) => row },
-  { heading: 'figure', value: ({ figure, unit }) => `${nameOfFigure(figure)} ${unit === 'share' ? '%' : unit}` },
+  { heading: 'figure', value: ({ figure, unit }) => `${shareOf(figure)?.name ?? figure} ${unit === 'share' ? '%' : unit}` },
   { heading: 'a', isNumber: true, priority: 'high', value: (change) => valueText(change, change.a) },
   { heading: 'b', isNumber: true, priority: 'high', value: (change) => valueText(change, change.b) },
   {
@@ -48,33 +48,33 @@ const MAX_LISTED = 3;
 
 /** Returns the conclusion: which run is slower or loses more, and where they cannot be distinguished. */
 export function comparisonSentence(changes: readonly Change[]): string {
-  const shares = changes.filter(({ unit, verdict }) => unit === 'share' && (verdict === 'worse' || verdict === 'better'));
   const means = changes.filter(({ figure }) => figure === 'mean');
-  const of = (verdict: Change['verdict']) => means.filter((change) => change.verdict === verdict);
-  const [slower, faster, same, open] = [of('worse'), of('better'), of('same'), of('inconclusive')];
-  const noise = open.filter((change) => whyNotJudged(change) === null);
-  const by = (some: readonly Change[]) =>
-    `${msRange(some.map(({ change }) => Math.abs(change ?? 0)))} on average at ${rowsText(some, means)}`;
-  const parts = [
-    ...shares.map(
-      ({ figure, row, verdict }) => `run b has ${verdict === 'worse' ? 'more' : 'fewer'} ${SHARES[figure] ?? figure} at ${row}`,
-    ),
-    ...(slower.length === 0 ? [] : [`run b is slower by ${by(slower)}`]),
-    ...(faster.length === 0 ? [] : [`run b is faster by ${by(faster)}`]),
-    ...(same.length === 0 ? [] : [`the mean latency is the same at ${rowsText(same, means)}`]),
-    ...(noise.length === 0 || noise.length === means.length ? [] : [`the difference is not significant at ${rowsText(noise, means)}`]),
-  ];
+  const { worse, better, same, inconclusive = [] } = Object.groupBy(means, ({ verdict }) => verdict);
+  const noise = inconclusive.filter((change) => whyNotJudged(change) === null);
+  const by = (some: readonly Change[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
+  const clauses = changes.flatMap(changedShare);
+  if (worse) clauses.push(`run b is slower by ${by(worse)} on average at ${rowsText(worse, means)}`);
+  if (better) clauses.push(`run b is faster by ${by(better)} on average at ${rowsText(better, means)}`);
+  if (same) clauses.push(`the mean latency is the same at ${rowsText(same, means)}`);
+  const isAllNoise = noise.length === means.length;
+  if (noise.length > 0 && !isAllNoise) clauses.push(`the difference is not significant at ${rowsText(noise, means)}`);
   // Durability runs measure no latency, and neither do runs in which every write failed.
   const what = means.length === 0 ? 'difference' : 'difference of the mean latency';
-  const judged = parts.length === 0 && noise.length === means.length ? [`no ${what} is significant`] : parts;
-  const unjudged = [...Map.groupBy(open, whyNotJudged)].flatMap(([why, some]) =>
-    why === null
-      ? []
-      : [`the mean latency has no verdict${some.length === means.length ? '' : ` at ${rowsText(some, means)}`}, because ${why}`],
-  );
-  return [...(judged.length === 0 ? [] : [list(judged)]), ...unjudged, ...worsePercentiles(changes, means)]
-    .map((text) => `${capitalised(text)}.`)
-    .join(' ');
+  if (clauses.length === 0 && isAllNoise) clauses.push(`no ${what} is significant`);
+
+  const sentences = clauses.length === 0 ? [] : [list(clauses)];
+  for (const [why, some] of Map.groupBy(inconclusive, whyNotJudged)) {
+    const where = some.length === means.length ? '' : ` at ${rowsText(some, means)}`;
+    if (why !== null) sentences.push(`the mean latency has no verdict${where}, because ${why}`);
+  }
+  return [...sentences, ...worsePercentiles(changes, means)].map((text) => `${capitalised(text)}.`).join(' ');
+}
+
+function changedShare({ figure, row, verdict, change }: Change): string[] {
+  const share = shareOf(figure);
+  if (share === undefined || change === null || verdict === 'same' || verdict === 'inconclusive') return [];
+  const direction = change > 0 ? 'more' : 'fewer';
+  return [`run b has ${direction} ${share.noun} at ${row}`];
 }
 
 /** Names the percentiles that got worse in rows whose mean did not. */
@@ -135,11 +135,9 @@ function areInSync({ not_in_sync: others, unread }: FollowerCounts): boolean {
   return others + unread === 0;
 }
 
-const SHARES: Readonly<Record<string, string>> = {
-  failed: 'failed writes',
-  lost_alone: 'writes lost in an unsafe promotion',
-  lost_safely: 'writes lost in a safe promotion',
-};
+function shareOf(figure: string): (typeof SHARE_FIGURES)[number] | undefined {
+  return SHARE_FIGURES.find((each) => each.figure === figure);
+}
 
 function rowsText(some: readonly Pick<Change, 'row'>[], all: readonly Pick<Change, 'row'>[]): string {
   if (some.length === all.length) return all.length === 1 ? `${all[0]?.row}` : 'every row';

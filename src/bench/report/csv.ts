@@ -1,13 +1,8 @@
-/**
- * Results as flat rows, for spreadsheets and `-o csv|ndjson`. The names of the members are those of the JSON document, where nested ones
- * are joined by `_`. Figures are not rounded here.
- */
-import { METRICS, rowOfReads } from '../analysis/metrics.ts';
+import { columnsOf } from '../../lib/csv.ts';
 import type { BenchResult, Parameter, QuorumResult, RunResult } from '../analysis/result-schema.ts';
+import { cellsOf, type FlatRow, LAST_COLUMNS, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
 import type { RawRequest } from './input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
-
-export type FlatRow = Readonly<Record<string, string | number | null>>;
 
 /**
  * Returns the figures of a run: one row for each row of a sweep, each point of stale reads, each quorum of a durability run, and each fault
@@ -15,9 +10,17 @@ export type FlatRow = Readonly<Record<string, string | number | null>>;
  */
 export function runRows(result: RunResult): readonly FlatRow[] {
   const [only] = result.sweeps;
-  if (result.kind === 'bench' && only !== undefined) return flatRows(only);
+  if (result.kind === 'bench' && only !== undefined)
+    return rowsInRunOrder(only).map((row) => ({ ...writesOf(only, row), ...endOf(only, row) }));
   const measured = [...sweepRows(result), ...staleRows(result), ...durabilityRows(result), ...faultRows(result)];
-  return measured.length > 0 ? measured : stepRows(result);
+  return measured.length > 0 ? withAllColumns(measured) : stepRows(result);
+}
+
+/** Later rows can have further columns, such as those of stale reads. `LAST_COLUMNS` must follow these, too. */
+function withAllColumns(rows: readonly FlatRow[]): FlatRow[] {
+  const earlier = columnsOf(rows).filter((name) => !LAST_COLUMNS.some(({ column }) => column === name));
+  const blanks = Object.fromEntries(earlier.map((name) => [name, null]));
+  return rows.map((row) => ({ ...blanks, ...row }));
 }
 
 /** Returns all that a run found, for `-o ndjson`. The member `kind` of each row is row, stale_reads, expectation, parity, mark or step. */
@@ -50,7 +53,7 @@ function sweepRows({ sweeps }: RunResult): FlatRow[] {
       ...writesOf(sweep, row),
       began_ms: row.began_ms,
       ended_ms: row.ended_ms,
-      ...readsOf(sweep, row),
+      ...endOf(sweep, row),
     }));
   });
 }
@@ -126,16 +129,12 @@ function faultRows({ chaos }: RunResult): FlatRow[] {
   }));
 }
 
-function flatRows(result: BenchResult): readonly FlatRow[] {
-  return rowsInRunOrder(result).map((row) => ({ ...writesOf(result, row), ...readsOf(result, row) }));
-}
-
 function writesOf(result: BenchResult, row: SweptRow): FlatRow {
   const { parameter, fixed } = result.sweep;
   const swept = Object.entries({ ...fixed, [parameter]: row.value }).filter(([name]) => name !== 'quorum');
   return {
     ...Object.fromEntries(swept.map(([name, value]) => [PARAMETERS[name as Parameter].noun.replaceAll(' ', '_'), value])),
-    ...Object.fromEntries(METRICS.flatMap(({ csv, value }) => (csv === undefined ? [] : [[csv, value(row)]]))),
+    ...cellsOf(WRITE_COLUMNS, row),
     ...moreOf(result, row.quorum),
   };
 }
@@ -147,13 +146,10 @@ function moreOf({ answer }: BenchResult, quorum: number): FlatRow {
   return { more_ms: more?.ms ?? null, more_ci95_low_ms: more?.ci95_ms?.[0] ?? null, more_ci95_high_ms: more?.ci95_ms?.[1] ?? null };
 }
 
-/** The figures of the reads, if any row has some. */
-function readsOf({ results }: BenchResult, row: QuorumResult): FlatRow {
-  if (results.every(({ reads }) => reads === null)) return {};
-  const reads = rowOfReads(row);
-  const noReads = (csv = '') => (csv.endsWith('_ms') ? null : 0);
-  const metrics = METRICS.filter(({ isOfReads }) => isOfReads);
-  return Object.fromEntries(metrics.map(({ csv, value }) => [`reads_${csv}`, reads === null ? noReads(csv) : value(reads)]));
+/** Returns the figures of the reads, if any row of the sweep has some, and the last columns. */
+function endOf({ results }: BenchResult, row: QuorumResult): FlatRow {
+  const ofReads = results.some(({ reads }) => reads !== null) ? READ_COLUMNS : [];
+  return cellsOf([...ofReads, ...LAST_COLUMNS], row);
 }
 
 /** Returns every request of a run with its latency, for requests.csv. */

@@ -3,6 +3,7 @@
  */
 
 import type { Sample } from '../../store/client/sample.ts';
+import type { Run } from '../analysis/loads.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 
 export interface ReportInput {
@@ -18,6 +19,9 @@ export interface ReportInput {
   /** The command line that repeats the run with the same delays. */
   readonly command: string;
 }
+
+/** The same with the loads of the run. Each kind of report gets this. */
+export type RunInput = ReportInput & { readonly result: Run };
 
 export interface RawRequest extends Pick<Sample, 'quorum' | 'op' | 'key' | 'ok' | 'status' | 'error' | 'version'> {
   /** Name of the row or step to which the request belongs. */

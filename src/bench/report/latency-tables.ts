@@ -7,9 +7,9 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
-import { rowOfReads } from '../analysis/metrics.ts';
 import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
-import { columnsOf, hasProtectionColumns, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
+import { rowOfReads } from '../analysis/row-figures.ts';
+import { columnsOf, hasProtectionColumns, OPEN_MARK, type TableFacts, type TableId, type TableLine } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
@@ -44,7 +44,7 @@ export function loadNotes(sweeps: readonly BenchResult[]): string[] {
 
 /** Returns the loads of several sweeps in one table, in which each row has its whole name, like `one-down quorum=3`. */
 export function loadsTable(sweeps: readonly BenchResult[], options: LatencyOptions = {}): TitledTable {
-  const name: ColumnDefinition<Load> = { heading: 'load', value: ({ row }) => row?.row ?? null };
+  const name: ColumnDefinition<TableLine> = { heading: 'load', value: ({ row }) => row?.row ?? null };
   const notes = explainCaveats(sweeps.map(factsOf));
   return { title: `Latency in ms: ${count(sweeps.length, 'load')}`, table: buildLatencyTable(sweeps, [name], options, notes) };
 }
@@ -52,14 +52,14 @@ export function loadsTable(sweeps: readonly BenchResult[], options: LatencyOptio
 /** Returns the rows of the sweeps in one table, which begins with the columns `labels`. */
 export function buildLatencyTable(
   sweeps: readonly BenchResult[],
-  labels: readonly ColumnDefinition<Load>[],
+  labels: readonly ColumnDefinition<TableLine>[],
   options: LatencyOptions,
   remarks: readonly string[],
 ): Table {
   const facts = tableFacts(sweeps, options);
   const rows = sweeps.flatMap(({ results }) => results);
   const notes = [...(options.legend ?? []), ...faultNotes(rows, facts), ...remarks, ...rampDownNotes(rows), ...smallSampleNote(rows)];
-  return tableOf([...labels, ...columnsOf('latency', facts).map(withoutMs)], facts.loads, notes);
+  return tableOf([...labels, ...columnsOf('latency', facts).map(withoutMs)], facts.lines, notes);
 }
 
 /** Explains the cells that a fault has changed. */
@@ -79,7 +79,7 @@ function faultNotes(rows: readonly QuorumResult[], facts: TableFacts): string[] 
 export function detailsTable(sweep: BenchResult): Table {
   const comparesSeparateLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
   const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
-  return buildSweepTable('details', sweep, loadsOf(sweep), [
+  return buildSweepTable('details', sweep, withTradeoffs(sweep), [
     ...notes,
     ...correlationNotes(sweep.results),
     ...smallSampleNote(sweep.results),
@@ -92,12 +92,12 @@ export function readsTable(sweep: BenchResult): Table | null {
     const reads = rowOfReads(row);
     return reads === null ? [] : [{ ...row, ...reads, verdict: 'ok' as const }];
   });
-  const loads = rows.map((row) => ({ row }));
-  return rows.length === 0 ? null : buildSweepTable('reads', sweep, loads, smallSampleNote(rows));
+  const lines = rows.map((row) => ({ row }));
+  return rows.length === 0 ? null : buildSweepTable('reads', sweep, lines, smallSampleNote(rows));
 }
 
-function buildSweepTable(id: TableId, sweep: BenchResult, loads: readonly Load[], notes: readonly string[]): Table {
-  return tableOf([...labelColumns(sweep), ...columnsOf(id, { ...tableFacts([sweep], {}), loads })], loads, notes);
+function buildSweepTable(id: TableId, sweep: BenchResult, lines: readonly TableLine[], notes: readonly string[]): Table {
+  return tableOf([...labelColumns(sweep), ...columnsOf(id, { ...tableFacts([sweep], {}), lines })], lines, notes);
 }
 
 function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtection = true }: LatencyOptions): TableFacts {
@@ -106,7 +106,7 @@ function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtectio
   const isDisturbed = ({ gap, began_ms: began, ended_ms: ended }: QuorumResult): boolean =>
     gap != null && disturbances.some(({ at_ms: at }) => began <= at && at <= ended);
   return {
-    loads: sweeps.flatMap(loadsOf),
+    lines: sweeps.flatMap(withTradeoffs),
     hasKnownRules,
     showsProtection: showsProtection && hasKnownRules,
     isDisturbed: sweeps.some(({ results }) => results.some(isDisturbed)),
@@ -114,7 +114,7 @@ function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtectio
 }
 
 /** Pairs each measured row with what its quorum costs and protects. */
-function loadsOf(sweep: BenchResult): Load[] {
+function withTradeoffs(sweep: BenchResult): TableLine[] {
   const tradeoffs = sweep.answer?.quorums ?? [];
   return rowsInRunOrder(sweep).map((row) => {
     const index = tradeoffs.findIndex(({ quorum }) => quorum === row.quorum);
@@ -124,19 +124,19 @@ function loadsOf(sweep: BenchResult): Load[] {
 }
 
 /** Returns the swept value, and the settings that differ between the rows besides it. */
-function labelColumns(sweep: BenchResult): ColumnDefinition<Load>[] {
+function labelColumns(sweep: BenchResult): ColumnDefinition<TableLine>[] {
   const { parameter } = sweep.sweep;
   const quorums = new Set(sweep.results.map(({ quorum }) => quorum));
-  const delay: ColumnDefinition<Load> = { heading: 'delay', unit: 'ms', priority: 'medium', value: ({ row }) => row?.delay ?? null };
+  const delay: ColumnDefinition<TableLine> = { heading: 'delay', unit: 'ms', priority: 'medium', value: ({ row }) => row?.delay ?? null };
   return [
     { ...sweptHeading(sweep), value: ({ row }) => row?.value ?? null },
     ...(parameter === 'quorum' || quorums.size === 1 ? [] : [QUORUM_COLUMN]),
-    ...(parameter === 'from' ? [delay] : []),
+    ...(sweep.is_split ? [delay] : []),
   ];
 }
 
 /** The title of the table has the unit. */
-function withoutMs(column: ColumnDefinition<Load>): ColumnDefinition<Load> {
+function withoutMs(column: ColumnDefinition<TableLine>): ColumnDefinition<TableLine> {
   return column.unit === 'ms' ? { ...column, unit: '' } : column;
 }
 

@@ -1,5 +1,6 @@
 /** Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has. */
 import { capitalised } from '../../lib/text.ts';
+import { type Run, withLoads } from '../analysis/loads.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 import { classify } from './classify.ts';
 import { type Headline, type ReportDocument, type Section, titledBlocks } from './document.ts';
@@ -14,12 +15,15 @@ import type { ReportKind } from './kinds/kind.ts';
 import { programReport } from './kinds/program.ts';
 import { scenarioReport } from './kinds/scenario.ts';
 import { hasManyFollowers, parityTable } from './parity-table.ts';
+import { withoutFailureCaveats } from './scenario/verdict.ts';
 import { uncheckedBlocks } from './verdict.ts';
 
 export function documentOf(input: ReportInput): ReportDocument {
-  const { result, environment, startedAt, command } = input;
+  const { environment, startedAt, command } = input;
+  const result = modelOf(input.result);
   const { headline, body } = reportOf(result);
-  const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = body(input);
+  const content = body({ ...input, result });
+  const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = content;
   const byFollower = hasManyFollowers(result) ? titledBlocks(parityTable(result, true)).map((block) => ({ ...block, isWhole: true })) : [];
   const details: readonly Section[] = [...sections, { title: 'Parity of each follower', level: 'detail', blocks: byFollower }];
   const common: readonly Section[] = [
@@ -47,7 +51,7 @@ export function documentOf(input: ReportInput): ReportDocument {
 }
 
 export function headlineOf(result: RunResult): Headline {
-  return reportOf(result).headline;
+  return reportOf(modelOf(result)).headline;
 }
 
 /** Adds the headline, and each recommendation with its condition, for programs that read the result. */
@@ -63,7 +67,11 @@ export function withHeadline(result: RunResult): RunResult {
   return { ...result, sweeps, answer: { sentence, reason } };
 }
 
-function reportOf(result: RunResult): ReportKind {
+function modelOf(result: RunResult): Run {
+  return withLoads(classify(result).kind === 'scenario' ? withoutFailureCaveats(result) : result);
+}
+
+function reportOf(result: Run): ReportKind {
   const run = classify(result);
   switch (run.kind) {
     case 'bench':

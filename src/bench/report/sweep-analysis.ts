@@ -6,8 +6,8 @@
  */
 
 import { withBatchInterval } from '../analysis/figure-limits.ts';
-import { followersOf, halfInterval } from '../analysis/metrics.ts';
 import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
+import { followersOf, halfInterval } from '../analysis/row-figures.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 
 /** A row in which at least one write succeeded. */

@@ -7,13 +7,12 @@
 
 import { count, list } from '../../lib/text.ts';
 import { describeStore } from '../../store/api/store.ts';
+import type { Load } from '../analysis/loads.ts';
 import type { BenchResult, Parameter, QuorumResult } from '../analysis/result-schema.ts';
 import { quorums } from './format.ts';
 import type { TableColumn } from './table.ts';
 
 export type SweptRow = QuorumResult & {
-  /** The value as it was written in the command or the scenario. */
-  readonly value: string;
   /** Position on the axis: a number if all values of the sweep are numbers, else `value`. */
   readonly x: number | string;
 };
@@ -47,13 +46,17 @@ export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
 const NUMBER = /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
 /** Returns the rows in the order in which they ran, which is that of the tables. */
-export function rowsInRunOrder({ sweep, results }: BenchResult): readonly SweptRow[] {
-  const values = unique(results.map((row, i) => sweptValue(row, i, sweep)));
+export function rowsInRunOrder({ results }: BenchResult): readonly SweptRow[] {
+  const values = unique(results.map(({ value }) => value));
   const isNumeric = values.every((value) => NUMBER.test(value));
   return results.map((row, i): SweptRow => {
     const value = values[i] as string;
     return { ...row, value, x: isNumeric ? Number(value) : value };
   });
+}
+
+export function firstRowOf({ sweep, rows: [first] }: Load): SweptRow {
+  return rowsInRunOrder(sweep)[sweep.results.indexOf(first)] as SweptRow;
 }
 
 /** Returns the heading of the first column of a sweep's tables. */
@@ -89,15 +92,6 @@ export function nameValues(parameter: Parameter, texts: readonly string[]): stri
   return `${parameter === 'quorum' ? 'quorum' : noun} ${values}${unit === '' ? '' : ` ${unit}`}`;
 }
 
-/** A row is named like `delay=0-100`. A row whose name has another form gets the value at its position in the list. */
-function sweptValue(row: QuorumResult, index: number, { parameter, values }: BenchResult['sweep']): string {
-  if (parameter === 'quorum') return `${row.quorum}`;
-  const isNamed = (value: string) => row.row.endsWith(`${parameter}=${value}`);
-  const here = values[index];
-  if (here !== undefined && isNamed(here)) return here;
-  return values.find(isNamed) ?? here ?? row.row;
-}
-
 function unique(values: readonly string[]): string[] {
   const seen = new Map<string, number>();
   return values.map((value) => {
@@ -116,8 +110,8 @@ export function workloadParts(sweep: BenchResult): string[] {
   const { workload, cluster, results } = sweep;
   const { parameter } = sweep.sweep;
   const quorums = [...new Set(results.map((row) => row.quorum))];
-  // The rows named `from=` can differ in their network.
-  const isNetworkShared = parameter !== 'from';
+  // The segments of a split load can differ in their network.
+  const isNetworkShared = !sweep.is_split;
   const parts = [
     parameter !== 'writes' && amountText(sweep),
     parameter !== 'read_share' && workload.read_share > 0 && `${Math.round(workload.read_share * 100)} % reads at the leader`,
@@ -155,8 +149,8 @@ function unsweptWorkload(sweep: BenchResult, amount: string): string[] {
 }
 
 /** Returns the size of each load, like `100 writes per quorum` or `30 s`. */
-function amountText({ workload, sweep: { parameter, values } }: BenchResult): string {
-  if (values.length === 1 || parameter === 'from') return sizeText(workload);
+function amountText({ workload, is_split: isSplit, sweep: { parameter, values } }: BenchResult): string {
+  if (values.length === 1 || isSplit) return sizeText(workload);
   return `${sizeText(workload)} per ${parameter === 'quorum' ? 'quorum' : 'row'}`;
 }
 

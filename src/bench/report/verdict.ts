@@ -1,7 +1,8 @@
 /** Words the stored verdict and findings of a run. Nothing is decided here. */
 import { count } from '../../lib/text.ts';
+import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
-import { COVERING_METRICS, decidingFindings } from '../analysis/verdict/decide.ts';
+import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding } from '../analysis/verdict/finding.ts';
 import type { Block, Line } from './document.ts';
 
@@ -45,7 +46,8 @@ export function expectLine({ sweeps }: RunResult, findings: readonly Finding[]):
   const entries = findings.map(({ kind, step }) => {
     const selector = wholeSweeps.find(({ results }) => results.some(({ row }) => row === step))?.name ?? step;
     const key = /^[\w .=-]+$/.test(selector) ? selector : JSON.stringify(selector);
-    return `${key}: [${COVERING_METRICS[kind]?.[0]}>0]`;
+    const metric = ROW_METRICS.find(({ covers }) => covers === kind);
+    return `${key}: [${metric?.names[0]}>0]`;
   });
   return `expect: { ${[...new Set(entries)].join(', ')} }`;
 }

@@ -1,28 +1,101 @@
 /**
- * Adds the members that released versions stored only within sentences. The patterns describe those files, so they do not change with
- * the wording of this version.
+ * Upgrades the `summary.json` of any release to today's, when it is read. Older releases kept some facts only within names and sentences,
+ * or in their plan. The patterns here describe those files, so they do not change with the wording of this version.
  */
+import { z } from 'zod';
+import type { Document } from '../../lib/document.ts';
 import type { Caveat } from '../analysis/caveats.ts';
-import type { Mark, QuorumResult, RunResult } from '../analysis/result-schema.ts';
+import { staleReadsSchema } from '../analysis/kind-schemas.ts';
+import { withLoads } from '../analysis/loads.ts';
+import { type BenchResult, type LoadFacts, type Mark, type RunResult, runSchema } from '../analysis/result-schema.ts';
+import { followersOf } from '../analysis/row-figures.ts';
+import { sweepSchema } from '../analysis/sweep-schema.ts';
+
+const storedRow = sweepSchema.shape.results.element.partial({ value: true, load: true });
+const storedSweep = sweepSchema.partial({ step: true, is_split: true }).extend({ results: z.array(storedRow) });
+const storedReads = staleReadsSchema.partial({ step: true });
+/** Today's schema, in which the members that `upgradeRun` adds may be absent. */
+export const storedRunSchema = runSchema.extend({ sweeps: z.array(storedSweep), stale_reads: z.array(storedReads) });
+
+type StoredRun = Document<z.infer<typeof storedRunSchema>>;
+type StoredSweep = StoredRun['sweeps'][number];
+type StoredRow = StoredSweep['results'][number];
+
+const timedAction = z.object({ atMs: z.number(), action: z.object({ kind: z.string(), nodes: z.string().default('') }) });
+const planSchema = z.object({ steps: z.array(z.object({ step: z.string(), during: z.array(timedAction).default([]) })) });
+/** The actions of `during`, by the name of their load. */
+type PlannedActions = ReadonlyMap<string, readonly z.infer<typeof timedAction>[]>;
 
 const ENGINE_TITLE = /^(?:kvctl|PostgreSQL|MariaDB|Redis)$/;
 
-export function withCodes(result: RunResult): RunResult {
-  const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(withCaveats) }));
-  const comparesEngines = result.kind === 'run' && sweeps.length > 1 && sweeps.every(({ name }) => ENGINE_TITLE.test(name));
-  return { ...result, ...(comparesEngines && { compares_engines: true }), sweeps, marks: result.marks.map(withOperands) };
+/** Keeps what the run has recorded itself. `spec` is the content of its `spec.json`, which may be missing or damaged. */
+export function upgradeRun(stored: StoredRun, spec: unknown = null): RunResult {
+  const plannedSteps = planSchema.safeParse(spec).data?.steps ?? [];
+  const actions = new Map(plannedSteps.map(({ step, during }) => [step, during]));
+  const sweeps = stored.sweeps.map((sweep) => upgradeSweep(sweep, stored, actions));
+  const staleReads = stored.stale_reads.map((reads) => ({ ...reads, step: reads.step ?? reads.name.replace(/ quorum=\d+$/, '') }));
+  const comparesEngines = stored.kind === 'run' && sweeps.length > 1 && sweeps.every(({ name }) => ENGINE_TITLE.test(name));
+  const result = { ...stored, ...(comparesEngines && { compares_engines: true }), sweeps, stale_reads: staleReads };
+  return { ...result, marks: marksWithBeginnings(result, actions).map(withOperands) };
 }
 
-function withCaveats(row: QuorumResult): QuorumResult {
-  return row.caveats.length === row.reasons.length ? row : { ...row, caveats: row.reasons.map(caveatOf) };
+function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActions): BenchResult {
+  const { name, sweep } = stored;
+  const isSplit = sweep.parameter === 'from';
+  // The fixed values follow the name of the step, as in `crash delay=50`.
+  const step = sweep.fixed === undefined ? name : name.replace(/ .*/, '');
+  const results = stored.results.map((row, index) => ({
+    ...row,
+    value: row.value ?? sweptValue(row, index, sweep),
+    load: row.load ?? inferLoad(isSplit ? name : row.row, row, run, actions),
+    caveats: row.caveats.length === row.reasons.length ? row.caveats : row.reasons.map(caveatOf),
+  }));
+  return { ...stored, step: stored.step ?? step, is_split: stored.is_split ?? isSplit, results };
+}
+
+function sweptValue({ row, quorum }: StoredRow, index: number, { parameter, values }: StoredSweep['sweep']): string {
+  if (parameter === 'quorum') return `${quorum}`;
+  return values.find((value) => row.endsWith(`${parameter}=${value}`)) ?? values[index] ?? row;
+}
+
+function inferLoad(name: string, row: StoredRow, { parity }: StoredRun, actions: PlannedActions): LoadFacts {
+  // A row lists its leaders only after actions or after an unplanned change, which has a caveat.
+  const suggestsActions = row.leaders !== undefined && !row.caveats.some(({ code }) => code === 'leader_changed');
+  const planned = actions.get(name);
+  const compared = parity.find(({ step, moment }) => step === name && moment === 'last ack')?.rows ?? [];
+  return {
+    name,
+    has_actions: planned === undefined ? suggestsActions : planned.length > 0,
+    has_new_leader: (row.leaders?.length ?? 0) > 1,
+    // A comparison without a leader has one row, that of the leader.
+    ended_without_leader: compared.length === 1 && (followersOf(row) > 1 || compared[0]?.node === row.leaders?.at(-1)),
+  };
+}
+
+/** Older releases recorded only when an action had finished. Their plan says when it began. */
+function marksWithBeginnings(result: RunResult, actions: PlannedActions): Mark[] {
+  // By `at_ms`, which all marks of one action share.
+  const beginnings = new Map<number, number>();
+  for (const { name, rows } of withLoads(result).loads) {
+    const endedMs = result.steps.find(({ step }) => step === name)?.ended_ms ?? 0;
+    for (const { atMs, action } of actions.get(name) ?? []) {
+      const beganMs = rows[0].began_ms + atMs;
+      const undated = result.marks.filter((mark) => mark.at_ms >= beganMs && mark.at_ms <= endedMs && !beginnings.has(mark.at_ms));
+      const own = undated.find(({ kind, text }) => kind === action.kind && text.includes(action.nodes));
+      if (own !== undefined) beginnings.set(own.at_ms, beganMs);
+    }
+  }
+  return result.marks.map((mark) => {
+    const beganMs = mark.began_ms ?? beginnings.get(mark.at_ms);
+    return beganMs === undefined ? mark : { ...mark, began_ms: beganMs };
+  });
 }
 
 function caveatOf(text: string): Caveat {
   if (text.startsWith('the mean is far above the curve that fits')) return { code: 'above_curve' };
   const [, time, unit, action] = /^the load had ended ([\d.]+) (ms|s) before "([^"]*)"/.exec(text) ?? [];
-  return action === undefined
-    ? { code: 'recorded', text }
-    : { code: 'late_fault', action, late_ms: Number(time) * (unit === 's' ? 1000 : 1) };
+  if (action === undefined) return { code: 'recorded', text };
+  return { code: 'late_fault', action, late_ms: Number(time) * (unit === 's' ? 1000 : 1) };
 }
 
 function withOperands(mark: Mark): Mark {

@@ -12,14 +12,13 @@ import { parseJson } from '../../lib/text.ts';
 import { sampleSchema } from '../../store/client/sample.ts';
 import { addTradeoffs } from '../analysis/add-tradeoffs.ts';
 import { type DurabilityTrial, trialSchema } from '../analysis/durability.ts';
-import { runSchema } from '../analysis/result-schema.ts';
+import { type Load, withLoads } from '../analysis/loads.ts';
 import { hasMeasurements } from '../analysis/run-verdict.ts';
 import { addTimelines } from '../analysis/timeline.ts';
 import type { ReportInput } from '../report/input.ts';
 import { withHeadline } from '../report/report.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
-import { withCodes } from './older-runs.ts';
-import { withPlannedTimes } from './planned-times.ts';
+import { storedRunSchema, upgradeRun } from './older-runs.ts';
 
 /** The saved results and raw data of a run. */
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result'> {
@@ -27,6 +26,7 @@ export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' 
   readonly dir: string;
   readonly ending: z.infer<typeof outcomeSchema>['ending'];
   readonly runsOfSeries: number | undefined;
+  readonly loads: readonly Load[];
   /** The requests by the name of their row or step; empty if the file is missing. */
   readonly samples: ReadonlyMap<string, readonly RowSample[]>;
   /** The trials of a durability run, in the order in which they were made. */
@@ -82,8 +82,8 @@ async function newestRun(): Promise<string | null> {
     if (outcome !== null && 'ended_at' in outcome) ended.push({ dir, at: `${outcome.ended_at}` });
   }
   for (const { dir } of ended.sort((a, b) => b.at.localeCompare(a.at))) {
-    const result = await readDocument(dir, RUN_FILES.summary, runSchema).catch(() => null);
-    if (result !== null && hasMeasurements(withCodes(result))) return dir;
+    const result = await readDocument(dir, RUN_FILES.summary, storedRunSchema).catch(() => null);
+    if (result !== null && hasMeasurements(upgradeRun(result))) return dir;
   }
   return null;
 }
@@ -97,17 +97,17 @@ export async function readRun(dir: string): Promise<SavedRun> {
   const summary = await readJson(dir, RUN_FILES.summary);
   if (summary === null)
     throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
-  const checked = checkDocument(dir, RUN_FILES.summary, summary, runSchema);
+  const checked = checkDocument(dir, RUN_FILES.summary, summary, storedRunSchema);
   const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
   // No report needs the plan, so a damaged one is no error.
-  const dated = withPlannedTimes(checked, await readJson(dir, RUN_FILES.spec).catch(() => null));
+  const upgraded = upgradeRun(checked, await readJson(dir, RUN_FILES.spec).catch(() => null));
   // A run of an older version, or one that was killed, has no stored tradeoffs, timelines and headline, so they are computed here.
-  const result = withHeadline(addTimelines(addTradeoffs(withCodes(dated), samples), samples));
+  const result = withHeadline(addTimelines(addTradeoffs(upgraded, samples), samples));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);
   }
-  return { dir, ending, runsOfSeries, environment, startedAt, command, result, samples, trials, remarks };
+  return { dir, ending, runsOfSeries, environment, startedAt, command, result, loads: withLoads(result).loads, samples, trials, remarks };
 }
 
 /** Reads a JSON file that every run has. */

@@ -15,12 +15,19 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, list, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
+import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThreshold } from '../analysis/threshold.ts';
-import { WAIT_METRICS } from '../analysis/threshold-metrics.ts';
 import { withoutUnits } from '../analysis/threshold-units.ts';
 import { type Condition, kindsBetween } from '../plan/condition.ts';
 import { isOpenLoop, type LoadOptions, WHY_NO_CONCURRENCY } from '../plan/load.ts';
-import { type ClusterExperiment, changesSettings, type MeasureStep, partName, type SweptValues, type TimedAction } from '../plan/plan.ts';
+import {
+  type ClusterExperiment,
+  changesSettings,
+  type MeasureStep,
+  nameSegment,
+  type SweptValues,
+  type TimedAction,
+} from '../plan/plan.ts';
 import { Planner } from '../plan/planner.ts';
 import type { LoadedScenario } from './loader.ts';
 import { freeName, stepNames } from './overrides.ts';
@@ -183,8 +190,8 @@ class ScenarioPlanner {
     this.#expectationTargets.push({ subject: name, step: name, kind: 'row', valueSelectors: [] });
     if (!isSplit) return;
     for (const fromMs of new Set([0, ...changes.map(({ atMs }) => atMs)])) {
-      const subject = partName(name, fromMs);
-      this.#expectationTargets.push({ subject, step: subject, kind: 'part', valueSelectors: [subject.slice(name.length + 1)] });
+      const { row: subject, value } = nameSegment(name, fromMs);
+      this.#expectationTargets.push({ subject, step: subject, kind: 'part', valueSelectors: [`from=${value}`] });
     }
   }
 
@@ -218,7 +225,8 @@ class ScenarioPlanner {
         this.#checkSettings(values, sweepPath);
         return ok(this.#timedActions(step.during, path));
       };
-      this.#requireOk(memberPath, this.#planner.sweep({ name: table, parameter, ...(parameters.length > 1 && { fixed }), rows, prepare }));
+      const combination = parameters.length > 1 ? { scenarioStep: name, fixed } : {};
+      this.#requireOk(memberPath, this.#planner.sweep({ name: table, parameter, ...combination, rows, prepare }));
     }
   }
 
@@ -300,7 +308,8 @@ class ScenarioPlanner {
       const title = `${writes} writes${isSwept ? ` at quorum ${quorum}` : ''}, each read at a follower ${afterMs.join(', ')} ms after its answer`;
       const writesPerWriter = writes / Math.min(STALE_WRITERS, keys, writes);
       const expectedMs = writesPerWriter * (this.#planner.latencyMs(quorum ?? this.#planner.quorum) + Math.max(...afterMs));
-      this.#requireOk(path, this.#planner.add({ kind: 'stale-reads', step, title, writes, keys, nodes, afterMs, quorum, expectedMs }));
+      const reading = { kind: 'stale-reads', step, scenarioStep: name, title, writes, keys, nodes, afterMs, quorum, expectedMs } as const;
+      this.#requireOk(path, this.#planner.add(reading));
       for (const time of afterMs.map((ms) => `after=${ms}ms`))
         this.#expectationTargets.push({ subject: `${step} ${time}`, step: name, kind: 'stale', valueSelectors: [...selectors, time] });
     }

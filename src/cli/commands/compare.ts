@@ -1,11 +1,19 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 import { type Command, Option } from 'commander';
 import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts';
+import { LATENCY_FIGURES } from '../../bench/analysis/compare-latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare-limits.ts';
 import { compareParity } from '../../bench/analysis/compare-parity.ts';
-import { type Change, type ComparedRowData, compareRuns, rowsOfSamples, rowsOfTrials } from '../../bench/analysis/compare-runs.ts';
-import { hasOnlyFailures, isUntimed } from '../../bench/analysis/metrics.ts';
+import {
+  type Change,
+  type ComparedRowData,
+  compareRuns,
+  ROW_SHARES,
+  rowsOfSamples,
+  rowsOfTrials,
+} from '../../bench/analysis/compare-runs.ts';
 import type { QuorumResult } from '../../bench/analysis/result-schema.ts';
+import { hasOnlyFailures, isUntimed } from '../../bench/analysis/row-figures.ts';
 import { classify } from '../../bench/report/classify.ts';
 import {
   comparisonSentence,
@@ -19,7 +27,7 @@ import { programsText } from '../../bench/report/program.ts';
 import { findRun, type SavedRun } from '../../bench/run-folder/reader.ts';
 import { isComplete, readSeries, type Series } from '../../bench/run-folder/series.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { count, markdownText, visible } from '../../lib/text.ts';
+import { count, list, markdownText, visible } from '../../lib/text.ts';
 import { describeStore } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
@@ -51,7 +59,8 @@ export function describe(command: Command): void {
 Two programs are measured first, with the same delays and the same load: directories with a Compose file, or kvctl.
 Two folders of \`--runs N --out FOLDER\` are compared run by run.
 
-Figures: mean, p(50), p(95) and p(99) of the write latency, and the share of failed writes; of two runs of \`bench --durability\`, the \
+Figures: ${list(LATENCY_FIGURES.map(({ figure }) => figure))} of the write latency, and the share of \
+${list(ROW_SHARES.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
 shares of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
 The followers that were in sync with the leader in the end are compared, too.
 Exit codes: 99 a limit is broken for certain, or one of --expect is undecided; 5 a run under a limit ended early; otherwise 0.`,
@@ -148,7 +157,7 @@ function describeKind({ result }: SavedRun): string {
 
 function rowsOf(saved: SavedRun): ComparedRowData[] {
   if (saved.result.kind === 'durability') return rowsOfTrials(saved.trials);
-  return rowsOfSamples(saved.samples, saved.result.sweeps);
+  return rowsOfSamples(saved.samples, saved.loads);
 }
 
 function listRowNames(rows: readonly { readonly row: string }[]): string {
@@ -174,7 +183,7 @@ function comparabilityWarnings(
   const unmatched = own.filter(({ row }) => !others.some((other) => other.row === row));
   const missing = unmatched.length === 0 ? [] : [`not compared, because the other run lacks ${listRowNames(unmatched)}`];
   const early = isComplete(series) ? [] : ['a run is missing, was interrupted or ended with an error, so no limit counts as met'];
-  const rows = resultsOf(series).flatMap(({ sweeps }) => sweeps.flatMap(({ results }) => results));
+  const rows = series.runs.flatMap(({ loads }) => loads).flatMap((load) => load.rows);
   const ofRows = ROW_REMARKS.flatMap(([remark, applies]) =>
     rows.some(applies) ? [`${remark}: ${listRowNames(rows.filter(applies))}`] : [],
   );
@@ -192,9 +201,9 @@ function reliabilityWarnings(a: Series, b: Series): string[] {
 }
 
 /** Returns the end of a warning for each reason why rows are unreliable: ` at ROWS: REASON`. */
-function caveatsOf({ result: { durability, sweeps } }: SavedRun): string[] {
+function caveatsOf({ result: { durability }, loads }: SavedRun): string[] {
   const trials = durability?.results.map(({ quorum, reasons }) => ({ row: `quorum=${quorum}`, reasons }));
-  const rows = trials ?? sweeps.flatMap((sweep) => sweep.results);
+  const rows = trials ?? loads.flatMap((load) => load.rows);
   const reasons = new Set(rows.flatMap((row) => row.reasons));
   return [...reasons].map((reason) => ` at ${listRowNames(rows.filter((row) => row.reasons.includes(reason)))}: ${reason}`);
 }
@@ -212,8 +221,8 @@ function differingSettings(a: SavedRun, b: SavedRun, changes: readonly { readonl
 }
 
 /** Returns the settings of one row as text, by the names that messages use for them. */
-function settingsOf({ result: { durability, sweeps, seed, lab } }: SavedRun, name: string): Readonly<Record<string, string>> {
-  const sweep = sweeps.find(({ results }) => results.some(({ row }) => row === name));
+function settingsOf({ result: { durability, seed, lab }, loads }: SavedRun, name: string): Readonly<Record<string, string>> {
+  const sweep = loads.find(({ rows }) => rows.some(({ row }) => row === name))?.sweep;
   const row = sweep?.results.find((each) => each.row === name);
   const cluster = durability?.cluster ?? sweep?.cluster;
   // `lab` is present if the run measured an external program, whose store is unknown.

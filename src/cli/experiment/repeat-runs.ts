@@ -6,7 +6,7 @@
  */
 
 import { join } from 'node:path';
-import { halfInterval } from '../../bench/analysis/metrics.ts';
+import { halfInterval } from '../../bench/analysis/row-figures.ts';
 import { type Spread, spreadOf } from '../../bench/analysis/run-variance.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { estimatedQuorums } from '../../bench/report/existing-database.ts';

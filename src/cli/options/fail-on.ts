@@ -4,6 +4,7 @@
  */
 
 import type { Option } from 'commander';
+import { ROW_METRICS } from '../../bench/analysis/metrics/row-metrics.ts';
 import {
   describeVocabulary,
   judge,
@@ -11,8 +12,8 @@ import {
   MAX_THRESHOLD_LENGTH,
   parseThreshold,
   type Threshold,
+  termNamed,
 } from '../../bench/analysis/threshold.ts';
-import { ROW_METRICS } from '../../bench/analysis/threshold-metrics.ts';
 import { withoutUnits } from '../../bench/analysis/threshold-units.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
 import { host } from '../../io/host/host.ts';
@@ -60,18 +61,15 @@ export function parseRowLimit(text: string, option: LimitOption = '--fail-on'): 
   return fail(`expected a limit like ${EXAMPLES[option]}, of ${describeVocabulary(ROW_METRICS)}, got ${jsonStart(text)}`);
 }
 
-/** Metrics for which more is better, and those that describe the delays instead of the result. For all others, less is better. */
-const BETTER_IF_HIGH: ReadonlySet<string> = new Set(['n', 'ok', 'rate', 'reads', 'level']);
-const NEUTRAL: ReadonlySet<string> = new Set(['model', 'floor']);
 const HUGE = 1e12;
 
 /** Returns the metrics of the best or the worst row that is conceivable. */
 function extremeRow(isBest: boolean): Lookup {
   return (name) => {
-    if (name === 'verdict') return isBest ? 'ok' : 'inconclusive';
-    if (Object.hasOwn(ROW_METRICS.words, name)) return isBest ? 'match' : 'mismatch';
-    if (NEUTRAL.has(name)) return 1;
-    return BETTER_IF_HIGH.has(name) === isBest ? HUGE : 0;
+    const { words, better } = termNamed(ROW_METRICS, name) ?? {};
+    if (words !== undefined) return (isBest ? words[0] : words.at(-1)) ?? null;
+    if (better === 'neither') return 1;
+    return (better === 'more') === isBest ? HUGE : 0;
   };
 }
 

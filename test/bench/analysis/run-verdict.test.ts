@@ -1,10 +1,11 @@
 // Tests the verdict of a run and its reason, which follow one rule for benchmarks, scenarios, durability runs and chaos.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { lookupOf } from '../../../src/bench/analysis/metrics/metric.ts';
+import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import type { ChaosResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { conclude, type Ending, withLateInterrupt } from '../../../src/bench/analysis/run-verdict.ts';
 import { judge } from '../../../src/bench/analysis/threshold.ts';
-import { rowMetrics } from '../../../src/bench/analysis/threshold-metrics.ts';
 import { parseRowLimit } from '../../../src/cli/options/fail-on.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
 import { makeDurability } from '../report/durability-fixture.ts';
@@ -103,7 +104,7 @@ test('what the plan accepts is not a fault of the run, but saves no expectation'
 test('failed/n<x, ok/n>1-x and the negated --fail-on give one verdict', async () => {
   const law = fc.property(fc.nat(100), fc.integer({ min: 1, max: 99 }), fc.boolean(), (fails, percent, isScenario) => {
     const run = withRow({ fails, successes: 100 - fails });
-    const lookup = rowMetrics({ row: run.sweeps[0]!.results[0]!, latencies: [], atLastAck: [], settled: [] });
+    const lookup = lookupOf(ROW_METRICS, { row: run.sweeps[0]!.results[0]!, latencies: [], atLastAck: [], settled: [] });
     const limits = [
       parseRowLimit(`failed/n<${percent / 100}`, '--expect'),
       parseRowLimit(`ok/n>1-${percent / 100}`, '--expect'),

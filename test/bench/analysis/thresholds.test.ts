@@ -3,18 +3,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { lookupOf } from '../../../src/bench/analysis/metrics/metric.ts';
+import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
+import { PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../../src/bench/analysis/metrics/step-metrics.ts';
 import type { QuorumResult, StalePoint } from '../../../src/bench/analysis/result-schema.ts';
 import { judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/analysis/threshold.ts';
-import {
-  PARITY_METRICS,
-  parityMetrics,
-  ROW_METRICS,
-  rowMetrics,
-  STALE_METRICS,
-  staleMetrics,
-  WAIT_METRICS,
-  waitMetrics,
-} from '../../../src/bench/analysis/threshold-metrics.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -32,28 +25,28 @@ const EVIDENCE = {
   atLastAck: replicas('lag', 'match'),
   settled: replicas('match'),
 };
-const rowOf = (row: QuorumResult): Lookup => rowMetrics({ row, latencies: [], atLastAck: [], settled: [] });
+const rowOf = (row: QuorumResult): Lookup => lookupOf(ROW_METRICS, { row, latencies: [], atLastAck: [], settled: [] });
 const LEADER = { lag_records: 3, lag_ms: 4.5, up: 2, streaming: 1, waiting_writes: 0, leader: 'open' };
 const SILENT = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
 
 /** A test calls this itself, or `npm run test:mutants` would not count what it runs. */
 const subjects = (): Readonly<Record<string, readonly [Vocabulary, Lookup]>> => ({
-  row: [ROW_METRICS, rowMetrics({ ...EVIDENCE, row: { ...ROW, lost: 2, gap: { ms: 400, at_ms: 5, is_over: true } } })],
-  'row-down': [ROW_METRICS, rowMetrics({ ...EVIDENCE, row: { ...ROW, gap: { ms: 1483.7, at_ms: 500, is_over: false } } })],
+  row: [ROW_METRICS, lookupOf(ROW_METRICS, { ...EVIDENCE, row: { ...ROW, lost: 2, gap: { ms: 400, at_ms: 5, is_over: true } } })],
+  'row-down': [ROW_METRICS, lookupOf(ROW_METRICS, { ...EVIDENCE, row: { ...ROW, gap: { ms: 1483.7, at_ms: 500, is_over: false } } })],
   'row-without-success': [ROW_METRICS, rowOf(FAILED)],
   'row-without-requests': [
     ROW_METRICS,
     rowOf({ ...FAILED, requests: 0, fails: 0, gap: null, replication_samples: 0, replication_unacked: 0 }),
   ],
-  stale: [STALE_METRICS, staleMetrics({ ...POINT, reads_failed: 3 }, { writes: 50, failed: 5 })],
-  'stale-without-reads': [STALE_METRICS, staleMetrics({ ...POINT, reads: 0, stale: 0, share: null, ci95: null, model: null }, {})],
-  replicas: [PARITY_METRICS, parityMetrics(replicas('match', 'lag', 'lag', 'unreachable', 'unknown'))],
-  'replicas-wrong': [PARITY_METRICS, parityMetrics(replicas('match', 'unreachable', 'mismatch'))],
-  'replicas-late': [PARITY_METRICS, parityMetrics(replicas('match', 'lag'))],
-  'replicas-away': [PARITY_METRICS, parityMetrics(replicas('unreachable', 'unknown'))],
-  'replicas-none': [PARITY_METRICS, parityMetrics([])],
-  leader: [WAIT_METRICS, waitMetrics(LEADER)],
-  'leader-silent': [WAIT_METRICS, waitMetrics(SILENT)],
+  stale: [STALE_METRICS, lookupOf(STALE_METRICS, { ...POINT, reads_failed: 3, writes: 50, failed: 5 })],
+  'stale-without-reads': [STALE_METRICS, lookupOf(STALE_METRICS, { ...POINT, reads: 0, stale: 0, share: null, ci95: null, model: null })],
+  replicas: [PARITY_METRICS, lookupOf(PARITY_METRICS, replicas('match', 'lag', 'lag', 'unreachable', 'unknown'))],
+  'replicas-wrong': [PARITY_METRICS, lookupOf(PARITY_METRICS, replicas('match', 'unreachable', 'mismatch'))],
+  'replicas-late': [PARITY_METRICS, lookupOf(PARITY_METRICS, replicas('match', 'lag'))],
+  'replicas-away': [PARITY_METRICS, lookupOf(PARITY_METRICS, replicas('unreachable', 'unknown'))],
+  'replicas-none': [PARITY_METRICS, lookupOf(PARITY_METRICS, [])],
+  leader: [WAIT_METRICS, lookupOf(WAIT_METRICS, LEADER)],
+  'leader-silent': [WAIT_METRICS, lookupOf(WAIT_METRICS, SILENT)],
 });
 
 const textOf = (value: unknown) => (typeof value === 'number' ? `${Number(value.toPrecision(6))}` : (value ?? 'nothing'));
@@ -64,8 +57,10 @@ function zeroes(vocabulary: Vocabulary, find: Lookup): string[] {
     const parsed = parseThreshold(text, vocabulary);
     return parsed.ok && judge(parsed.value, find).isMet;
   };
-  return vocabulary.numbers.filter((name) => [`${name}==0`, `${name}<=0`, `${name}<1e-9`, `abs(${name})<1e-9`].some(isZero));
+  return namesOf(vocabulary).filter((name) => [`${name}==0`, `${name}<=0`, `${name}<1e-9`, `abs(${name})<1e-9`].some(isZero));
 }
+
+const namesOf = (vocabulary: Vocabulary): string[] => vocabulary.flatMap(({ names, hasArgument }) => (hasArgument ? [] : names));
 
 goldenTests(import.meta, () => {
   const all = subjects();
@@ -73,7 +68,9 @@ goldenTests(import.meta, () => {
   const values = command({
     args: { subject },
     run: ({ subject: [vocabulary, find] }) =>
-      [...vocabulary.numbers, ...Object.keys(vocabulary.words)].map((name) => `${name}: ${textOf(wordOf(find(name, null)))}`).join('\n'),
+      namesOf(vocabulary)
+        .map((name) => `${name}: ${textOf(wordOf(find(name, null)))}`)
+        .join('\n'),
   });
   const judgeCommand = command({
     args: { subject, threshold: text },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
-import { type ClusterFacts, Recorder, type RowMeasurements } from '../../../src/bench/execute/recorder.ts';
+import { type ClusterFacts, Recorder, type RowMeasurements, type SegmentEvidence } from '../../../src/bench/execute/recorder.ts';
 import type { ExperimentPlan, MeasureStep } from '../../../src/bench/plan/plan.ts';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
 import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';
@@ -36,7 +36,7 @@ function recording(text = TEXT) {
   if (!planned.ok) throw new Error(planned.message);
   const plan: ExperimentPlan = planned.value;
   const recorder = new Recorder(plan, FACTS);
-  const row = (name: string, found: RowMeasurements, parts?: RowMeasurements[]) =>
+  const row = (name: string, found: RowMeasurements, parts?: SegmentEvidence[]) =>
     recorder.recordRow(plan.steps.find(({ step }) => step === name) as MeasureStep, found, parts);
   const judged = () => recorder.result(100).expectations.map((each) => `${each.step}: ${each.threshold}, ${each.got} ${each.is_met}`);
   return { plan, recorder, row, judged };
@@ -79,7 +79,7 @@ test('each finding is judged as it comes in, by what is expected of it alone, an
   recorder.recordStepEnd(plan.steps[1]!, { status: 'failed', beganMs: 50, endedMs: 60, detail: 'interrupted' });
   const point = { after_ms: 50, sent_ms: 50, reads: 4, stale: 2, share: 0.5, ci95: null, model: null };
   const points = [0, 50].map((after) => ({ ...point, row: `late after=${after}ms` }));
-  recorder.recordStaleReads({ name: 'late', quorum: 1, followers: 2, delay: '0', points });
+  recorder.recordStaleReads({ name: 'late', step: 'late', quorum: 1, followers: 2, delay: '0', points });
   recorder.recordParity('parity', 90, replicas('match', 'unreachable'));
   recorder.recordExpectation('get', 'value==1', '2', false);
   expect(judged()).toEqual([
@@ -113,7 +113,10 @@ cluster: { followers: 2, quorum: 2, network: { delay: 0 } }
 steps: [{ name: ramp, load: { rate: 10, duration: 2s }, during: [{ at: 1s, quorum: 1 }] }]
 expect: { ramp: [n==100, mean<100], ramp from=1s: [mean<10] }
 `);
-  row('ramp', finding('ramp', 103), [finding('ramp from=0s', 200), finding('ramp from=1s', 5)]);
+  row('ramp', finding('ramp', 103), [
+    { ...finding('ramp from=0s', 200), value: '0s' },
+    { ...finding('ramp from=1s', 5), value: '1s' },
+  ]);
   const [sweep] = recorder.result(100).sweeps;
   expect(sweep?.sweep).toEqual({ parameter: 'from', values: ['0s', '1s'] });
   expect(sweep?.results.map(({ row: name, avg_latency_ms: mean }) => [name, mean])).toEqual([

@@ -3,7 +3,14 @@
 
 import { addSweepTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
 import { counterfactual } from '../../../src/bench/analysis/counterfactual.ts';
-import type { BenchResult, Parameter, ParityColumn, QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import type {
+  BenchResult,
+  LoadFacts,
+  Parameter,
+  ParityColumn,
+  QuorumResult,
+  RowFigures,
+} from '../../../src/bench/analysis/result-schema.ts';
 import { overlappingQuorums } from '../../../src/bench/analysis/row-reliability.ts';
 import { summarizeRow } from '../../../src/bench/analysis/summarize-row.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
@@ -92,10 +99,18 @@ export function makeSweep(lab: SweptLab): MadeBench {
     beganMs = made.row.ended_ms + 500;
     return made;
   });
-  const results = runs.map(({ row }) => ({ ...row, ...lab.override?.(row) }));
+  const isSplit = parameter === 'from';
+  const results = runs.map(({ row: figures }, index): QuorumResult => {
+    const loadName = isSplit ? name : figures.row;
+    const row = { ...figures, value: values[index]!, load: loadFacts(loadName) };
+    const changes = lab.override?.(row);
+    return { ...row, load: loadFacts(loadName, changes?.leaders), ...changes };
+  });
   const result: BenchResult = {
     schema_version: 1,
     name,
+    step: name.replace(/ \w+=.*/, ''),
+    is_split: isSplit,
     sweep: { parameter, values },
     leader_url: nodes[0]!.url,
     seed,
@@ -131,6 +146,11 @@ export function makeSweep(lab: SweptLab): MadeBench {
   };
 }
 
+/** A load with `leaders` had actions. */
+export function loadFacts(name: string, leaders: readonly string[] = []): LoadFacts {
+  return { name, has_actions: leaders.length > 0, has_new_leader: leaders.length > 1, ended_without_leader: false };
+}
+
 function nodesOf(followers: number) {
   return Array.from({ length: followers + 1 }, (_, i) => ({ id: `n${i + 1}`, url: `http://127.0.0.1:${8000 + i}` }));
 }
@@ -148,7 +168,7 @@ function delayText(delay: string, followers: number): string {
 }
 
 interface Simulated {
-  readonly row: QuorumResult;
+  readonly row: RowFigures;
   readonly samples: Sample[];
   readonly trace: WriteTrace[];
   readonly parity: readonly ParityColumn[];

@@ -1,6 +1,7 @@
 /** What holds for all charts. testdata/charts.txt has what one of each kind draws. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { Mark } from '../../../src/bench/analysis/result-schema.ts';
 import { roundUp, spreadLabels, sweptAxis } from '../../../src/bench/report/charts/axes.ts';
 import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts';
@@ -86,7 +87,7 @@ interface Layer {
 describe('the time chart', () => {
   const timeOf = (story: Story) => {
     const { result, input } = makeRun(story);
-    return timeChart(result, input.requests)!;
+    return timeChart(withLoads(result), input.requests)!;
   };
 
   test('says how many failed, and draws a fault from the beginning of its action to that of its repair', () => {
@@ -103,14 +104,14 @@ describe('the time chart', () => {
   test('says when its axis is logarithmic', () => {
     const { result, input } = makeRun({ sweeps: [singleLoad('load')] });
     const withOutlier = input.requests.with(0, { ...input.requests[0]!, latency_ms: 100_000 });
-    expect(JSON.stringify(timeChart(result, withOutlier))).toContain('latency of a write, ms; logarithmic axis');
-    expect(JSON.stringify(timeChart(result, input.requests))).not.toContain('logarithmic');
+    expect(JSON.stringify(timeChart(withLoads(result), withOutlier))).toContain('latency of a write, ms; logarithmic axis');
+    expect(JSON.stringify(timeChart(withLoads(result), input.requests))).not.toContain('logarithmic');
   });
 
   test('ten thousand requests are thinned, no outlier is lost, and the picture says so', () => {
     const { result, input } = makeRun({ sweeps: [singleLoad('load', { writes: 10_000, concurrency: 50, delay: '0-100' })] });
     const outlier = { ...input.requests[5_000]!, latency_ms: 400 };
-    const { spec } = timeChart(result, input.requests.with(5_000, outlier))!;
+    const { spec } = timeChart(withLoads(result), input.requests.with(5_000, outlier))!;
     const [plot] = (spec['vconcat'] as readonly { readonly layer: readonly Layer[] }[]).slice(-1);
     const shown = plot!.layer.flatMap(({ mark, data }) => (mark.type === 'point' ? (data?.values ?? []) : []));
     expect(shown.length).toBeGreaterThan(500);

@@ -1,5 +1,6 @@
 /** The cells of the parity table for each state of a follower. test/e2e/parity-table.test.ts checks its numbers on real nodes. */
 import { expect, test } from 'vitest';
+import { type Run, withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/parity-table.ts';
 import { Output } from '../../../src/cli/output/output.ts';
@@ -16,7 +17,7 @@ const TRACE = { source: 'trace', read_after_ms: null, waited_ms: 10_400 } as con
 const READ = { source: 'read', read_after_ms: 48, waited_ms: 300 } as const;
 
 /** Returns a benchmark of one load with these comparisons. */
-function runWith(first: readonly State[], final: readonly State[], changes: Partial<QuorumResult> = {}): RunResult {
+function runWith(first: readonly State[], final: readonly State[], changes: Partial<QuorumResult> = {}): Run {
   const parity = [lookOf('quorum=1', 'last ack', 0, first), lookOf('quorum=1', 'settled', 1, final)];
   const row = {
     parity_at_last_ack: parityTotals(parity[0]!.rows),
@@ -25,7 +26,7 @@ function runWith(first: readonly State[], final: readonly State[], changes: Part
     reordering: undefined,
     ...changes,
   };
-  return { ...makeBenchRun({ followers: first.length, quorums: [1], override: () => row }).result, parity };
+  return withLoads({ ...makeBenchRun({ followers: first.length, quorums: [1], override: () => row }).result, parity });
 }
 
 test.each<[string, RunResult, string]>([
@@ -48,7 +49,7 @@ test.each<[string, RunResult, string]>([
     '1 | 7 | 0 of 1 | unknown',
   ],
 ])('the row of %s', (_, result, row) => {
-  expect(parityTable(result)?.table.rows.map((cells) => cells.join(' | '))).toEqual([row]);
+  expect(parityTable(withLoads(result))?.table.rows.map((cells) => cells.join(' | '))).toEqual([row]);
 });
 
 test.each<[Partial<QuorumResult>, string]>([

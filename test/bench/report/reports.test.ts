@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { packageRoot } from '#entry';
 import { addTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
+import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { DatabaseResult } from '../../../src/bench/analysis/result-schema.ts';
 import { type Chart, UPRIGHT_TITLE } from '../../../src/bench/report/charts/chart.ts';
 import { timeChart } from '../../../src/bench/report/charts/time.ts';
@@ -161,7 +162,7 @@ test('a chart of each kind', async () => {
     marks: Array.from({ length: 9 }, (_, i) => markOf('pause', `pause n${i}`, i * 300, 5_000)),
     steps: [stepOf('wait', 'wait', 0, 250), stepOf('get', 'get', null, null)],
   });
-  charts.set('time with reads, failures and many marks', timeChart(result, input.requests)!);
+  charts.set('time with reads, failures and many marks', timeChart(withLoads(result), input.requests)!);
   for (const [name, chart] of charts) await expect(drawing(chart)).toMatchFileSnapshot(goldenOf(`charts/${name}.yaml`));
 });
 

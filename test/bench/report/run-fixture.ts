@@ -230,6 +230,7 @@ export function makeStale(story: StaleStory = {}): { stale: StaleReads; reads: r
   return {
     stale: {
       name,
+      step: name.replace(/ quorum=.*/, ''),
       quorum,
       followers,
       delay,

@@ -16,6 +16,7 @@ import type { Sample } from '../../../src/store/client/sample.ts';
 import { command, flag } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { numbers } from '../../support/datadriven/values.ts';
+import { loadFacts } from './bench-fixture.ts';
 import { makeRun, quorumSweep } from './run-fixture.ts';
 
 const ROW_MS = 100_000;
@@ -76,6 +77,7 @@ const run = command({
         reasons: caveats.map(String),
         verdict: 'ok',
         leaders,
+        load: loadFacts(row.row, leaders),
         lost: lost[i] ?? 0,
         lost_unprotected: marks.some((mark) => mark.is_forced) ? (lost[i] ?? 0) : 0,
       };

@@ -5,7 +5,7 @@ import { labCurveOf } from '../../../src/bench/analysis/program-curve.ts';
 import type { Mark, QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
-import { withCodes } from '../../../src/bench/run-folder/older-runs.ts';
+import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
 import { makeBenchRun, makeRun, quorumSweep, singleLoad } from './run-fixture.ts';
 
 const DATA = { from: 3, to: 2, nodes: ['n2'], processors: 0.5, action: 'kill n4', late_ms: 860, text: 'an older reason' };
@@ -76,7 +76,7 @@ test('a run of an older version, which has only the sentences, gets the codes on
     'n2 went away meanwhile',
   ];
   const marks = Object.values(MARKS).map(({ groups, by, ...mark }) => mark);
-  const read = withCodes({ ...withRows(scenario, () => ({ reasons })), marks });
+  const read = upgradeRun({ ...withRows(scenario, () => ({ reasons })), marks });
   expect(read.sweeps[0]?.results[0]?.caveats).toEqual([
     { code: 'late_fault', action: 'kill n4', late_ms: 1500 },
     { code: 'above_curve' },

@@ -1,5 +1,4 @@
-/** The one rule for the verdict of `bench`, `run`, `chaos` and `--runs`: the worst finding that nothing accepts decides. */
-import { needsLatency } from '../metrics.ts';
+import type { Metric } from '../metrics/metric.ts';
 import type { RunResult } from '../result-schema.ts';
 import { MAX_FAILED_SHARE } from '../row-reliability.ts';
 import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, type Place } from './finding.ts';
@@ -7,8 +6,8 @@ import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, type Pl
 export type Verdict = RunResult['verdict'];
 
 export interface JudgedThreshold extends Place {
-  /** The names in its expression. */
-  readonly metrics: readonly string[];
+  /** The metrics that it names. */
+  readonly metrics: readonly Metric[];
   readonly isMet: boolean;
 }
 
@@ -18,7 +17,7 @@ export interface Policy {
   readonly isScenario: boolean;
   readonly acceptsInconclusive: boolean;
   readonly thresholds: readonly JudgedThreshold[];
-  /** The steps that have actions in `during`. */
+  /** The loads that had actions, or a new leader. */
   readonly disturbedSteps: readonly string[];
 }
 
@@ -57,14 +56,6 @@ const TABLE: Readonly<Record<FindingKind, Consequence>> = {
   missed_fault: { verdict: 'inconclusive', acceptedBy: ['accept_inconclusive'] },
   unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['limit', 'mean_not_needed', 'accept_inconclusive'] },
   unchecked: { verdict: 'ok', acceptedBy: [] },
-};
-
-/** A met threshold covers a finding of its rows if it names one of these metrics. The first is the count of the finding. */
-export const COVERING_METRICS: Readonly<Partial<Record<FindingKind, readonly string[]>>> = {
-  lost_writes: ['lost'],
-  failed_writes: ['failed', 'failed_share', 'failed_max', 'ok'],
-  failed_reads: ['reads_failed'],
-  dropped_requests: ['dropped'],
 };
 
 const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all: readonly Finding[]) => boolean>> = {
@@ -118,9 +109,8 @@ function overlaps(a: Place, b: Place): boolean {
 }
 
 function isCovered(finding: Finding, { thresholds }: Policy): boolean {
-  const covering = COVERING_METRICS[finding.kind] ?? [];
   const met = thresholds.filter((threshold) => threshold.isMet && overlaps(threshold, finding));
-  return met.some(({ metrics }) => metrics.some((name) => covering.includes(name)));
+  return met.some(({ metrics }) => metrics.some(({ covers }) => covers === finding.kind));
 }
 
 /** Returns the failed and the lost writes that a threshold covers. */
@@ -145,5 +135,5 @@ function isLeftToThresholds(finding: Finding, policy: Policy): boolean {
 }
 
 function limitsLatency(step: string, { thresholds }: Policy): boolean {
-  return thresholds.some((threshold) => threshold.step === step && needsLatency(threshold.metrics));
+  return thresholds.some((threshold) => threshold.step === step && threshold.metrics.some(({ latencyOf }) => latencyOf === 'writes'));
 }

@@ -1,7 +1,7 @@
 /** The bar charts of a sweep: one figure of each row, and the state of the replicas at the last acknowledgement. */
 
 import { capitalised } from '../../../lib/text.ts';
-import { followersOf, hasOnlyFailures } from '../../analysis/metrics.ts';
+import { followersOf, hasOnlyFailures } from '../../analysis/row-figures.ts';
 import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { barWidth, fromZeroWithFigures, sweptBands } from './axes.ts';

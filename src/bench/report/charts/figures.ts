@@ -1,5 +1,5 @@
 /** The figures by which charts compare whole loads. */
-import { isUntimed } from '../../analysis/metrics.ts';
+import { isUntimed } from '../../analysis/row-figures.ts';
 import { figure, latencyText, ms } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
 

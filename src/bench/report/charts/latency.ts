@@ -1,5 +1,7 @@
 /** The line chart of latency against the write quorum, or against another parameter of a sweep. */
-import { halfInterval } from '../../analysis/metrics.ts';
+
+import { isDisturbed } from '../../analysis/loads.ts';
+import { halfInterval } from '../../analysis/row-figures.ts';
 import { describeTrend } from '../explain/latency.ts';
 import { latencyText, ms } from '../format.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
@@ -112,7 +114,7 @@ function latencyAlt(facts: Facts): string {
 /** Only an undisturbed sweep of the quorum has a trend in its title. */
 function titleOf(facts: Facts): string {
   const plain = `Latency by ${PARAMETERS[facts.result.sweep.parameter].noun}`;
-  const hasPhases = facts.rows.some(({ leaders }) => leaders !== undefined);
+  const hasPhases = facts.rows.some(({ load }) => isDisturbed(load));
   if (hasPhases) return `${plain}, over all phases of a row`;
   return facts.isQuorumSweep ? describeTrend(facts) : plain;
 }

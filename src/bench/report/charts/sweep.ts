@@ -31,7 +31,7 @@ export function mainChartName(result: BenchResult): string {
 
 /** Where the leader was replaced, a mean latency says nothing; how long no write succeeded does. */
 export function hasSuccessor({ results }: BenchResult): boolean {
-  return results.some(({ leaders = [] }) => leaders.length > 1);
+  return results.some(({ load }) => load.has_new_leader);
 }
 
 /**

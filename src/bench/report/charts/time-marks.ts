@@ -6,10 +6,11 @@
  */
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
-import type { Mark, RunResult } from '../../analysis/result-schema.ts';
+import type { Run } from '../../analysis/loads.ts';
+import type { Mark } from '../../analysis/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { short } from '../format.ts';
-import { nameRows, rowsInRunOrder } from '../sweep.ts';
+import { firstRowOf, nameRows } from '../sweep.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, TEXT, widthOf } from './chart.ts';
 
 export interface TimeScale {
@@ -50,13 +51,13 @@ export function marksInOrder(marks: readonly Mark[]): readonly Mark[] {
   return dated.sort((a, b) => a.at_ms - b.at_ms);
 }
 
-export function markStrip(result: RunResult, scale: TimeScale): MarkStrip {
+export function markStrip(result: Run, scale: TimeScale): MarkStrip {
   const marks = marksInOrder(result.marks);
   const withText = placeMarks(marks, scale, (mark) => short(mark.text, MAX_LABEL_LENGTH), MAX_TEXT_LANES);
   const doTextsFit = withText.every((each) => each.lane !== null);
   const placed = doTextsFit ? withText : placeMarks(marks, scale, (_, i) => `${i + 1}`, MAX_LANES);
-  const loads = loadsOf(result);
-  return { strip: stripOf(placed, loads, scale), lines: linesOf(marks, loads, scale) };
+  const periods = periodsOf(result);
+  return { strip: stripOf(placed, periods, scale), lines: linesOf(marks, periods, scale) };
 }
 
 function placeMarks(marks: readonly Mark[], scale: TimeScale, labelOf: (mark: Mark, i: number) => string, maxLanes: number): PlacedMark[] {
@@ -74,21 +75,19 @@ function toPx(atMs: number, { endMs, width }: TimeScale): number {
   return (atMs / endMs) * width;
 }
 
-interface Load {
+interface Period {
   readonly fromMs: number;
   readonly toMs: number;
   readonly label: string;
 }
 
-/** Returns the rows of all sweeps, and the steps that ran while no row did. */
-function loadsOf({ sweeps, steps }: RunResult): readonly Load[] {
-  const rows = sweeps.flatMap((sweep) =>
-    rowsInRunOrder(sweep).map((row) => ({
-      fromMs: row.began_ms,
-      toMs: row.ended_ms,
-      label: sweep.sweep.parameter === 'from' || sweep.sweep.values.length === 1 ? sweep.name : nameRows(sweep.sweep.parameter, [row]),
-    })),
-  );
+/** Returns the rows of all loads, and the steps that ran while no row did. */
+function periodsOf({ loads, steps }: Run): readonly Period[] {
+  const rows = loads.flatMap((load) => {
+    const { name, is_split: isSplit, sweep } = load.sweep;
+    const label = isSplit || sweep.values.length === 1 ? name : nameRows(sweep.parameter, [firstRowOf(load)]);
+    return load.rows.map((row) => ({ fromMs: row.began_ms, toMs: row.ended_ms, label }));
+  });
   const others = steps.flatMap((step) => {
     if (step.began_ms === null || step.ended_ms === null) return [];
     const { began_ms: fromMs, ended_ms: toMs } = step;
@@ -99,10 +98,10 @@ function loadsOf({ sweeps, steps }: RunResult): readonly Load[] {
 }
 
 /** Draws the lanes of marks, and below them the loads. The vertical axis counts px from the top and is not shown. */
-function stripOf(placed: readonly PlacedMark[], loads: readonly Load[], scale: TimeScale): MarkStrip['strip'] {
+function stripOf(placed: readonly PlacedMark[], periods: readonly Period[], scale: TimeScale): MarkStrip['strip'] {
   const lanes = Math.max(0, ...placed.map((each) => (each.lane ?? -1) + 1));
   const loadsTop = lanes * LANE_PX + (lanes === 0 ? 0 : 4);
-  const height = loadsTop + (loads.length === 0 ? 0 : LOADS_ROW_PX);
+  const height = loadsTop + (periods.length === 0 ? 0 : LOADS_ROW_PX);
   if (height === 0) return null;
   const toSeconds = (px: number) => ((px / scale.width) * scale.endMs) / 1000;
   const shown = placed.filter((each) => each.lane !== null);
@@ -120,13 +119,13 @@ function stripOf(placed: readonly PlacedMark[], loads: readonly Load[], scale: T
     text: each.label,
     color: COLORS.text,
   }));
-  const rows = loads.map((load, i) => ({
-    s: load.fromMs / 1000,
-    to: load.toMs / 1000,
+  const rows = periods.map((period, i) => ({
+    s: period.fromMs / 1000,
+    to: period.toMs / 1000,
     top: loadsTop,
     bottom: loadsTop + LOADS_ROW_PX - 5,
     color: i % 2 === 0 ? '#ECECEC' : '#DFDFDF',
-    text: fittingLabel(load, scale),
+    text: fittingLabel(period, scale),
   }));
   return {
     height,
@@ -170,7 +169,7 @@ function layersOf(rows: readonly (Box & { readonly text: string })[], bars: read
 }
 
 /** Returns the label if it fits, else its last word, else nothing. */
-function fittingLabel({ fromMs, toMs, label }: Load, scale: TimeScale): string {
+function fittingLabel({ fromMs, toMs, label }: Period, scale: TimeScale): string {
   const room = toPx(toMs - fromMs, scale) - 4;
   const end = label.slice(label.lastIndexOf(' ') + 1);
   return [label, end].find((text) => widthOf(text, FONT_SIZE) <= room) ?? '';
@@ -181,13 +180,13 @@ function tintOf({ kind }: Mark): string {
   return TRAITS[kind as MarkKind]?.tint ?? COLORS.quiet;
 }
 
-function linesOf(marks: readonly Mark[], loads: readonly Load[], { endMs }: TimeScale): readonly ChartSpec[] {
-  const periods = marks.flatMap((mark) =>
+function linesOf(marks: readonly Mark[], periods: readonly Period[], { endMs }: TimeScale): readonly ChartSpec[] {
+  const faults = marks.flatMap((mark) =>
     mark.until_ms === null ? [] : [{ s: mark.at_ms / 1000, to: Math.min(endMs, mark.until_ms) / 1000, color: tintOf(mark) }],
   );
   return [
-    { data: { values: periods }, mark: { type: 'rect', opacity: 0.09 }, encoding: { x2: { field: 'to' }, color: COLOR } },
-    { data: { values: loads.map((load) => ({ s: load.fromMs / 1000 })) }, mark: { type: 'rule', color: COLORS.grid } },
+    { data: { values: faults }, mark: { type: 'rect', opacity: 0.09 }, encoding: { x2: { field: 'to' }, color: COLOR } },
+    { data: { values: periods.map((period) => ({ s: period.fromMs / 1000 })) }, mark: { type: 'rule', color: COLORS.grid } },
     {
       data: { values: marks.map((mark) => ({ s: mark.at_ms / 1000, color: tintOf(mark) })) },
       mark: { type: 'rule', strokeDash: [3, 3], strokeWidth: 1, opacity: 0.8 },

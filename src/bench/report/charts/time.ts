@@ -5,7 +5,7 @@
  */
 
 import { count } from '../../../lib/text.ts';
-import type { RunResult } from '../../analysis/result-schema.ts';
+import type { Run } from '../../analysis/loads.ts';
 import { ms } from '../format.ts';
 import type { RawRequest as TimePoint } from '../input.ts';
 import { roundUp, ticksTo } from './axes.ts';
@@ -28,7 +28,7 @@ const FAILED_ROW_PX = 10;
 const MAX_LINEAR_RATIO = 60;
 
 /** Returns null if no request was made. */
-export function timeChart(result: RunResult, points: readonly TimePoint[]): Chart | null {
+export function timeChart(result: Run, points: readonly TimePoint[]): Chart | null {
   if (points.length === 0) return null;
   const writes = points.filter((point) => point.op === 'put');
   const reads = points.filter((point) => point.op === 'get');
@@ -52,11 +52,11 @@ export function timeChart(result: RunResult, points: readonly TimePoint[]): Char
   return { name: 'time', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, [...(strip === null ? [] : [strip]), ...views]) };
 }
 
-function scaleOf(result: RunResult, points: readonly TimePoint[]): TimeScale {
+function scaleOf(result: Run, points: readonly TimePoint[]): TimeScale {
   const ends = [
     ...points.map((point) => point.at_ms),
     ...result.marks.flatMap((mark) => [mark.at_ms, mark.until_ms ?? 0]),
-    ...result.sweeps.flatMap((sweep) => sweep.results.map((row) => row.ended_ms)),
+    ...result.loads.map(({ lastRow }) => lastRow.ended_ms),
     ...result.steps.map((step) => step.ended_ms ?? 0),
   ];
   // A million values are too many for the arguments of Math.max.
@@ -167,7 +167,7 @@ export function outcomeText(points: readonly TimePoint[], noun: string): string 
   return `${failed.length} of ${count(points.length, noun)} failed`;
 }
 
-function altText({ marks }: RunResult, writes: readonly TimePoint[], reads: readonly TimePoint[]): string {
+function altText({ marks }: Run, writes: readonly TimePoint[], reads: readonly TimePoint[]): string {
   const kinds = [
     { noun: 'write', points: writes },
     { noun: 'read', points: reads },

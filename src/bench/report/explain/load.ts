@@ -1,7 +1,8 @@
 /** Sentences about the load: why writes failed, and which rows cannot be trusted. */
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { shownReasons } from '../../analysis/caveats.ts';
-import { followersOf } from '../../analysis/metrics.ts';
+import { isDisturbed } from '../../analysis/loads.ts';
+import { followersOf } from '../../analysis/row-figures.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 
@@ -42,7 +43,7 @@ function missingFollowers(rows: Facts['rows']): string | null {
     .map((row) => {
       const { unreachable } = row.parity_at_last_ack;
       // The followers were counted after the load, so the number holds only if nothing happened during it.
-      const isCause = row.leaders === undefined && unreachable > 0 && followersOf(row) - unreachable < row.quorum;
+      const isCause = !isDisturbed(row.load) && unreachable > 0 && followersOf(row) - unreachable < row.quorum;
       return isCause ? `${unreachable} of ${count(followersOf(row), 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable` : null;
     });
   return new Set(texts).size === 1 ? (texts[0] ?? null) : null;

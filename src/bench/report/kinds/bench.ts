@@ -6,7 +6,7 @@ import { explainConclusion } from '../explain/latency.ts';
 import { explainChance } from '../explain/model.ts';
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails } from '../explain/run.ts';
-import type { ReportInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
@@ -37,7 +37,7 @@ function frameOf(result: RunResult): ReportBody {
 }
 
 function measurementsOf(
-  input: ReportInput,
+  input: RunInput,
   sweep: BenchResult,
 ): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceAsked' | 'sections'> {
   const { result } = input;

@@ -4,7 +4,7 @@ import { formatMs } from '../../../lib/units.ts';
 import type { ChaosResult, RunResult } from '../../analysis/result-schema.ts';
 import { timeChart } from '../charts/time.ts';
 import { type Block, chartBlocks, listBlocks, tableBlock, titledBlocks } from '../document.ts';
-import type { ReportInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { TIME_TERMS } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
 import { everyFaultTable, faultsTable, localReadsText, marksBlocks, operationsTable } from '../run-tables.ts';
@@ -15,7 +15,7 @@ export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
   return { headline: { text: `${capitalised(result.verdict)}: ${result.reason}.`, reason: '' }, body: (input) => bodyOf(input, chaos) };
 }
 
-function bodyOf({ result, requests }: ReportInput, chaos: ChaosResult): ReportBody {
+function bodyOf({ result, requests }: RunInput, chaos: ChaosResult): ReportBody {
   const { faults, judgement } = chaos;
   const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', judgement }];
   return {

@@ -1,8 +1,9 @@
 /** The report of `bench --database`. A terminal begins with its headline, because an outage of the database matters more than any table. */
 import type { Advice } from '../../../databases/advice/topology.ts';
 import { existingAdvice } from '../../analysis/advice.ts';
-import { isUntimed } from '../../analysis/metrics.ts';
+import { withLoads } from '../../analysis/loads.ts';
 import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/result-schema.ts';
+import { isUntimed } from '../../analysis/row-figures.ts';
 import { ESTIMATE_MARK, estimateNote } from '../advice-tables.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../document.ts';
 import {
@@ -16,7 +17,7 @@ import {
 import { explainConclusion } from '../explain/latency.ts';
 import { explainDetails } from '../explain/run.ts';
 import { quorums } from '../format.ts';
-import type { ReportInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { warmUpTerms } from '../method.ts';
 import { workloadParts } from '../sweep.ts';
@@ -38,10 +39,11 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
   return { headline, body: (input) => bodyOf(input, database, advice) };
 }
 
-function bodyOf(input: ReportInput, database: DatabaseResult, advice: Advice | undefined): ReportBody {
+function bodyOf(input: RunInput, database: DatabaseResult, advice: Advice | undefined): ReportBody {
   const { result } = input;
   const store = result.sweeps[0]?.cluster.store ?? 'postgres';
-  const timed = { ...result, sweeps: result.sweeps.map((each) => ({ ...each, results: each.results.filter((row) => !isUntimed(row)) })) };
+  const sweeps = result.sweeps.map((each) => ({ ...each, results: each.results.filter((row) => !isUntimed(row)) }));
+  const timed = withLoads({ ...result, sweeps });
   const [sweep] = measuredSweeps(timed);
   const shown = sweep === undefined ? null : mainChart(input, sweep);
   const settings = advice === undefined ? [] : candidateBlocks(advice, store);

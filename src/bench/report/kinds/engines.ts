@@ -6,7 +6,7 @@ import { chartBlocks, headlineFrom, titledBlocks } from '../document.ts';
 import { enginesTable } from '../engines-table.ts';
 import { comparedEngines, engineFinding } from '../explain/engine.ts';
 import { explainDetails, explainSteps } from '../explain/run.ts';
-import type { ReportInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { latencyTable, loadsTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
@@ -19,7 +19,7 @@ export function enginesReport(result: RunResult, names: readonly string[]): Repo
   return { headline, body: (input) => bodyOf(input, names) };
 }
 
-function bodyOf(input: ReportInput, names: readonly string[]): ReportBody {
+function bodyOf(input: RunInput, names: readonly string[]): ReportBody {
   const { result } = input;
   const [measured, compared] = [measuredSweeps(result), comparedEngines(result)];
   const latencies = compared.length > 0 ? [enginesTable(compared)] : measured.map((sweep) => latencyTable(sweep, { isNamed: true }));

@@ -1,16 +1,16 @@
 /** What a kind of run contributes to its report, and the parts that all kinds share. */
 import { count } from '../../../lib/text.ts';
+import type { Run } from '../../analysis/loads.ts';
 import type { ExpectationResult, RunResult } from '../../analysis/result-schema.ts';
-import { describeGot } from '../../analysis/run-verdict.ts';
-import { metricsIn } from '../../analysis/threshold-metrics.ts';
+import { describeGot, resolveThreshold } from '../../analysis/run-verdict.ts';
 import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
-import type { ReportInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { expectationsTable } from '../run-tables.ts';
 
 export interface ReportKind {
   /** Stored with the result before anything is drawn, so it does not depend on the body. */
   readonly headline: Headline;
-  readonly body: (input: ReportInput) => ReportBody;
+  readonly body: (input: RunInput) => ReportBody;
 }
 
 export interface ReportBody
@@ -40,34 +40,31 @@ export function missedExpectations({ expectations, verdict }: RunResult): Expect
   return expectations.filter(({ is_met: isMet, got }) => !isMet && (got !== null || verdict !== 'interrupted'));
 }
 
-const UNCOUNTED_LOSS: Line = {
-  text: "`lost` needs a running leader at the end of the load, any fault in the load's own `during`, and with a fault kvctl's own store",
-  tone: 'doubtful',
-};
-
 /** Returns one line for each threshold that is met, and one for each row that misses one. */
-export function expectationBlocks(result: RunResult): Block[] {
-  const missed = new Set(missedExpectations(result));
-  const isSingleStep = (name: string): boolean => result.steps.some(({ step, kind }) => step === name && kind !== 'measure');
-  const lines = [...Map.groupBy(result.expectations, ({ threshold }) => threshold)].flatMap(([threshold, own]): Line[] => {
+export function expectationBlocks(run: Run): Block[] {
+  const missed = missedExpectations(run);
+  const lines: Line[] = [];
+  for (const [threshold, own] of Map.groupBy(run.expectations, (each) => each.threshold)) {
     const met = own.filter(({ is_met: isMet }) => isMet);
-    const [only] = met;
-    const byKind = Map.groupBy(met, ({ step }) => (isSingleStep(step) ? 'step' : 'row'));
-    const counts = [...byKind].map(([noun, { length }]) => count(length, noun));
-    const subject = met.length === 1 ? `${only?.step}: got ${describeGot(only?.got ?? null)}` : counts.join(' and ');
-    return [
-      ...(met.length === 0 ? [] : [{ text: `✓ ${threshold} (${subject})`, tone: 'good' } as const]),
-      ...own
-        .filter((each) => missed.has(each))
-        .map(({ step, got, is_inconclusive: isInconclusive }): Line => {
-          const text = `${threshold} (${step}: got ${describeGot(got)})`;
-          return isInconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' };
-        }),
-    ];
-  });
-  if (result.kind === 'run' && [...missed].some(({ threshold, got }) => got === null && metricsIn(threshold).includes('lost')))
-    lines.push(UNCOUNTED_LOSS);
+    if (met.length > 0) lines.push({ text: `✓ ${threshold} (${subjectsText(met, run)})`, tone: 'good' });
+    for (const each of own.filter((expectation) => missed.includes(expectation))) {
+      const text = `${threshold} (${subjectsText([each], run)})`;
+      lines.push(each.is_inconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' });
+    }
+  }
+  const unmeasured = missed.filter(({ got }) => got === null && run.kind === 'run');
+  for (const { names, needs } of new Set(unmeasured.flatMap((each) => resolveThreshold(each, run).metrics)))
+    if (needs !== undefined) lines.push({ text: `\`${names[0]}\` needs ${needs}`, tone: 'doubtful' });
   return lines.length === 0 ? [] : [{ kind: 'list', title: 'Expectations', lines }];
+}
+
+/** Names a single subject with its value, and counts several. */
+function subjectsText(expectations: readonly ExpectationResult[], { steps }: Run): string {
+  const [first, second] = expectations;
+  if (first !== undefined && second === undefined) return `${first.step}: got ${describeGot(first.got)}`;
+  const isSingleStep = (name: string): boolean => steps.some(({ step, kind }) => step === name && kind !== 'measure');
+  const byNoun = Map.groupBy(expectations, ({ step }) => (isSingleStep(step) ? 'step' : 'row'));
+  return [...byNoun].map(([noun, { length }]) => count(length, noun)).join(' and ');
 }
 
 export function expectationSection(result: RunResult): Section {

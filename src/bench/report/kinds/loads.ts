@@ -1,9 +1,11 @@
 /** The parts of a report that every run with loads has: its charts, the parity table, and the details of each sweep. */
+
+import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import type { Chart } from '../charts/chart.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { type Block, chartBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
-import type { ReportInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { detailsTable, readsTable } from '../latency-tables.ts';
 import { parityStepsTable, parityTable } from '../parity-table.ts';
 import { explainRace, explainWrongValues, raceChart, raceOf, raceTable } from '../race.ts';
@@ -14,12 +16,12 @@ export function measuredSweeps({ sweeps }: RunResult): readonly BenchResult[] {
   return sweeps.filter(({ results }) => results.length > 0);
 }
 
-function chartsOfSweep({ result, distributions }: ReportInput, sweep: BenchResult): readonly Chart[] {
+function chartsOfSweep({ result, distributions }: RunInput, sweep: BenchResult): readonly Chart[] {
   return sweepCharts(sweep, distributions.get(sweep.name) ?? [], chartPrefix(result, sweep));
 }
 
 /** Returns the chart of the sweep's main figure; for a single load, that of its distribution. */
-export function mainChart(input: ReportInput, sweep: BenchResult): Chart | null {
+export function mainChart(input: RunInput, sweep: BenchResult): Chart | null {
   const all = chartsOfSweep(input, sweep);
   return all.find(({ name }) => name === chartPrefix(input.result, sweep) + mainChartName(sweep)) ?? all[0] ?? null;
 }
@@ -33,12 +35,12 @@ export function readsBlocks({ sweeps }: RunResult): Block[] {
 }
 
 /** A parity table has a column for each follower, and none of them may be left out. */
-export function parityBlocks(result: RunResult): Block[] {
+export function parityBlocks(result: Run): Block[] {
   return titledBlocks(parityTable(result), parityStepsTable(result)).map((block) => ({ ...block, isWhole: true }));
 }
 
 /** Explains the order of the messages with a table for each sweep. `isExplained`: a part of the report has their number. */
-export function raceSection(result: RunResult, { isExplained = false } = {}): Section {
+export function raceSection(result: Run, { isExplained = false } = {}): Section {
   const sweeps = result.sweeps.filter(({ results }) => raceOf(results) !== null);
   const race = raceOf(result.sweeps.flatMap(({ results }) => results));
   const blocks = sweeps.flatMap((sweep): Block[] => [
@@ -60,7 +62,7 @@ interface SweepDetails {
   readonly shown: readonly (Chart | null)[];
 }
 
-export function sweepSection(input: ReportInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): Section {
+export function sweepSection(input: RunInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): Section {
   const names = new Set(shown.flatMap((chart) => [chart?.name, chart?.onPage?.[0]?.name]));
   const charts = chartsOfSweep(input, sweep)
     .filter(({ name }) => !names.has(name))

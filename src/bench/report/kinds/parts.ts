@@ -1,5 +1,7 @@
 /** The two parts of the report of one sweep: why the latency is as it is, and whether the replicas match. */
-import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+
+import type { Run } from '../../analysis/loads.ts';
+import type { BenchResult } from '../../analysis/result-schema.ts';
 import { type Block, type Part, titledBlocks } from '../document.ts';
 import { explainRise } from '../explain/latency.ts';
 import { explainLatency } from '../explain/run.ts';
@@ -9,7 +11,7 @@ import { factsOf } from '../sweep-analysis.ts';
 import { parityBlocks } from './loads.ts';
 
 /** `latency` has the plot and the tables of the first part. A run without followers has no second part. */
-export function sweepParts(result: RunResult, sweep: BenchResult, latency: readonly Block[]): Part[] {
+export function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[]): Part[] {
   const isRiseExplained = explainRise(factsOf(sweep)) !== null;
   const race = raceOf(sweep.results);
   const parts: Part[] = [
@@ -20,7 +22,7 @@ export function sweepParts(result: RunResult, sweep: BenchResult, latency: reado
     },
     {
       title: 'Do the replicas match the leader?',
-      explanation: [explainLag(result, sweep), race && explainRace(race)].filter((text) => text !== null),
+      explanation: [explainLag(result), race && explainRace(race)].filter((text) => text !== null),
       blocks: [...parityBlocks(result), ...titledBlocks(mismatchTable(result))],
     },
   ];

@@ -1,7 +1,7 @@
 /** The report of `bench` on a user's own program. */
 import type { LabResult, RunResult } from '../../analysis/result-schema.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, textBlocks, titledBlocks } from '../document.ts';
-import type { ReportInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { checkCommand, explainLab, failedWriteLines, labHeadline, labMethod, labTitle } from '../program.ts';
 import { exampleOfDifference } from '../program-differences.ts';
@@ -15,7 +15,7 @@ export function programReport(result: RunResult, lab: LabResult): ReportKind {
   return { headline: sweep === undefined ? headlineFrom([]) : labHeadline(lab, sweep), body: (input) => bodyOf(input, lab) };
 }
 
-function bodyOf(input: ReportInput, lab: LabResult): ReportBody {
+function bodyOf(input: RunInput, lab: LabResult): ReportBody {
   const { result } = input;
   const [[planned], [sweep]] = [result.sweeps, measuredSweeps(result)];
   const shown = sweep === undefined ? null : mainChart(input, sweep);

@@ -1,11 +1,13 @@
 /** Arranges the report of `run`. The directory scenario/ makes its headline, its verdict, and its first charts and tables. */
+
+import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { staleReadsChart } from '../charts/stale-reads.ts';
 import { timeChart } from '../charts/time.ts';
 import { type Block, chartBlocks, chartsIn, type ReportDocument, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency } from '../explain/run.ts';
-import type { ReportInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { loadsTable } from '../latency-tables.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
@@ -15,22 +17,18 @@ import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
 import { measurementsOf } from '../scenario/measurements.ts';
 import { fileCharts } from '../scenario/row-charts.ts';
 import { staleSections } from '../scenario/stale-reads.ts';
-import { scenarioVerdict, withoutFailureCaveats } from '../scenario/verdict.ts';
+import { scenarioVerdict } from '../scenario/verdict.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { measuredSweeps, parityBlocks, raceSection, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
 
-export function scenarioReport(recorded: RunResult): ReportKind {
-  const result = withoutFailureCaveats(recorded);
-  const loads = labelledLoads(result);
-  return {
-    headline: scenarioHeadline(result, loads),
-    body: (input) => ({ ...bodyOf({ ...input, result }, loads), verdict: scenarioVerdict(recorded) }),
-  };
+export function scenarioReport(run: Run): ReportKind {
+  const loads = labelledLoads(run);
+  return { headline: scenarioHeadline(run, loads), body: (input) => bodyOf(input, loads) };
 }
 
-function bodyOf(input: ReportInput, loads: readonly LabelledLoad[]): ReportBody {
+function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
   const { result } = input;
   const { scenario, why, verdict } = result;
   const { shown, details } = measurementsOf(input, loads);
@@ -42,6 +40,7 @@ function bodyOf(input: ReportInput, loads: readonly LabelledLoad[]): ReportBody 
     parts: layout.parts,
     summary: [...layout.summary, ...expectationBlocks(result)],
     advice: plain === undefined || verdict !== 'ok' ? [] : recommendationLines(plain),
+    verdict: scenarioVerdict(result),
     circumstances: clusterCircumstances(result),
     sections: [
       timeSection(input),
@@ -68,7 +67,7 @@ function plainSweep(result: RunResult): BenchResult | undefined {
 type Layout = Pick<ReportDocument, 'parts' | 'summary' | 'sections'>;
 
 /** Begins as the report of `bench` does: with one part for the latency and one for the parity, each with its explanation. */
-function benchLayout(input: ReportInput, sweep: BenchResult, measurements: readonly Block[]): Layout {
+function benchLayout(input: RunInput, sweep: BenchResult, measurements: readonly Block[]): Layout {
   const { result } = input;
   return {
     parts: sweepParts(result, sweep, measurements),
@@ -78,7 +77,7 @@ function benchLayout(input: ReportInput, sweep: BenchResult, measurements: reado
 }
 
 /** Begins with charts and tables only, and leaves the explanations to the sections. */
-function generalLayout(input: ReportInput, measurements: readonly Block[]): Layout {
+function generalLayout(input: RunInput, measurements: readonly Block[]): Layout {
   const { result } = input;
   const responses = titledBlocks(responsesTable(result, { isComplete: measurements.length === 0 }));
   const sweeps = measuredSweeps(result).map((sweep) => detailsSection(input, sweep, measurements, explainLatency(sweep)));
@@ -90,14 +89,14 @@ function generalLayout(input: ReportInput, measurements: readonly Block[]): Layo
 }
 
 /** Returns the section of one sweep, without the charts that `measurements` already show. */
-function detailsSection(input: ReportInput, sweep: BenchResult, measurements: readonly Block[], explanation: readonly string[]): Section {
+function detailsSection(input: RunInput, sweep: BenchResult, measurements: readonly Block[], explanation: readonly string[]): Section {
   const { parameter, values } = sweep.sweep;
   const title = values.length > 1 ? `${sweep.name}: by ${PARAMETERS[parameter].noun}` : sweep.name;
   const sentences = [workloadText(sweep), ...explanation, ...explainDetails(sweep)];
   return sweepSection(input, sweep, { title, sentences, shown: chartsIn(measurements) });
 }
 
-function timeSection({ result, requests }: ReportInput): Section {
+function timeSection({ result, requests }: RunInput): Section {
   const blocks = [...chartBlocks([timeChart(result, requests)]), ...marksBlocks(result)];
   return { title: 'The run over time', level: 'reference', blocks };
 }

@@ -1,11 +1,11 @@
 /** Labels the loads of a scenario with the names of their steps and with their swept values: in tables, charts and the headline. */
-import { loadsOf, type MeasuredLoad } from '../../analysis/loads.ts';
-import type { BenchResult, Parameter, Phase, RunResult, Timeline } from '../../analysis/result-schema.ts';
-import { nameValues, rowsInRunOrder, type SweptRow } from '../sweep.ts';
+import type { Load, Run } from '../../analysis/loads.ts';
+import type { BenchResult, Parameter, Phase } from '../../analysis/result-schema.ts';
+import { firstRowOf, nameValues, type SweptRow } from '../sweep.ts';
 import type { ColumnDefinition } from '../table.ts';
 import { clusterNote, differencesOf, isSwept, type Settings, settingColumn, settingsOf } from './settings.ts';
 
-export interface LabelledLoad extends MeasuredLoad {
+export interface LabelledLoad extends Load {
   /** Its first row, with its place in the sweep. */
   readonly row: SweptRow;
   /** The name of its step; empty if no other step has a load. */
@@ -14,8 +14,6 @@ export interface LabelledLoad extends MeasuredLoad {
   readonly swept: Settings;
   /** All settings with which it began. */
   readonly settings: Settings;
-  /** Undefined if nothing happened during the load. */
-  readonly timeline: Timeline | undefined;
 }
 
 /** One value of a figure, for the headline. */
@@ -26,23 +24,15 @@ export interface Reading {
   readonly where: string;
 }
 
-export function labelledLoads(result: RunResult): LabelledLoad[] {
-  const hasSeveralSteps = new Set(result.sweeps.map(stepOf)).size > 1;
-  return result.sweeps.flatMap((sweep) => {
-    const rows = rowsInRunOrder(sweep);
-    return loadsOf({ sweeps: [sweep] }).map((load, index) => {
-      const row = rows[index] as SweptRow;
-      const swept = isSwept(sweep) ? { ...sweep.sweep.fixed, [sweep.sweep.parameter]: row.value } : {};
-      const settings = { ...settingsOf(sweep, result.marks), quorum: `${row.quorum}`, ...swept };
-      const timeline = result.timelines?.find((each) => each.load === load.name);
-      return { ...load, row, step: hasSeveralSteps ? stepOf(sweep) : '', swept, settings, timeline };
-    });
+export function labelledLoads({ loads, sweeps, marks }: Run): LabelledLoad[] {
+  const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
+  return loads.map((load) => {
+    const { sweep } = load;
+    const row = firstRowOf(load);
+    const swept = isSwept(sweep) ? { ...sweep.sweep.fixed, [sweep.sweep.parameter]: row.value } : {};
+    const settings = { ...settingsOf(sweep, marks), quorum: `${row.quorum}`, ...swept };
+    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, settings };
   });
-}
-
-/** A step of several parameters has a sweep for each combination, whose name adds their values. */
-function stepOf({ name, sweep }: BenchResult): string {
-  return sweep.fixed === undefined ? name : (name.split(' ')[0] as string);
 }
 
 export function sweepsOf(loads: readonly LabelledLoad[]): BenchResult[] {
@@ -92,7 +82,7 @@ export function sharedCluster(loads: readonly LabelledLoad[]): string {
 
 /** Also names the leader, because the events name only nodes. */
 export function startNote(loads: readonly LabelledLoad[]): string {
-  const [leader, other] = new Set(loads.map(({ row, sweep }) => row.leaders?.[0] ?? sweep.cluster.leader));
+  const [leader, other] = new Set(loads.map(({ firstLeader }) => firstLeader));
   const parts = [other === undefined ? `leader ${leader}` : '', sharedCluster(loads)];
   return `At the start: ${parts.filter((part) => part !== '').join(', ')}.`;
 }

@@ -1,5 +1,5 @@
 /** Draws one figure of several sweeps of the same parameter, with a line for each sweep. */
-import { hasOnlyFailures } from '../../analysis/metrics.ts';
+import { hasOnlyFailures } from '../../analysis/row-figures.ts';
 import { fromZero, sweptAxis } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import type { Figure } from '../charts/figures.ts';

@@ -1,5 +1,5 @@
 /** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
-import { loadsOf, lostIn } from '../../analysis/loads.ts';
+import { lostIn } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';
@@ -58,7 +58,7 @@ function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
 
 /** Groups the loads of all sweeps with several loads by the parameter that they vary. */
 function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
-  const withSiblings = loads.filter(({ sweep }) => loadsOf({ sweeps: [sweep] }).length > 1);
+  const withSiblings = loads.filter(({ sweep }) => !sweep.is_split && sweep.results.length > 1);
   return [...Map.groupBy(withSiblings, ({ sweep }) => sweep.sweep.parameter).values()];
 }
 

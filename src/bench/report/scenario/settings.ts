@@ -19,9 +19,9 @@ const ORDER: readonly SettingName[] = [
   ...(['writes', 'duration', 'concurrency', 'rate', 'keys', 'value_bytes', 'read_share'] as const),
 ];
 
-/** Returns false for a single load, which results store as a sweep of one quorum, or of its parts. */
-export function isSwept({ sweep: { parameter, values, fixed } }: BenchResult): boolean {
-  return parameter !== 'from' && (parameter !== 'quorum' || values.length > 1 || fixed !== undefined);
+/** Returns false for a single load, which results store as a sweep of one quorum, or of its segments. */
+export function isSwept({ is_split: isSplit, sweep: { parameter, values, fixed } }: BenchResult): boolean {
+  return !isSplit && (parameter !== 'quorum' || values.length > 1 || fixed !== undefined);
 }
 
 /** Returns the settings with which the first load of the sweep began, except its quorum. */

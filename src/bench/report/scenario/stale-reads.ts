@@ -20,13 +20,12 @@ interface StaleRow {
 const TITLE = 'Stale reads: reads at followers that missed an acknowledged write';
 
 function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
-  const stepOf = ({ name }: StaleReads): string => name.replace(/ quorum=\d+$/, '');
-  const hasSeveralSteps = new Set(all.map(stepOf)).size > 1;
+  const hasSeveralSteps = new Set(all.map(({ step }) => step)).size > 1;
   return all.map((reads) => {
     const beganMs = steps.find(({ step }) => step === reads.name)?.began_ms ?? 0;
     const swept = { quorum: `${reads.quorum}` };
     const settings = { faults: faultsText(marks, beganMs), followers: `${reads.followers}`, delay: delayText(reads.delay), ...swept };
-    return { reads, step: hasSeveralSteps ? stepOf(reads) : '', swept, settings };
+    return { reads, step: hasSeveralSteps ? reads.step : '', swept, settings };
   });
 }
 

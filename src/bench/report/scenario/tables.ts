@@ -2,7 +2,7 @@
 import { partAt } from '../../analysis/boundary.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { BenchResult, Outage, Phase } from '../../analysis/result-schema.ts';
-import type { Load } from '../columns.ts';
+import type { TableLine } from '../columns.ts';
 import { explainChance } from '../explain/model.ts';
 import { latencyCell } from '../format.ts';
 import { buildLatencyTable, loadNotes } from '../latency-tables.ts';
@@ -27,7 +27,7 @@ const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a six
 export function steadyTable(loads: readonly LabelledLoad[]): TitledTable | null {
   if (loads.length === 0) return null;
   const byRow = new Map(loads.flatMap((load) => load.rows.map(({ row }) => [row, load] as const)));
-  const labels = labelColumns(loads, ({ row }: Load) => byRow.get(row?.row ?? ''));
+  const labels = labelColumns(loads, ({ row }: TableLine) => byRow.get(row?.row ?? ''));
   const sweeps = withOnly(loads);
   const swept = loads.filter(({ sweep }) => isSwept(sweep));
   const chances = swept.flatMap((load) => explainChance(load.row, `The load${whereOf(load)}`, 'another --seed'));

@@ -1,8 +1,9 @@
 /** Counts the lost writes of a load, after its last action. */
 import { traitsOf } from '../../../databases/traits.ts';
 import { LostWrites } from '../../analysis/lost-writes.ts';
+import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
 import type { QuorumResult } from '../../analysis/result-schema.ts';
-import { metricsIn } from '../../analysis/threshold-metrics.ts';
+import { termsIn } from '../../analysis/threshold.ts';
 import { countUnprotected, type LoadHistory } from '../../analysis/unprotected-writes.ts';
 import { findingAt, wholeStep } from '../../analysis/verdict/finding.ts';
 import type { ExperimentPlan, MeasureStep, Step } from '../../plan/plan.ts';
@@ -54,7 +55,8 @@ function mayLoseWrites(step: Step): boolean {
 }
 
 function hasThresholdOnLoss({ expectations }: ExperimentPlan, { step: name }: MeasureStep): boolean {
-  return expectations.some(({ subject, threshold }) => subject === name && metricsIn(threshold.text).includes('lost'));
+  const own = expectations.filter(({ subject }) => subject === name);
+  return own.flatMap(({ threshold }) => termsIn(threshold.text, ROW_METRICS)).some(({ covers }) => covers === 'lost_writes');
 }
 
 /** Returns false if the leader did not send all its rows. */

@@ -9,8 +9,9 @@ import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { pollFor, sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
+import { lookupOf } from '../../analysis/metrics/metric.ts';
+import { WAIT_METRICS, type WaitMetrics } from '../../analysis/metrics/step-metrics.ts';
 import { judge } from '../../analysis/threshold.ts';
-import { type WaitMetrics, waitMetrics } from '../../analysis/threshold-metrics.ts';
 import type { StepOutcome } from '../../execute/execute-plan.ts';
 import type { DataExpectation, DataStep, ParityStep, WaitStep } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
@@ -90,7 +91,7 @@ export async function runWaitStep(context: StepContext, step: WaitStep): Promise
   }
   const beganMs = performance.now();
   const client = new KvClient({ timeoutMs: ANSWER_MS });
-  const judged = async () => judge(threshold, waitMetrics(await look(context, client, step.nodes)));
+  const judged = async () => judge(threshold, lookupOf(WAIT_METRICS, await look(context, client, step.nodes)));
   const { got, isMet } = await pollFor(judged, (seen) => seen.isMet || signal.aborted, { withinMs, everyMs: POLL_MS });
   const tookMs = Math.round(performance.now() - beganMs);
   recorder.recordExpectation(step.step, threshold.text, got, isMet);

@@ -20,14 +20,14 @@ import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import type { Caveat } from '../../analysis/caveats.ts';
+import type { RowEvidence } from '../../analysis/metrics/row-metrics.ts';
 import { withQuorumsInForce } from '../../analysis/quorum-in-force.ts';
-import type { QuorumResult } from '../../analysis/result-schema.ts';
+import type { RowFigures } from '../../analysis/result-schema.ts';
 import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
-import type { RowEvidence } from '../../analysis/threshold-metrics.ts';
 import { cutLoad, shifted } from '../../analysis/timeline.ts';
 import { parityFromTrace } from '../../analysis/trace-parity.ts';
 import { isOpenLoop } from '../../plan/load.ts';
-import { changesSettings, type MeasureStep, partName } from '../../plan/plan.ts';
+import { changesSettings, type MeasureStep, nameSegment } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
 import { countLost, type Losses } from './count-lost.ts';
 import { lateActions, lateFaults } from './late-actions.ts';
@@ -58,6 +58,7 @@ interface RowData {
 
 /** The phases of a load between two changes of the quorum or the network. A segment has a row of its own. */
 interface Segment extends RowData, ChangedSettings {
+  readonly value: string;
   readonly fromMs: Ms;
   readonly toMs: Ms;
 }
@@ -88,7 +89,7 @@ interface Observations {
   readonly settings: RowSettings;
   /** The nodes that have led since the warm-up began, in order. */
   readonly leaders: readonly string[];
-  /** True if the leader had changed by the end of the load. */
+  /** True if the leader had changed by the end of the load and its actions. */
   readonly hasNewLeader: boolean;
   readonly load: TimedLoad;
   readonly after: StateAfter;
@@ -168,7 +169,9 @@ class RowMeasurement {
     const parity = rowParity(context, { load, ...after.readings, traced });
     context.noteWrites(load.samples);
 
-    const row = this.#record({ settings, leaders, hasNewLeader, load, after, parity, lost });
+    // An action can replace the leader after the last response.
+    const isReplacedByAction = step.during.length > 0 && leaders.length > 1;
+    const row = this.#record({ settings, leaders, hasNewLeader: hasNewLeader || isReplacedByAction, load, after, parity, lost });
     return `${row.successes} of ${row.requests} writes acknowledged`;
   }
 
@@ -185,7 +188,7 @@ class RowMeasurement {
   }
 
   /** Computes the result of the whole load and of its segments, and passes them to the recorder. */
-  #record(observed: Observations): QuorumResult {
+  #record(observed: Observations): RowFigures {
     const { settings, load, after, parity, lost } = observed;
     const step = this.#step;
     const row = summarizeRow({
@@ -204,16 +207,18 @@ class RowMeasurement {
     });
     const segments = this.#cutAtChanges(observed);
     this.#segments = segments.map(({ row: name, samples, trace }) => ({ row: name, samples, trace }));
-    const shared = { cluster: settings.facts, atLastAck: parity.atLastAck, settled: parity.settled, comparedAtMs: parity.comparedAtMs };
+    const { atLastAck, settled, comparedAtMs } = parity;
+    const shared = { cluster: settings.facts, atLastAck, settled, comparedAtMs, offeredRate: step.load.rate };
     const parts = segments.map((segment) => {
       const evidenceOf = (samples: readonly Sample[]): RowEvidence => {
         const result = this.#summarizeSegment(observed, { ...segment, samples }, segment === segments.at(-1));
         return { ...shared, ...writeLatencies(samples), row: result };
       };
       const sentAfterChange = segment.samples.filter(({ startMs }) => segment.fromMs + startMs >= segment.doneMs);
-      return { ...evidenceOf(segment.samples), afterChange: evidenceOf(sentAfterChange) };
+      return { ...evidenceOf(segment.samples), value: segment.value, afterChange: evidenceOf(sentAfterChange) };
     });
-    this.#context.recorder.recordRow(step, { ...shared, ...writeLatencies(this.#samples), row, trace: this.#trace }, parts);
+    const leadership = { hasNewLeader: observed.hasNewLeader, endedWithoutLeader: after.readings.first.isWithoutLeader };
+    this.#context.recorder.recordRow(step, { ...shared, ...leadership, ...writeLatencies(this.#samples), row, trace: this.#trace }, parts);
     return row;
   }
 
@@ -228,7 +233,7 @@ class RowMeasurement {
     return reached.map(({ fromMs, doneMs, settings, requests }, index) => {
       const versions = new Set(requests.map(({ version }) => version));
       return {
-        row: partName(this.#step.step, fromMs),
+        ...nameSegment(this.#step.step, fromMs),
         settings,
         fromMs,
         doneMs,
@@ -240,7 +245,7 @@ class RowMeasurement {
   }
 
   /** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
-  #summarizeSegment(observed: Observations, segment: Segment, isLast: boolean): QuorumResult {
+  #summarizeSegment(observed: Observations, segment: Segment, isLast: boolean): RowFigures {
     const { load, after, lost } = observed;
     const { row, settings, fromMs, toMs, samples, trace } = segment;
     const step = this.#step;

@@ -13,6 +13,7 @@ import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { QuorumResult } from '../../analysis/result-schema.ts';
+import { isCompared } from '../../analysis/row-figures.ts';
 import type { LackedKey, TraceParity } from '../../analysis/trace-parity.ts';
 import type { StepContext } from './step-context.ts';
 import type { TimedLoad } from './timed-load.ts';
@@ -23,6 +24,8 @@ const SETTLE_MS = 10_000;
 /** One comparison of the replicas, with its times on the clock of the run. */
 export interface ReplicaReading {
   readonly rows: readonly ParityRow[];
+  /** True if the leader could not be read. The only row is then its own. */
+  readonly isWithoutLeader: boolean;
   readonly beganMs: Ms;
   readonly endedMs: Ms;
 }
@@ -49,7 +52,8 @@ export function settleTimeoutMs(delays: ReadonlyMap<string, Distribution>): Ms {
 export async function readReplicas({ cluster, control, signal, nowMs }: StepContext): Promise<ReplicaReading> {
   const beganMs = nowMs();
   const { rows } = await tryCheckParity(cluster, { withinMs: 0, signal, gone: control.faults.unableToFollow });
-  return { rows, beganMs, endedMs: nowMs() };
+  const isWithoutLeader = rows.some((row) => row.node === cluster.leader.id && !isCompared(row));
+  return { rows, isWithoutLeader, beganMs, endedMs: nowMs() };
 }
 
 export async function readWhenInSync(context: StepContext, delays: ReadonlyMap<string, Distribution>): Promise<FinalReading> {

@@ -66,6 +66,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   const nodes = readNodes(cluster, step).map(({ id }) => id);
   const measured = {
     name: step.step,
+    step: step.scenarioStep,
     quorum,
     followers: facts.followers,
     delay: formatDelayMap(found.delays),

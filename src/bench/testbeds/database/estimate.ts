@@ -7,7 +7,7 @@ import type { ExternalDatabase, FoundDatabase } from '../../../databases/existin
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf } from '../../../store/client/sample.ts';
 import { type ObservedWrite, waitFor } from '../../analysis/forecast-from-lag.ts';
-import type { QuorumResult } from '../../analysis/result-schema.ts';
+import type { RowFigures } from '../../analysis/result-schema.ts';
 import { mean } from '../../stats/statistics.ts';
 
 export interface Observation {
@@ -57,7 +57,7 @@ export function estimate({ database, writes: all, isConcurrent }: Observation, {
 }
 
 /** Returns the row with its numbers of requests, and without any figure that follows from their times (`isUntimed`). */
-export function withoutTimes({ batch_ci95_ms: _interval, is_ramp_down: _isRampDown, ...row }: QuorumResult): QuorumResult {
+export function withoutTimes({ batch_ci95_ms: _interval, is_ramp_down: _isRampDown, ...row }: RowFigures): RowFigures {
   return {
     ...row,
     ...{ avg_latency_ms: null, median_latency_ms: null, p95_latency_ms: null, p99_latency_ms: null, p999_latency_ms: null },

@@ -4,8 +4,8 @@ import type { FoundDatabase } from '../../../databases/existing.ts';
 import { levelNameOf } from '../../../databases/traits.ts';
 import { count, visible } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { Threshold } from '../../analysis/threshold.ts';
-import { metricsIn } from '../../analysis/threshold-metrics.ts';
+import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
+import { type Threshold, termsIn } from '../../analysis/threshold.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../../plan/load.ts';
 import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../../plan/plan.ts';
 import { DEFAULT_WARM_UP_WRITES } from '../../plan/warm-up.ts';
@@ -100,22 +100,7 @@ export function basisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatab
 }
 
 const COUNTS = ['n', 'ok', 'failed', 'failed_share'];
-const COMMIT_METRICS = [
-  ...COUNTS,
-  'mean',
-  'avg',
-  'med',
-  'median',
-  'min',
-  'max',
-  'p',
-  'rate',
-  'gap',
-  'reads',
-  'reads_failed',
-  'reads_mean',
-  'reads_p95',
-];
+const COMMIT_METRICS = [...COUNTS, 'mean', 'med', 'min', 'max', 'p', 'rate', 'gap', 'reads', 'reads_failed', 'reads_mean', 'reads_p95'];
 
 /**
  * Returns the steps to which a limit applies that names none: those that have its metrics, including the commits of the present setting.
@@ -127,7 +112,8 @@ export function subjectsOf(
   threshold: Threshold,
   named: readonly number[],
 ): readonly string[] {
-  const usesOnly = (names: readonly string[]): boolean => metricsIn(threshold.text).every((name) => names.includes(name));
+  const metrics = termsIn(threshold.text, ROW_METRICS);
+  const usesOnly = (allowed: readonly string[]): boolean => metrics.every(({ names }) => allowed.includes(names[0]));
   const present = found.topology?.present;
   const isSubject = ({ method, value, quorum }: DatabaseStep): boolean => {
     if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && usesOnly(COMMIT_METRICS);

@@ -56,6 +56,8 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Ob
   const spares = candidates.filter((id) => !review.stopped.some((each) => each.id === id) && !review.notStoring?.includes(id)).length;
   const revised = (row: QuorumResult): QuorumResult => ({
     ...(rows.get(row.quorum)?.ms === null ? withoutTimes(row) : row),
+    value: row.value,
+    load: row.load,
     may_be_away: Math.max(0, spares - row.quorum),
   });
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) }));

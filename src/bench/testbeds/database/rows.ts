@@ -6,7 +6,7 @@ import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import { reliabilityOf } from '../../analysis/caveats.ts';
 import { forecast, type ObservedWrite, traceFromLag, waitFor } from '../../analysis/forecast-from-lag.ts';
-import type { QuorumResult } from '../../analysis/result-schema.ts';
+import type { RowFigures } from '../../analysis/result-schema.ts';
 import { summarizeRow } from '../../analysis/summarize-row.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import { mean, summarise } from '../../stats/statistics.ts';
@@ -45,7 +45,7 @@ export function forecastRow(found: FoundDatabase, observed: readonly ObservedWri
   return { ...row, parity: parityAfterLoad(found.replicas, { quorum: samples.at(-1)?.ok ? quorum : 0, acks: null, lags, waitedMs }) };
 }
 
-export function summarize(step: DatabaseStep, { samples, trace, parity, load }: RowData, circumstances: Circumstances): QuorumResult {
+export function summarize(step: DatabaseStep, { samples, trace, parity, load }: RowData, circumstances: Circumstances): RowFigures {
   const { database, observed, beganMs, othersBusy } = circumstances;
   const row = summarizeRow({
     ...load,

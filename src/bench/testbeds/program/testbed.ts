@@ -11,7 +11,7 @@ import { reliabilityOf } from '../../analysis/caveats.ts';
 import { MIN_ROWS, type SingleWrites } from '../../analysis/infer-fan-out.ts';
 import { judgedByCurve } from '../../analysis/program-curve.ts';
 import { judgedByEffect } from '../../analysis/requested-quorum.ts';
-import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../analysis/result-schema.ts';
+import type { BenchResult, LabResult, RowFigures, RunResult } from '../../analysis/result-schema.ts';
 import { summarizeRow } from '../../analysis/summarize-row.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
@@ -133,7 +133,7 @@ export class LabTestbed implements Testbed {
     return second === undefined && (first.quorum === followers || (quorum === followers && foundMissing(first)));
   }
 
-  async #measure(step: MeasureStep, run: PlanRun): Promise<QuorumResult | null> {
+  async #measure(step: MeasureStep, run: PlanRun): Promise<RowFigures | null> {
     const { quorum } = step;
     const others = await measureBackgroundLoad(run.signal);
     const beganMs = run.nowMs();
@@ -169,14 +169,15 @@ export class LabTestbed implements Testbed {
       othersBusy: others,
     });
     const latencies = acknowledged.map(latencyOf);
-    const row: QuorumResult = { ...summary, ...(method === null ? {} : { parity_method: method }) };
-    run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies, ...replicas, comparedAtMs });
+    const row: RowFigures = { ...summary, ...(method === null ? {} : { parity_method: method }) };
+    const endedWithoutLeader = replicas.atLastAck.some(({ node }) => node === facts.leader);
+    run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies, ...replicas, comparedAtMs, endedWithoutLeader });
     await run.keep({ row: step.step, samples: outcome.samples });
     return row;
   }
 
   /** Records that the program does not take this quorum. */
-  #recordQuorumRejected(step: MeasureStep, run: PlanRun, why: string): QuorumResult {
+  #recordQuorumRejected(step: MeasureStep, run: PlanRun, why: string): RowFigures {
     const facts = this.#clusterFacts();
     const { followers } = this.#lab.servers;
     const summary = summarizeRow({
@@ -189,7 +190,7 @@ export class LabTestbed implements Testbed {
       followersUp: followers.map(({ name }) => name),
       parityAtLastAck: parityTotals([]),
     });
-    const row: QuorumResult = { ...summary, ...reliabilityOf([]), not_set: why };
+    const row: RowFigures = { ...summary, ...reliabilityOf([]), not_set: why };
     const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
     run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies: [], atLastAck: [], settled: [], comparedAtMs });
     return row;

@@ -1,7 +1,8 @@
 // Tests the rule that turns findings and thresholds into a verdict: first as the table of the manual, then its laws.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { metricsIn } from '../../../../src/bench/analysis/threshold-metrics.ts';
+import { ROW_METRICS } from '../../../../src/bench/analysis/metrics/row-metrics.ts';
+import { termsIn } from '../../../../src/bench/analysis/threshold.ts';
 import { type Decision, decide, type JudgedThreshold, type Policy } from '../../../../src/bench/analysis/verdict/decide.ts';
 import { FINDING_KINDS, type Finding, type FindingKind, type Place } from '../../../../src/bench/analysis/verdict/finding.ts';
 import { concludeSeries } from '../../../../src/bench/analysis/verdict/series.ts';
@@ -17,7 +18,7 @@ function found(kind: FindingKind, row = 'a', more: Partial<Finding> = {}): Findi
 }
 
 function met(text: string, row = 'a'): JudgedThreshold {
-  return { ...placeOf(row), metrics: metricsIn(text), isMet: true };
+  return { ...placeOf(row), metrics: termsIn(text, ROW_METRICS), isMet: true };
 }
 
 const BENCH: Policy = { isScenario: false, acceptsInconclusive: false, thresholds: [], disturbedSteps: [] };
@@ -145,7 +146,7 @@ test('one more threshold accepts only findings of its own step that the table na
   const law = fc.property(FINDINGS, THRESHOLD, POLICY, (findings, added, policy) => {
     const before = decide(findings, policy).findings;
     const after = decide(findings, { ...policy, thresholds: [...policy.thresholds, added] }).findings;
-    const [metric = ''] = added.metrics;
+    const metric = added.metrics[0]?.names[0] ?? '';
     const allowed = [...(MAY_ACCEPT[metric] ?? [])];
     if (policy.disturbedSteps.includes(added.step) && metric !== 'mean') allowed.push('failed_writes', 'failed_reads');
     for (const [index, { kind, step, accepted_by: rule }] of after.entries()) {

@@ -1,0 +1,78 @@
+/**
+ * A metric is one entry in row-metrics.ts or step-metrics.ts. Thresholds, the verdict, `compare`, the CSV files and the tables of
+ * docs/scenario-reference.md read that entry, and have no list of their own.
+ */
+import type { ParityColumn, QuorumResult } from '../result-schema.ts';
+import { judge, type Lookup, type Term, type Threshold, termNamed, type Value } from '../threshold.ts';
+import type { FindingKind } from '../verdict/finding.ts';
+
+/** `Data` is what a step has measured. */
+export interface Metric<Data = never> extends Term {
+  /** For the manual, in Markdown. */
+  readonly meaning: string;
+  /** Null if it was not measured. `argument` is the 95 of `p(95)`. */
+  readonly value: (data: Data, argument: number) => Value;
+  /** If false, the value meets no threshold: `failed==0` must not pass without a write. */
+  readonly isMeasured?: (data: Data) => boolean;
+  /** Completes the hint "`NAME` needs …" for a threshold that got no value. */
+  readonly needs?: string;
+  /** By default, less is better. */
+  readonly better?: 'more' | 'neither';
+  /** The requests whose latency it is. A latency leaves out those that failed, so verdict/decide.ts accepts fewer findings. */
+  readonly latencyOf?: 'writes' | 'reads';
+  /** The finding that a met threshold on it accepts. The first metric that covers a finding is its count. */
+  readonly covers?: FindingKind;
+  /** Says what the value leaves out, in words that follow the threshold; null if it is complete. */
+  readonly whyPartial?: (scope: Scope) => string | null;
+  /** How a slow machine changes the value, for `accept_slow_machine`; absent if it does not. */
+  readonly whenSlow?: 'higher' | 'lower';
+  /** The value on a machine that takes no time, if it is known. */
+  readonly ideal?: (data: Data, argument: number) => number | null;
+}
+
+/** What a threshold was judged on. */
+export interface Scope {
+  /** Its own rows, and all rows of their load. Both are empty unless it is about a load. */
+  readonly rows: readonly QuorumResult[];
+  readonly rowsOfLoad: readonly QuorumResult[];
+  /** The comparisons of the replicas in its step. */
+  readonly comparisons: readonly ParityColumn[];
+}
+
+export function lookupOf<Data>(metrics: readonly Metric<Data>[], data: Data): Lookup {
+  return cached((name, argument) => {
+    const metric = termNamed(metrics, name);
+    return metric === undefined || metric.isMeasured?.(data) === false ? null : metric.value(data, argument ?? 0);
+  });
+}
+
+/** What a slow machine may have added to a value, from 0.001 to about a million in steps of 2 %. */
+const SLOWDOWNS = Array.from({ length: 1_050 }, (_, step) => 0.001 * 1.02 ** step);
+
+/** Returns true if a faster machine could have met the threshold. No value gets better than its ideal, and a lower bound stays as it is. */
+export function isMetWhenFaster<Data>(threshold: Threshold, metrics: readonly Metric<Data>[], data: Data): boolean {
+  const measured = lookupOf(metrics, data);
+  const ideal = cached((name, argument) => termNamed(metrics, name)?.ideal?.(data, argument ?? 0) ?? null);
+  return SLOWDOWNS.some((slowdown) => {
+    const faster: Lookup = (name, argument) => {
+      const value = measured(name, argument);
+      const whenSlow = termNamed(metrics, name)?.whenSlow;
+      if (typeof value !== 'number' || whenSlow === undefined) return value;
+      const best = ideal(name, argument);
+      const room = whenSlow === 'higher' ? value - (best ?? 0) : (best ?? Infinity) - value;
+      const gain = Math.min(slowdown, Math.max(0, room));
+      return whenSlow === 'higher' ? value - gain : value + gain;
+    };
+    return judge(threshold, faster).isMet;
+  });
+}
+
+/** A percentile sorts all latencies, so each value is computed once. */
+function cached<Result>(compute: (name: string, argument: number | null) => Result): typeof compute {
+  const known = new Map<string, Result>();
+  return (name, argument) => {
+    const key = `${name}(${argument})`;
+    if (!known.has(key)) known.set(key, compute(name, argument));
+    return known.get(key) as Result;
+  };
+}

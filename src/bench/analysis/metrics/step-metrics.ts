@@ -1,0 +1,96 @@
+/** The metrics of the steps `stale-reads`, `parity` and `wait`. metric.ts explains the members of an entry. */
+import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
+import { parityTotals } from '../../../cluster/model/replica-diff.ts';
+import { list } from '../../../lib/text.ts';
+import type { ParityColumn, StalePoint, StaleReads } from '../result-schema.ts';
+import { isCompared } from '../row-figures.ts';
+import type { Value } from '../threshold.ts';
+import type { Metric, Scope } from './metric.ts';
+
+/** Of the reads at one time after the acknowledgement, and of the writes of their step. */
+export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'writes' | 'failed'>>[] = [
+  { names: ['reads'], meaning: 'number of successful reads', better: 'more', value: ({ reads }) => reads },
+  {
+    names: ['stale'],
+    meaning: 'number of reads that returned an older value than the acknowledged one',
+    value: ({ reads, stale }) => (reads === 0 ? null : stale),
+  },
+  // A read that is sent late is less often stale.
+  { names: ['share'], meaning: 'fraction of the reads that were stale', whenSlow: 'lower', ideal: () => 1, value: ({ share }) => share },
+  { names: ['model'], meaning: 'the fraction that the delays predict', better: 'neither', value: ({ model }) => model },
+  {
+    names: ['distance', 'gap'],
+    meaning: 'absolute difference between `share` and `model`',
+    whenSlow: 'higher',
+    value: ({ share, model }) => (share === null || model === null ? null : Math.abs(share - model)),
+  },
+  { names: ['failed'], meaning: 'number of failed writes of the step', covers: 'failed_writes', value: ({ failed = 0 }) => failed },
+  {
+    names: ['failed_share'],
+    meaning: 'fraction of these writes that failed',
+    covers: 'failed_writes',
+    value: ({ failed = 0, writes }) => (writes ? failed / writes : null),
+  },
+  { names: ['reads_failed'], meaning: 'number of failed reads', covers: 'failed_reads', value: (point) => point.reads_failed ?? null },
+];
+
+export const STATUSES = ['match', 'lag', 'unknown', 'unreachable', 'mismatch'] as const;
+
+type ParityMetric = Metric<readonly ParityRow[]>;
+
+export const PARITY_METRICS: readonly ParityMetric[] = [
+  { ...total('match', 'number of followers that are in sync'), better: 'more' },
+  difference('lag', 'number of followers that lack only writes which may still arrive'),
+  difference('mismatch', 'number of followers with wrong data'),
+  total('unreachable', 'number of followers that did not respond'),
+  total('unknown', 'number of followers whose state could not be established'),
+  difference('missing', 'number of keys that followers lack'),
+  difference('stale', 'number of keys of which followers have an older value'),
+  {
+    names: ['parity'],
+    meaning: 'the worst status of all followers',
+    words: STATUSES,
+    value: worstStatus,
+    whyPartial: uncomparedAt('looked'),
+  },
+];
+
+function total(name: keyof ParityTotals, meaning: string): ParityMetric {
+  return { names: [name], meaning, isMeasured: (rows) => rows.length > 0, value: (rows) => parityTotals(rows)[name] ?? 0 };
+}
+
+/** A difference is known only for the replicas that were compared. */
+function difference(name: keyof ParityTotals, meaning: string): ParityMetric {
+  return { ...total(name, meaning), isMeasured: (rows) => rows.some(isCompared), whyPartial: uncomparedAt('looked') };
+}
+
+export function worstStatus(rows: readonly ParityRow[]): Value {
+  const word = STATUSES.findLast((status) => rows.some((row) => row.status === status));
+  if (word === undefined) return null;
+  return rows.some(isCompared) ? word : { word, mayHide: ['lag', 'mismatch'] };
+}
+
+/** Returns the `whyPartial` of a metric of the comparison at this moment. A `parity` step has the moment `looked`. */
+export function uncomparedAt(moment: ParityColumn['moment']): (scope: Scope) => string | null {
+  return ({ comparisons }) => {
+    const rows = comparisons.find((each) => each.moment === moment)?.rows ?? [];
+    const missing = rows.filter((row) => !isCompared(row)).map(({ node }) => node);
+    return missing.length === 0 ? null : `leaves out the data of ${list(missing)}, which kvctl could not compare`;
+  };
+}
+
+/** What the leader reports about the followers that a `wait` step names. */
+export type WaitMetrics = Readonly<Record<'lag_records' | 'lag_ms' | 'up' | 'streaming' | 'waiting_writes', number | null>> & {
+  readonly leader: string;
+};
+
+const LEADER_PHASES = ['open', 'looking', 'fencing', 'installing', 'deposed', 'none'];
+
+export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
+  { names: ['lag_records'], meaning: 'number of writes that the slowest follower lacks', value: (seen) => seen.lag_records },
+  { names: ['lag_ms'], meaning: 'age of the oldest write that a follower lacks', value: (seen) => seen.lag_ms },
+  { names: ['up'], meaning: 'number of followers that respond to the leader', better: 'more', value: (seen) => seen.up },
+  { names: ['streaming'], meaning: 'number of followers that have caught up', better: 'more', value: (seen) => seen.streaming },
+  { names: ['waiting_writes'], meaning: 'number of writes that wait for their quorum', value: (seen) => seen.waiting_writes },
+  { names: ['leader'], meaning: 'the phase of the leader', words: LEADER_PHASES, value: (seen) => seen.leader },
+];

@@ -1,0 +1,69 @@
+/**
+ * The columns of a row of a load in CSV and NDJSON. Programs read columns by their position, so the two lists here never change. The
+ * column of any other metric follows all columns of the file.
+ */
+import { ROW_METRICS, type RowMetric } from '../analysis/metrics/row-metrics.ts';
+import type { RowFigures } from '../analysis/result-schema.ts';
+import { toleratedOutagesIn } from '../analysis/row-figures.ts';
+import { termNamed } from '../analysis/threshold.ts';
+import { notBelowZero } from '../stats/statistics.ts';
+
+export type FlatRow = Readonly<Record<string, string | number | null>>;
+
+/** A metric, or a detail that no threshold can name. */
+type Column = Pick<RowMetric, 'column' | 'value'>;
+
+export const WRITE_COLUMNS: readonly Column[] = [
+  { column: 'quorum', value: ({ row }) => row.quorum },
+  ...metrics('n', 'ok', 'failed', 'mean'),
+  { column: 'ci95_low_ms', value: ({ row }) => notBelowZero(row.ci95_ms)?.[0] ?? null },
+  { column: 'ci95_high_ms', value: ({ row }) => row.ci95_ms?.[1] ?? null },
+  ...metrics('median'),
+  { column: 'p95_latency_ms', value: ({ row }) => row.p95_latency_ms },
+  { column: 'p99_latency_ms', value: ({ row }) => row.p99_latency_ms },
+  { column: 'p999_latency_ms', value: ({ row }) => row.p999_latency_ms ?? null },
+  ...metrics('max', 'rate', 'model', 'floor', 'overhead', 'overhead_p99', 'replication'),
+  { column: 'replication_median_ms', value: ({ row }) => row.replication_ms?.median ?? null },
+  ...metrics('replication_p95'),
+  { column: 'replication_p99_ms', value: ({ row }) => row.replication_ms?.p99 ?? null },
+  ...metrics('level'),
+  { column: 'replicas_lag_at_last_ack', value: ({ row }) => row.parity_at_last_ack.lag },
+  { column: 'replicas_mismatch_at_last_ack', value: ({ row }) => row.parity_at_last_ack.mismatch },
+  ...metrics('settle'),
+  { column: 'generator_busy', value: ({ row }) => row.generator_busy },
+  { column: 'leader_busy', value: ({ row }) => row.leader_busy },
+  ...metrics('dropped'),
+  { column: 'verdict', value: ({ row }) => row.verdict },
+  { column: 'reasons', value: ({ row }) => row.reasons.join('; ') },
+  { column: 'thin', value: ({ row }) => row.thin.join(' ') },
+  ...metrics('gap'),
+  { column: 'leaders', value: ({ row }) => row.leaders?.join(' ') ?? null },
+  ...metrics('lost'),
+  { column: 'gap_is_over', value: ({ row }) => (row.gap == null ? null : Number(row.gap.is_over)) },
+  { column: 'may_be_away', value: ({ row }) => toleratedOutagesIn(row) },
+];
+
+export const READ_COLUMNS: readonly Column[] = [
+  ...metrics('reads'),
+  { column: 'reads_successes', value: ({ row }) => row.reads?.successes ?? 0 },
+  ...metrics('reads_failed', 'reads_mean'),
+  { column: 'reads_median_latency_ms', value: ({ row }) => row.reads?.median_latency_ms ?? null },
+  ...metrics('reads_p95'),
+  { column: 'reads_p99_latency_ms', value: ({ row }) => row.reads?.p99_latency_ms ?? null },
+  { column: 'reads_p999_latency_ms', value: ({ row }) => row.reads?.p999_latency_ms ?? null },
+];
+
+export const LAST_COLUMNS = ROW_METRICS.filter((each) => each.column && !WRITE_COLUMNS.includes(each) && !READ_COLUMNS.includes(each));
+
+function metrics(...names: readonly string[]): Column[] {
+  return names.flatMap((name) => termNamed(ROW_METRICS, name) ?? []);
+}
+
+/** A lower bound is written as its number. */
+export function cellsOf(columns: readonly Column[], row: RowFigures): FlatRow {
+  const cells = columns.map(({ column, value }) => {
+    const cell = value({ row, latencies: [], atLastAck: [], settled: [] }, 0);
+    return [column, typeof cell === 'object' && cell !== null && 'atLeast' in cell ? cell.atLeast : cell];
+  });
+  return Object.fromEntries(cells);
+}

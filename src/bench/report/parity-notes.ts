@@ -1,0 +1,99 @@
+/** The title and the notes of the parity table. They say how exact its numbers are, and claim only what every comparison showed. */
+import type { ParityRow } from '../../cluster/model/parity-schema.ts';
+import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
+import { isDisturbed, type Load } from '../analysis/loads.ts';
+import { followersOf } from '../analysis/row-figures.ts';
+import { ms } from './format.ts';
+import { raceOf } from './race.ts';
+import type { ColumnDefinition, Table } from './table.ts';
+
+export const IN_SYNC = '✓';
+export const UNKNOWN = '?';
+
+export function hasAck({ rows }: Load): boolean {
+  return rows.some(({ successes }) => successes > 0);
+}
+
+/** True if the parity at the last acknowledgement comes from the leader's trace, and not from reads shortly afterwards. */
+export function isExact({ lastRow }: Load): boolean {
+  return lastRow.parity_method?.source === 'trace';
+}
+
+export function areInSync(rows: readonly ParityRow[]): boolean {
+  return rows.length > 0 && rows.every(hasCaughtUp);
+}
+
+/** `isByPosition` is true for an existing database, whose replicas are compared by their replication positions. */
+export function titleOf(loads: readonly Load[], isByPosition: boolean): string {
+  if (isByPosition) return 'Parity: replicas that were in sync when the last write was acknowledged';
+  const what = 'Parity: keys that were out of date';
+  const acknowledged = loads.filter(hasAck);
+  if (acknowledged.length === 0) return `${what}; no write was acknowledged`;
+  if (acknowledged.every(isExact)) return `${what} at the last acknowledgement (${IN_SYNC} = none)`;
+  if (acknowledged.some(isExact)) return `${what} at the last acknowledgement, or when they were read`;
+  return `${what}, ${readDelayText(acknowledged)}`;
+}
+
+/** Says how late the replicas were read. Runs of older versions did not record that. */
+export function readDelayText(loads: readonly Load[]): string {
+  const methods = loads.map(({ lastRow }) => lastRow.parity_method);
+  if (methods.includes(undefined)) return 'read at an unknown time after the last write';
+  const latestMs = Math.max(...methods.map((method) => method?.read_after_ms ?? 0));
+  return `read up to ${ms(latestMs)} after the last write`;
+}
+
+export function legendNotes({ rows }: Table, isByPosition: boolean): string[] {
+  const cells = rows.flatMap((row) => row.slice(1));
+  const unknown = isByPosition ? 'the server did not report the position of this replica' : 'the data of the node could not be read';
+  const signs = Object.entries({ '→': 'the state when kvctl stopped waiting', [UNKNOWN]: unknown });
+  return signs.filter(([sign]) => cells.some((cell) => cell.includes(sign))).map(([sign, meaning]) => `${sign} ${meaning}`);
+}
+
+export function accuracyNotes(loads: readonly Load[], isByPosition: boolean): string[] {
+  if (isByPosition) return ['This is from replication positions and acknowledgements. The data of the replicas were not compared.'];
+  return loads.filter(hasAck).every(isExact) ? [] : ['A follower may have caught up before it was read.'];
+}
+
+/** Explains the first load at quorum k that left fewer than k followers in sync. */
+export function spreadNotes(loads: readonly Load[], labelOf: ColumnDefinition<Load>['value']): string[] {
+  const load = loads.find(isSpreadByDelays);
+  if (load === undefined) return [];
+  const { quorum, parity_at_last_ack: parity } = load.lastRow;
+  const sharesQuorum = loads.some((other) => other !== load && other.lastRow.quorum === quorum);
+  const subject = sharesQuorum ? `"${labelOf(load)}"` : `Quorum ${quorum}`;
+  return [`${subject} left ${parity.match} in sync, because the fastest followers differ between writes.`];
+}
+
+/** True if fewer followers than the quorum were in sync, and only the random delays can be the cause. */
+function isSpreadByDelays(load: Load): boolean {
+  const { quorum, waited_for: usualFollower, model_ms: modelMs, parity_at_last_ack: parity } = load.lastRow;
+  // A row keeps its model under actions that only change settings, and loses it under faults.
+  const mayHaveFault = isDisturbed(load) && modelMs === null;
+  if (mayHaveFault || usualFollower != null || !hasAck(load) || !isExact(load)) return false;
+  const mostInSync = parity.match + (parity.unknown ?? 0);
+  return parity.lag > 0 && mostInSync < quorum && quorum < followersOf(load.lastRow);
+}
+
+/** Says that the followers matched the leader in the end, or why that is unknown. Says nothing if one differed: its cell shows that. */
+export function outcomeNotes(loads: readonly Load[]): string[] {
+  // A user's program may refuse the quorum of a load, which is then not sent.
+  const sent = loads.filter(({ lastRow }) => lastRow.not_set === undefined);
+  const reachedByLoad = sent.map(({ settled }) => settled.filter(({ status }) => status !== 'unreachable'));
+  const reached = reachedByLoad.flat();
+  const unread = [...new Set(reached.filter(isUnread).map(({ node }) => node))];
+  if (unread.length > 0) return [`The data of ${unread.join(', ')} were not read, because only the leader reaches them.`];
+  if (sent.length === 0 || !reachedByLoad.every(areInSync) || reached.some(({ compared_by: by }) => by === 'position')) return [];
+  if (reached.every(({ compared_keys: keys }) => keys === 0)) return ['The leader had no keys to compare.'];
+  const who = matchingFollowers(sent);
+  const race = raceOf(sent.map(({ lastRow }) => lastRow));
+  if (race === null) return [`In the end ${who} matched the leader.`];
+  return [`In the end ${who} matched: followers get every write, and ignore older versions.`];
+}
+
+function matchingFollowers(loads: readonly Load[]): string {
+  if (!loads.every(({ settled }) => areInSync(settled))) return 'the reachable followers';
+  const [size, otherSize] = new Set(loads.map(({ settled }) => settled.length));
+  if (otherSize !== undefined) return 'all followers';
+  if (size === 1) return 'the follower';
+  return size === 2 ? 'both' : `all ${size}`;
+}
