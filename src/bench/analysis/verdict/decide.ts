@@ -125,15 +125,17 @@ function accompaniesExpectedFailures(finding: Finding, policy: Policy, all: read
 
 /** The result of a load that expects failures is these failures. Its means matter only to a threshold on latency. */
 function isMeanNotNeeded({ step }: Finding, policy: Policy, all: readonly Finding[]): boolean {
-  return expectedFailures(policy, all).some((each) => each.step === step) && !limitsLatency(step, policy);
+  return expectedFailures(policy, all).some((each) => each.step === step) && !limitsLatency(step, 'writes', policy);
 }
 
 /** Under planned actions, a row's thresholds say what matters. Latencies leave out the failed requests, and so would look too good. */
 function isLeftToThresholds(finding: Finding, policy: Policy): boolean {
   if (!policy.isScenario || !policy.disturbedSteps.includes(finding.step)) return false;
-  return policy.thresholds.some((threshold) => overlaps(threshold, finding)) && !limitsLatency(finding.step, policy);
+  if (limitsLatency(finding.step, 'writes', policy)) return false;
+  if (finding.kind === 'failed_reads' && limitsLatency(finding.step, 'reads', policy)) return false;
+  return policy.thresholds.some((threshold) => overlaps(threshold, finding));
 }
 
-function limitsLatency(step: string, { thresholds }: Policy): boolean {
-  return thresholds.some((threshold) => threshold.step === step && threshold.metrics.some(({ latencyOf }) => latencyOf === 'writes'));
+function limitsLatency(step: string, requests: Metric['latencyOf'], { thresholds }: Policy): boolean {
+  return thresholds.some((threshold) => threshold.step === step && threshold.metrics.some(({ latencyOf }) => latencyOf === requests));
 }

@@ -96,6 +96,9 @@ test.each<[string, Finding[], Policy, JudgedThreshold[], number]>([
   ['actions alone excuse no failures', [WRITES], DURING, [], 5],
   ['under actions, thresholds without latency do', [WRITES, READS], DURING, [met('gap<4000')], 0],
   ['a threshold on latency in any row ends that', [found('failed_writes', 'a2')], DURING, [met('gap<4000'), met('min>1', 'a1')], 5],
+  ['a limit on read latency ends that for reads', [READS], DURING, [met('reads_p95<1000')], 5],
+  ['so does one on their mean, beside other thresholds', [READS], DURING, [met('gap<4000'), met('reads_mean<9')], 5],
+  ['a limit on read latency leaves out no write', [WRITES], DURING, [met('reads_p95<1000')], 0],
   ['a failover excuses no failures of bench', [WRITES], { ...BENCH, disturbedSteps: ['a'] }, [met('gap<4000')], 1],
 ])('%s', (_, findings, policy, thresholds, code) => {
   expect(exitCode(findings, policy, thresholds)).toBe(code);
