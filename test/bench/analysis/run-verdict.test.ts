@@ -5,9 +5,12 @@ import { lookupOf } from '../../../src/bench/analysis/metrics/metric.ts';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import type { ChaosResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { conclude, type Ending, withLateInterrupt } from '../../../src/bench/analysis/run-verdict.ts';
+import { stalePoints } from '../../../src/bench/analysis/stale-reads.ts';
 import { judge } from '../../../src/bench/analysis/threshold.ts';
+import { staleFindings } from '../../../src/bench/analysis/verdict/stale-findings.ts';
 import { parseRowLimit } from '../../../src/cli/options/fail-on.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
+import { loadFacts } from '../report/bench-fixture.ts';
 import { makeDurability } from '../report/durability-fixture.ts';
 import { lookOf, makeBenchRun, makeRun, NOTHING } from '../report/run-fixture.ts';
 
@@ -124,6 +127,55 @@ test('failed/n<x, ok/n>1-x and the negated --fail-on give one verdict', async ()
       [30, 30, true],
     ],
   });
+});
+
+const SCENARIO = { failures: true, inconclusive: false };
+
+/** The writes of a row, and how many failed before and after its change had taken effect. */
+type Segment = readonly [requests: number, early: number, late: number];
+
+function verdictOfSplit(segments: readonly Segment[], expectations: RunResult['expectations'] = []): string {
+  const sweep = right.sweeps[0]!;
+  const results = segments.map(([requests, early, late], index) => {
+    const counts = { requests, fails: early + late, successes: requests - early - late, fails_before_change: early || undefined };
+    return { ...sweep.results[0]!, ...counts, row: `l from=${index}s`, load: loadFacts('l', ['n1']) };
+  });
+  return conclude({ ...NOTHING, sweeps: [{ ...sweep, is_split: true, results }], expectations }, DONE, SCENARIO).verdict;
+}
+
+test('without thresholds, one more failed write never improves the verdict', async () => {
+  const failures = fc.constantFrom(0, 0, 1, 40);
+  const segments = fc.array(fc.tuple(fc.constantFrom(100, 10_000), failures, failures), { minLength: 2, maxLength: 4 });
+  const law = fc.property(segments, fc.nat(), fc.boolean(), (before: readonly Segment[], place, isEarly) => {
+    const index = place % before.length;
+    const [requests, early, late] = before[index]!;
+    const after = before.with(index, isEarly ? [requests, early + 1, late] : [requests, early, late + 1]);
+    expect([verdictOfSplit(before), verdictOfSplit(after)]).not.toEqual(['inconclusive', 'ok']);
+  });
+  await fc.assert(law, { numRuns: 2_000 });
+});
+
+test('without thresholds, one more failed read of stale-reads never improves the verdict', async () => {
+  const verdictOf = (failures: readonly boolean[]): string => {
+    const read = { version: '1.1', afterMs: 0, sentMs: 0 };
+    const reads = failures.map((hasFailed, index) => ({ ...read, follower: `n${2 + (index % 2)}`, isStale: hasFailed ? null : false }));
+    const points = stalePoints({ step: 'r', afterMs: [0] }, reads, [], false);
+    const findings = staleFindings({ name: 'r', step: 'r', quorum: 1, followers: 2, delay: '0', points }, reads, new Set());
+    return conclude(NOTHING, DONE, SCENARIO, findings).verdict;
+  };
+  const law = fc.property(fc.array(fc.boolean(), { minLength: 4, maxLength: 4 }), fc.nat(3), (failures, index) => {
+    expect([verdictOf(failures), verdictOf(failures.with(index, true))]).not.toEqual(['inconclusive', 'ok']);
+  });
+  await fc.assert(law, { numRuns: 500 });
+});
+
+test.each([
+  ['l from=0s', 'failed>0', 'ok'],
+  ['l from=1s', 'failed>0', 'ok'],
+  ['l', 'p(95)<900', 'inconclusive'],
+])('with failures that last until a change takes effect, %s: %s is %s', (step, threshold, verdict) => {
+  const first: Segment = [1000, 0, 1];
+  expect(verdictOfSplit([first, [100, 50, 0]], [{ step, threshold, got: 1, is_met: true }])).toBe(verdict);
 });
 
 test.each([

@@ -52,7 +52,11 @@ function judgeLoad(load: RawLoad, allRows: readonly StoredRow[], all: readonly W
     return failuresIn(followsFailures ? sentAfterChange(load, row) : writesOf(row)) > 0;
   });
   const isTolerated = (row: string): boolean => failuresIn(writesOf(row)) <= writesOf(row).length / 100;
-  const isFailing = withOwnFailures.some(({ row }) => !isTolerated(row) && !isCovered(row) && !isPlanned(row));
+  const isAccepted = (row: string): boolean => isCovered(row) || isPlanned(row);
+  const isFailing = rows.some(({ row }, index) => {
+    const origin = withOwnFailures.findLast((each) => rows.indexOf(each) <= index)?.row ?? row;
+    return !isTolerated(row) && !isAccepted(row) && !isAccepted(origin);
+  });
 
   const hasExpectedFailures = withOwnFailures.some(({ row }) => isCovered(row));
   const isDisturbed = rows.some(({ caveats }) => caveats.some(({ code }) => code !== 'failed_writes'));

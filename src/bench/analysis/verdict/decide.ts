@@ -73,7 +73,8 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
 
 export function decide(found: readonly Finding[], policy: Policy): Decision {
   const findings = found.toSorted(worstFirst).map((finding) => {
-    const rule = TABLE[finding.kind].acceptedBy.find((name) => RULES[name](finding, policy, found));
+    const inEachRow = finding.continues === undefined ? [finding] : [finding, { ...finding, row: finding.continues }];
+    const rule = TABLE[finding.kind].acceptedBy.find((name) => inEachRow.some((each) => RULES[name](each, policy, found)));
     return rule === undefined ? finding : { ...finding, accepted_by: rule };
   });
   const [worst] = decidingFindings(findings);
@@ -113,9 +114,10 @@ function isCovered(finding: Finding, { thresholds }: Policy): boolean {
   return met.some(({ metrics }) => metrics.some(({ covers }) => covers === finding.kind));
 }
 
-/** Returns the failed and the lost writes that a threshold covers. */
+/** Returns the failed and the lost writes that a threshold covers, in the rows in which they began. */
 function expectedFailures(policy: Policy, all: readonly Finding[]): Finding[] {
-  return all.filter((each) => (each.kind === 'failed_writes' || each.kind === 'lost_writes') && isCovered(each, policy));
+  const own = all.filter(({ continues }) => continues === undefined);
+  return own.filter((each) => (each.kind === 'failed_writes' || each.kind === 'lost_writes') && isCovered(each, policy));
 }
 
 /** The fault that makes a row's writes fail, or loses them, also makes its other requests fail. */

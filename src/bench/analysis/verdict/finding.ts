@@ -37,6 +37,8 @@ export const findingSchema = z.object({
   count: z.int().min(0),
   /** For failed requests, their fraction of all writes or of all reads of the row. */
   share: z.number().optional(),
+  /** For failed writes that only continue those of an earlier row, that row. Its thresholds apply to them, too. */
+  continues: z.string().optional(),
   /** For lost writes, how many of them had quorum 0 or came before a forced promotion. */
   unprotected: z.int().min(0).optional(),
   text: z.string(),

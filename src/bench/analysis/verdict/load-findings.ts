@@ -1,28 +1,48 @@
-/** The findings in the rows of a load. */
+/** The findings of a load. Failed requests and unreliable means belong to a row, and the other findings to the whole load. */
 import { count } from '../../../lib/text.ts';
 import { type Caveat, reasonsWhere } from '../caveats.ts';
 import type { Load } from '../loads.ts';
 import type { QuorumResult } from '../result-schema.ts';
-import { type Finding, failedRequests, findingAt, wholeStep } from './finding.ts';
+import { type Finding, failedRequests, findingAt, type Place, wholeStep } from './finding.ts';
 
 /** These caveats are findings of their own kind. */
 const COUNTED_CAVEATS: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
 
 export function loadFindings(load: Load): Finding[] {
-  const ofRows = load.rows.flatMap((row, index) => rowFindings(load.name, row, load.rows[index - 1]));
-  return [...lostWrites(load), ...droppedRequests(load), ...missedFaults(load), ...ofRows];
+  const ofRows = load.rows.flatMap((row) => [...failedReads(row), ...unreliableMean(row)]);
+  return [...lostWrites(load), ...droppedRequests(load), ...missedFaults(load), ...failedWrites(load), ...ofRows];
 }
 
-function rowFindings(step: string, row: QuorumResult, previous: QuorumResult | undefined): Finding[] {
-  // The failures of the previous row continue until the change that ends them has taken effect. That row has their finding.
-  const continued = previous?.fails ? (row.fails_before_change ?? 0) : 0;
-  const place = { step, row: row.row };
-  const [doubt] = reasonsWhere(row, ({ code }) => !COUNTED_CAVEATS.includes(code));
-  return [
-    ...(row.fails === continued ? [] : failedRequests(place, 'write', row.fails, row.requests)),
-    ...failedRequests(place, 'read', row.reads?.fails ?? 0, row.reads?.requests ?? 0),
-    ...(doubt === undefined ? [] : [findingAt(place, 'unreliable_mean', doubt)]),
-  ];
+/**
+ * A row of a split load begins when a change of the settings is due, and the change takes some time. If writes fail at quorum 2, the first
+ * writes of the row with quorum 1 therefore fail, too. If that row has no other failures, its finding names the row in which they began.
+ */
+function failedWrites({ rows }: Load): Finding[] {
+  const findings: Finding[] = [];
+  let failingSince: string | null = null;
+  for (const row of rows) {
+    const [finding] = failedRequests(placeOf(row), 'write', row.fails, row.requests);
+    if (finding === undefined) failingSince = null;
+    else if (failingSince !== null && row.fails === row.fails_before_change) findings.push({ ...finding, continues: failingSince });
+    else {
+      failingSince = row.row;
+      findings.push(finding);
+    }
+  }
+  return findings;
+}
+
+function failedReads(row: QuorumResult): Finding[] {
+  return row.reads === null ? [] : failedRequests(placeOf(row), 'read', row.reads.fails, row.reads.requests);
+}
+
+function unreliableMean(row: QuorumResult): Finding[] {
+  const [reason] = reasonsWhere(row, ({ code }) => !COUNTED_CAVEATS.includes(code));
+  return reason === undefined ? [] : [findingAt(placeOf(row), 'unreliable_mean', reason)];
+}
+
+function placeOf({ load, row }: QuorumResult): Place {
+  return { step: load.name, row };
 }
 
 function lostWrites({ name, lastRow }: Load): Finding[] {

@@ -4,8 +4,12 @@ import type { StaleReads } from '../result-schema.ts';
 import type { StaleRead } from '../stale-reads.ts';
 import { type Finding, failedRequests, findingAt, wholeStep } from './finding.ts';
 
-export function staleFindings({ name, writes = 0, failed = 0, points }: StaleReads, reads: readonly StaleRead[]): Finding[] {
-  const absent = absentFollowers(reads);
+/** `down` has the nodes that the scenario has stopped. Their reads do not count, provided that the step also read at other followers. */
+export function staleFindings(step: StaleReads, reads: readonly StaleRead[], down: ReadonlySet<string>): Finding[] {
+  const { name, writes = 0, failed = 0, points } = step;
+  const asked = new Set(reads.map(({ follower }) => follower));
+  const answering = new Set(reads.filter(({ isStale }) => isStale !== null).map(({ follower }) => follower));
+  const absent = answering.size === 0 ? [] : [...asked].filter((follower) => down.has(follower) && !answering.has(follower)).sort();
   const findings = failedRequests(wholeStep(name), 'write', failed, writes);
   for (const point of points) {
     const sent = reads.filter(({ afterMs, follower }) => afterMs === point.after_ms && !absent.includes(follower));
@@ -14,11 +18,4 @@ export function staleFindings({ name, writes = 0, failed = 0, points }: StaleRea
   if (absent.length > 0)
     findings.push(findingAt(wholeStep(name), 'unchecked', `the figures leave out ${list(absent)}, where every read failed`));
   return findings;
-}
-
-/** Returns the followers that answered no read, provided that others did: the step has then measured those others. */
-function absentFollowers(reads: readonly StaleRead[]): string[] {
-  const asked = new Set(reads.map(({ follower }) => follower));
-  const answering = new Set(reads.filter(({ isStale }) => isStale !== null).map(({ follower }) => follower));
-  return answering.size === 0 ? [] : [...asked].filter((follower) => !answering.has(follower)).sort();
 }

@@ -76,7 +76,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     points,
   };
   context.recorder.recordStaleReads(measured);
-  context.recorder.recordFindings(staleFindings(measured, reads));
+  context.recorder.recordFindings(staleFindings(measured, reads, control.faults.unableToFollow));
   const [first] = points;
   const made = reads.filter((read) => read.isStale !== null).length;
   return first?.share == null ? `${made} reads` : `${first.stale} of ${first.reads} reads after ${first.after_ms} ms were stale`;
