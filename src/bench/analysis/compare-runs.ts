@@ -137,15 +137,21 @@ function compareShares(a: readonly ComparedRowData[], b: readonly ComparedRowDat
     if (before.length + after.length === 0) return [];
     const from = before.length === 0 ? null : shareOf(total(before));
     const to = after.length === 0 ? null : shareOf(total(after));
-    const values = { figure, a: from, b: to, isPaired: false };
-    if (from === null || to === null) return [{ ...values, ...NO_INTERVAL }];
-    const ofWrites = intervalOfShares(total(before), total(after));
-    // Failures come in bursts, so runs can differ by more than independent writes would.
-    const ofRuns = unit === 'run' ? welch(before.map(shareOf), after.map(shareOf)) : ofWrites;
-    if (ofRuns === null) return [{ ...values, ...NO_INTERVAL }];
-    const ci95: Interval = [Math.max(-1, Math.min(ofWrites[0], ofRuns[0])), Math.min(1, Math.max(ofWrites[1], ofRuns[1]))];
-    return [{ ...values, ci95, bounds: ci95, atMost: ci95[1] }];
+    const ci95 = from === null || to === null ? null : intervalOfChange(before, after, unit);
+    const bounds = ci95 ?? NO_INTERVAL.bounds;
+    // A share of 0 has not grown, whatever it was before.
+    const atMost = to === 0 ? Math.min(0, bounds[1]) : bounds[1];
+    return [{ figure, a: from, b: to, isPaired: false, ci95, bounds, atMost }];
   });
+}
+
+/** Returns null if a series has too few runs. */
+function intervalOfChange(before: readonly Trials[], after: readonly Trials[], unit: SamplingUnit): Interval | null {
+  const ofWrites = intervalOfShares(total(before), total(after));
+  // Failures come in bursts, so runs can differ by more than independent writes would.
+  const ofRuns = unit === 'run' ? welch(before.map(shareOf), after.map(shareOf)) : ofWrites;
+  if (ofRuns === null) return null;
+  return [Math.max(-1, Math.min(ofWrites[0], ofRuns[0])), Math.min(1, Math.max(ofWrites[1], ofRuns[1]))];
 }
 
 function total(runs: readonly Trials[]): Trials {

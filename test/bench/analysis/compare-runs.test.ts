@@ -1,10 +1,12 @@
 /** The comparison of two benchmarks or two durability runs, and the limits of `--fail-on`. */
 
 import { expect, test } from 'vitest';
+import { NO_DOUBT } from '../../../src/bench/analysis/compare-bounds.ts';
 import { judgeLimit, parseLimit } from '../../../src/bench/analysis/compare-limits.ts';
 import { type ComparedRowData, compareRuns, rowsOfSamples, rowsOfTrials } from '../../../src/bench/analysis/compare-runs.ts';
 import { comparisonSentence, comparisonTable } from '../../../src/bench/report/comparison.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
+import { orUsage } from '../../../src/cli/options/parsers.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { membersOf } from '../../support/datadriven/values.ts';
@@ -75,4 +77,14 @@ test('writes are paired in the order in which the leader took them, not in that 
     ),
   );
   expect(others).toEqual(expect.arrayContaining(rows!));
+});
+
+test.each(['failed', 'lost_safely'])('a run b with %s at 0 meets every limit on it, whatever a is', (figure) => {
+  const runOf = (hits: number, trials = 100) => [{ row: 'r', writes: [], doubt: NO_DOUBT, shares: { [figure]: { hits, trials } } }];
+  const limit = orUsage(parseLimit(`${figure}<0%`, '--expect'));
+  for (const a of [[runOf(0)], [runOf(2)], [runOf(100)], [runOf(0, 0)], [runOf(0), runOf(60)]]) {
+    const clean = a.map(() => runOf(0));
+    expect(judgeLimit(limit, compareRuns(a, clean, 0.01))).toMatchObject([{ verdict: 'ok' }]);
+  }
+  expect(judgeLimit(limit, compareRuns([runOf(2)], [runOf(1)], 0.01))).toMatchObject([{ verdict: 'undecided' }]);
 });
