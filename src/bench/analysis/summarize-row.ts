@@ -43,6 +43,8 @@ interface RowInput {
   readonly followersUp: readonly string[];
   /** False if quorum, network or followers were changed during the load, so that no single model fits the row. */
   readonly isSteady: boolean;
+  /** When the planned actions were due, counted from `beganMs`. */
+  readonly actionsMs?: readonly Ms[];
   /** What else makes the row unreliable, such as a change by another user during the load. */
   readonly changes?: readonly Caveat[];
   /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
@@ -86,7 +88,7 @@ export function summarizeRow(run: RowInput): RowFigures {
   const overhead = hasOverhead ? summarise(floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs)) : null;
   const replication = replicationTimes(withoutWarmUp(run.trace, run.samples));
   const replicated = summarise(replication.ackedMs);
-  const gap = longestGap(writes);
+  const gap = longestGap(writes, run.actionsMs);
   const reordering = run.hasOwnTrace ? reorderingOf(run.samples, run.trace) : undefined;
   const failures = writes.filter((sample) => !sample.ok);
   const failuresByCode = Map.groupBy(failures, ({ error }) => error ?? 'unknown');

@@ -98,8 +98,10 @@ function leaderAfter(past: readonly Mark[], { firstLeader }: Load): string {
 /** Returns the nodes that were down once the `past` events of a load had taken effect. The load began at `originMs`. */
 function downAfter(past: readonly Mark[], marks: readonly Mark[], originMs: Ms): string[] {
   const beforeLoad = marks.filter((mark) => beginningOf(mark) < originMs);
-  const doneMs = Math.max(originMs, ...past.map((mark) => mark.at_ms));
-  return downNodes(faultsAt([...beforeLoad, ...past], doneMs));
+  // A fault ends at the time of the mark that undoes it. A later event does not count, even if it was done before a slow one of `past`.
+  const endings = new Set(past.map((mark) => mark.at_ms));
+  const isInForce = ({ until_ms: untilMs }: Mark): boolean => untilMs !== null && untilMs > originMs && !endings.has(untilMs);
+  return downNodes([...beforeLoad, ...past].filter(isInForce));
 }
 
 function meanOverhead(writes: readonly Sample[]): Ms {

@@ -29,13 +29,23 @@ export const STALL_MS: Ms = 500;
 /**
  * Returns null if no write succeeded: then all that is known is that the load was too short.
  * @param writes the measured writes, in any order
+ * @param actionsMs when the planned actions were due
  */
-export function longestGap(writes: readonly Sample[]): NonNullable<QuorumResult['gap']> | null {
+export function longestGap(writes: readonly Sample[], actionsMs: readonly Ms[] = []): NonNullable<QuorumResult['gap']> | null {
   if (!writes.some(({ ok }) => ok)) return null;
   let longest = { ms: 0, at_ms: 0, is_over: true };
-  for (const { ms, fromMs, success } of gapsOf(writes))
-    if (ms > longest.ms) longest = { ms, at_ms: fromMs, is_over: success !== undefined };
+  for (const gap of gapsOf(writes)) {
+    const isOver = gap.success !== undefined;
+    if (!isOver && isAfterRecovery(gap, writes, actionsMs)) continue;
+    if (gap.ms > longest.ms) longest = { ms: gap.ms, at_ms: gap.fromMs, is_over: isOver };
+  }
   return longest;
+}
+
+/** True if a write succeeded that was due after all failed writes and all actions. The gap then only waits for earlier writes to time out. */
+function isAfterRecovery({ fromMs, ms, servedUntilMs }: Gap, writes: readonly Sample[], actionsMs: readonly Ms[]): boolean {
+  const hasLaterAction = actionsMs.some((atMs) => atMs >= servedUntilMs && atMs <= fromMs + ms);
+  return !hasLaterAction && writes.every(({ ok, intendedMs }) => ok || intendedMs < servedUntilMs);
 }
 
 /** Returns the gaps in which writes failed, and the gaps with an event in which writes stalled, as when they wait for a paused node. */
@@ -112,5 +122,5 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
     servedUntilMs = Math.max(servedUntilMs, write.intendedMs);
   }
   const last = byResponse.at(-1);
-  if (last !== undefined) yield { fromMs, ms: last.endMs - fromMs, success: undefined, isFailing: true, servedUntilMs };
+  if (last !== undefined) yield { fromMs, ms: last.endMs - fromMs, success: undefined, isFailing: hasFailure, servedUntilMs };
 }

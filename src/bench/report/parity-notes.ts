@@ -1,6 +1,7 @@
 /** The title and the notes of the parity table. They say how exact its numbers are, and claim only what every comparison showed. */
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
+import { count } from '../../lib/text.ts';
 import { isDisturbed, type Load } from '../analysis/loads.ts';
 import { followersOf } from '../analysis/row-figures.ts';
 import { ms } from './format.ts';
@@ -83,11 +84,13 @@ export function outcomeNotes(loads: readonly Load[]): string[] {
   const unread = [...new Set(reached.filter(isUnread).map(({ node }) => node))];
   if (unread.length > 0) return [`The data of ${unread.join(', ')} were not read, because only the leader reaches them.`];
   if (sent.length === 0 || !reachedByLoad.every(areInSync) || reached.some(({ compared_by: by }) => by === 'position')) return [];
-  if (reached.every(({ compared_keys: keys }) => keys === 0)) return ['The leader had no keys to compare.'];
+  const unverified = Math.max(...reached.map(({ unverified_keys: keys = 0 }) => keys));
+  const limits = unverified === 0 ? [] : [`kvctl could not compare ${count(unverified, 'key')} whose writes were still under way.`];
+  if (reached.every(({ compared_keys: keys }) => keys === 0)) return unverified === 0 ? ['The leader had no keys to compare.'] : limits;
   const who = matchingFollowers(sent);
   const race = raceOf(sent.map(({ lastRow }) => lastRow));
-  if (race === null) return [`In the end ${who} matched the leader.`];
-  return [`In the end ${who} matched: followers get every write, and ignore older versions.`];
+  if (race === null) return [`In the end ${who} matched the leader.`, ...limits];
+  return [`In the end ${who} matched: followers get every write, and ignore older versions.`, ...limits];
 }
 
 function matchingFollowers(loads: readonly Load[]): string {

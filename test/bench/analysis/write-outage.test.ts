@@ -12,7 +12,9 @@ function write(dueMs: number, endMs: number, ok = true): Sample {
 /** Tries every time from one whole millisecond to another: a write must wait at its beginning, and none may succeed within it. */
 function byDefinition(writes: readonly Sample[]): number | null {
   if (!writes.some(({ ok }) => ok)) return null;
-  const end = Math.max(...writes.map(({ endMs }) => endMs));
+  const lastDue = Math.max(...writes.map(({ intendedMs }) => intendedMs));
+  const endsWell = writes.every(({ ok, intendedMs }) => ok || intendedMs < lastDue);
+  const end = Math.max(...writes.filter(({ ok }) => ok || !endsWell).map(({ endMs }) => endMs));
   let longest = 0;
   for (let from = 0; from < end; from++) {
     if (!writes.some(({ intendedMs, endMs }) => intendedMs <= from && from < endMs)) continue;
@@ -39,4 +41,10 @@ test('the gap is the longest time without a success in which a write was wanted,
     }),
     { numRuns: 2_000 },
   );
+});
+
+test('a write that times out after all later ones have succeeded is no gap, unless an action came after those', () => {
+  const writes = [write(0, 5000, false), write(100, 150), write(200, 250)];
+  expect(longestGap(writes, [50, 9000])).toEqual({ ms: 150, at_ms: 0, is_over: true });
+  expect(longestGap(writes, [260])).toEqual({ ms: 4750, at_ms: 250, is_over: false });
 });

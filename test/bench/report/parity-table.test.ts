@@ -7,6 +7,7 @@ import { Output } from '../../../src/cli/output/output.ts';
 import { wholeTableText } from '../../../src/cli/views/parity.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../src/cluster/model/replica-diff.ts';
+import { loadFacts } from './bench-fixture.ts';
 import { lookOf, makeBenchRun, stepOf } from './run-fixture.ts';
 
 type State = ParityRow['status'] | Partial<ParityRow>;
@@ -44,6 +45,11 @@ test.each<[string, RunResult, string]>([
   ['a reading that found lag', runWith([lacks(2)], [IN_SYNC], { parity_method: READ }), '1 | 2 | 0 of 1 | ≤ 300 ms'],
   ['a load without an acknowledged write', runWith([lacks(2)], [IN_SYNC], { successes: 0 }), '1 | - | - | -'],
   [
+    'a dead leader with one follower',
+    runWith(['unreachable'], ['unreachable'], { load: { ...loadFacts('quorum=1'), ended_without_leader: true } }),
+    '1 | unreachable | unknown | unknown',
+  ],
+  [
     'a wait that Ctrl-C ended',
     { ...runWith([lacks(7)], [lacks(3)]), steps: [stepOf('quorum=1', 'measure', 0, 1, { status: 'failed', detail: 'interrupted' })] },
     '1 | 7 | 0 of 1 | unknown',
@@ -65,6 +71,10 @@ test('the table says that the followers matched the leader only if every reachab
   expect(notesOf([IN_SYNC, IN_SYNC])).toEqual(['In the end both matched the leader.']);
   expect(notesOf([IN_SYNC, 'unreachable'])).toContain('In the end the reachable followers matched the leader.');
   expect(notesOf([{ compared_keys: 0 }, { compared_keys: 0 }])).toEqual(['The leader had no keys to compare.']);
+  const unverified = { compared_keys: 0, unverified_keys: 2 };
+  const note = 'kvctl could not compare 2 keys whose writes were still under way.';
+  expect(notesOf([unverified, unverified])).toEqual([note]);
+  expect(notesOf([IN_SYNC, { ...unverified, compared_keys: 8 }])).toEqual(['In the end both matched the leader.', note]);
   for (const other of ['unknown', lacks(1), { compared_by: 'position' }] satisfies State[])
     expect(notesOf([IN_SYNC, other]).join('\n')).not.toContain('matched');
 });

@@ -1,7 +1,7 @@
 /**
  * What the report of a scenario says about loads with actions. In the body of `run`, a row of a sweep is a line of characters, one for
  * each write of an open loop with ten writes per second: `.` succeeds after 10 ms, `x` fails after 10 ms, and `w` waits for the next `.`.
- * `s` succeeds after a simulated delay of 1.5 s, and `o` after 10 ms that are mostly overhead.
+ * `s` succeeds after a simulated delay of 1.5 s, and `o` after 10 ms that are mostly overhead. `t` times out after 5 s.
  * The indented lines below it are its events, each with its time in ms.
  */
 import { z } from 'zod';
@@ -23,9 +23,9 @@ const ROW_MS = 100_000;
 
 function samplesOf(writes: string, template: Sample): Sample[] {
   return [...writes].map((sign, index) => {
-    const endMs = 100 * (sign === 'w' ? writes.indexOf('.', index) : index) + (sign === 's' ? 1500 : 10);
+    const endMs = 100 * (sign === 'w' ? writes.indexOf('.', index) : index) + ({ s: 1500, t: 5000 }[sign] ?? 10);
     const floorMs = { s: 1499, o: 1 }[sign] ?? 9;
-    const outcome = sign === 'x' ? { ok: false, error: 'unreachable', version: null } : {};
+    const outcome = 'xt'.includes(sign) ? { ok: false, error: 'unreachable', version: null } : {};
     return { ...template, index, intendedMs: 100 * index, startMs: 100 * index, endMs, floorMs, ...outcome };
   });
 }

@@ -100,7 +100,7 @@ function longestFirst(load: RawLoad): Silence[] {
 function isOutage(load: RawLoad, silence: Silence): boolean {
   const { fromMs, toMs, isOpen } = silence;
   const within = load.writes.filter(({ intendedMs, endMs }) => intendedMs >= fromMs && endMs <= toMs);
-  if (isOpen || (within.some(({ ok }) => !ok) && within.some(({ ok }) => ok))) return true;
+  if (within.some(({ ok }) => !ok) && (isOpen || within.some(({ ok }) => ok))) return true;
   const medianMs = percentileOf(load.writes, 50);
   const isOverdue = ({ intendedMs, endMs, floorMs }: Write): boolean =>
     endMs > fromMs && toMs - Math.max(fromMs, intendedMs + (floorMs ?? medianMs)) >= 500;

@@ -198,6 +198,7 @@ class RowMeasurement {
       hasOwnTrace: !traitsOf(this.#context.cluster.store).hasGateway,
       row: step.step,
       beganMs: load.beganMs,
+      actionsMs: step.during.map(({ atMs }) => atMs),
       samples: this.#samples,
       elapsedMs: load.elapsedMs,
       offeredMs: load.offeredMs,
@@ -257,6 +258,7 @@ class RowMeasurement {
       // The settings are constant within a segment, so its model holds unless a fault was injected.
       isSteady: step.during.every(({ action }) => changesSettings(action)),
       beganMs: load.beganMs + fromMs,
+      actionsMs: step.during.map(({ atMs }) => atMs - fromMs),
       samples,
       trace,
       changes: [...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
