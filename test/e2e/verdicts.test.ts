@@ -120,3 +120,34 @@ test('a load that begins without a leader is an error, whose advice fits a scena
   const { exitCode, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--no-report']);
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining('kvctl: the leader n1 is down: add a step before this one')]);
 });
+
+test('a load records what happened, and has no replication time after a promotion; stale reads have no model with a slow disk', async () => {
+  const { result, stdout } = await run(
+    99,
+    `cluster: { followers: 2, quorum: 1, delay: 0 }
+steps:
+  - { name: calm, load: { writes: 4 } }
+  - { name: moved, load: { rate: 20, duration: 3s }, during: [{ at: 200ms, promote: n2 }] }
+  - slow-disk: { nodes: n3, by: 50ms }
+  - { name: reads, stale-reads: { writes: 2, nodes: n3 } }
+  - { name: dead, load: { rate: 20, duration: 3s }, during: [{ at: 100ms, kill: leader }] }
+expect: { calm: [replication<60s], moved: [replication_p95<60s, unacked>=0], reads: [model<=1] }`,
+  );
+  expect(result.expectations.map(({ got }) => got)).toEqual([expect.any(Number), null, null, null]);
+  expect(stdout).toMatch(/`replication_p95` needs .* one leader/);
+  expect(result.sweeps.map(({ results }) => results[0]?.load)).toEqual([
+    { name: 'calm', has_actions: false, has_new_leader: false, ended_without_leader: false },
+    { name: 'moved', has_actions: true, has_new_leader: true, ended_without_leader: false },
+    { name: 'dead', has_actions: true, has_new_leader: false, ended_without_leader: true },
+  ]);
+});
+
+test.each([
+  ['failover: 10s', '[{ network: { loss: 50% } }, { network: { loss: 0 } }]', 1],
+  ['failover: 10s', '[{ network: { delay: 6000 } }]', 1],
+  ['failover: 10s', '[{ network: { delay: 100 } }]', 0],
+  ['quorum: 1', '[{ network: { loss: 50% } }]', 0],
+])('a run with %s and %s has %d notes that heartbeats skip the network', async (setting, steps, notes) => {
+  const { stdout } = await run(0, `cluster: { followers: 2, delay: 0, ${setting} }\nsteps: ${steps}`);
+  expect(stdout.match(/heartbeats/g) ?? []).toHaveLength(notes);
+});

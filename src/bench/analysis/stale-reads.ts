@@ -26,13 +26,14 @@ export interface StaleRead {
 }
 
 /**
- * Returns one point for each distinct `afterMs`, in ascending order. Without a trace, or with simulated loss, there is no prediction.
+ * Returns one point for each distinct `afterMs`, in ascending order. There is no prediction without a trace, or if `isBeyondModel`:
+ * the model knows neither lost messages nor slow disks.
  */
 export function stalePoints(
   step: { readonly step: string; readonly afterMs: readonly Ms[] },
   reads: readonly StaleRead[],
   trace: readonly WriteTrace[],
-  hasLoss: boolean,
+  isBeyondModel: boolean,
 ): StalePoint[] {
   const writes = new Map(trace.map((write) => [write.version, write]));
   const times = [...new Set(step.afterMs)].sort((a, b) => a - b);
@@ -40,7 +41,7 @@ export function stalePoints(
     const sent = reads.filter((read) => read.afterMs === afterMs);
     const made = sent.filter((read) => read.isStale !== null);
     const stale = made.filter((read) => read.isStale).length;
-    const predicted = hasLoss ? [] : made.flatMap((read) => predict(read, writes.get(read.version)));
+    const predicted = isBeyondModel ? [] : made.flatMap((read) => predict(read, writes.get(read.version)));
     return {
       row: `${step.step} after=${afterMs}ms`,
       after_ms: afterMs,

@@ -72,6 +72,7 @@ interface RowInput {
   readonly lockedInFlight?: number;
   /** The leaders during the load, in order, and the number of acknowledged writes that were lost; absent if that was not checked. */
   readonly leaders?: readonly string[] | undefined;
+  readonly hasNewLeader?: boolean;
   readonly losses?: Pick<RowFigures, 'lost' | 'lost_unprotected'>;
   /** Number of requests of an open loop that were due but never sent, because too many waited for their answers. */
   readonly dropped: number;
@@ -86,7 +87,9 @@ export function summarizeRow(run: RowInput): RowFigures {
   const floors = floorsOf(run, acknowledged);
   const hasOverhead = run.isSteady && !run.isBeyondModel;
   const overhead = hasOverhead ? summarise(floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs)) : null;
-  const replication = replicationTimes(withoutWarmUp(run.trace, run.samples));
+  const measuredTrace = withoutWarmUp(run.trace, run.samples);
+  // The trace is that of the last leader, so it lacks the writes before a change.
+  const replication = replicationTimes(run.hasNewLeader ? [] : measuredTrace);
   const replicated = summarise(replication.ackedMs);
   const gap = longestGap(writes, run.actionsMs);
   const reordering = run.hasOwnTrace ? reorderingOf(run.samples, run.trace) : undefined;
@@ -129,7 +132,7 @@ export function summarizeRow(run: RowInput): RowFigures {
     floor_ms: floors.length === 0 ? null : mean(floors.map(({ floorMs }) => floorMs)),
     replication_ms:
       replicated === null ? null : { mean: replicated.mean, median: replicated.median, p95: replicated.p95, p99: replicated.p99 },
-    ...(run.trace.length === 0 ? {} : { waited_for: awaitedFollower(withoutWarmUp(run.trace, run.samples), run.quorum) }),
+    ...(run.trace.length === 0 ? {} : { waited_for: awaitedFollower(measuredTrace, run.quorum) }),
     ...(reordering && { reordering }),
     parity_at_last_ack: run.parityAtLastAck,
     ...(run.parityMethod === undefined ? {} : { parity_method: run.parityMethod }),

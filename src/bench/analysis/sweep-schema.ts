@@ -82,7 +82,7 @@ const row = reads.extend({
   overhead_ms: z.object({ mean: number, p99: number }).nullable(),
   /** How much of the overhead is waiting for other writes of the same key, by the model of stats/row-locks.ts; absent without row locks. */
   row_locks_ms: number.optional(),
-  /** From the admission of a write to a follower's acknowledgement, of all followers, late ones too. */
+  /** From the admission of a write to a follower's acknowledgement, of all followers, late ones too. Null if the leader changed. */
   replication_ms: z.object({ mean: number, median: number, p95: number, p99: number }).nullable(),
   /** The follower whose acknowledgement completed the quorum of at least 90 % of the writes; null: none did; absent without a trace. */
   waited_for: z.string().nullable().optional(),

@@ -108,7 +108,7 @@ export class Recorder {
   readonly #expectations: ExpectationResult[] = [];
   readonly #judged = new Set<Expectation>();
   readonly #trials: DurabilityTrial[] = [];
-  readonly #findings: Finding[] = [];
+  readonly #findings = new Set<Finding>();
   #chaos: ChaosResult | null = null;
   /** Null if the testbed has no warm-up. */
   #warmUpWrites: number | null = null;
@@ -190,9 +190,9 @@ export class Recorder {
     for (const point of found.points) this.#judge(point.row, STALE_METRICS, { ...found, ...point });
   }
 
-  /** Records findings that do not follow from the other results. */
+  /** Records findings that do not follow from the other results. The same object is recorded once. */
   recordFindings(findings: readonly Finding[]): void {
-    this.#findings.push(...findings);
+    for (const finding of findings) this.#findings.add(finding);
   }
 
   recordTrial(trial: DurabilityTrial): void {

@@ -1,6 +1,6 @@
 /** Holds a run against its file, and its CSV files against its raw data. Each function returns what is wrong. It shares no code with kvctl. */
 import { parse } from 'csv-parse/sync';
-import { failuresIn, meanOf, percentileOf, provenLosses, type RawLoad, type RawRun, silencesOf, type Write } from './raw-run.ts';
+import { endOf, failuresIn, meanOf, percentileOf, provenLosses, type RawLoad, type RawRun, silencesOf, type Write } from './raw-run.ts';
 
 /** Checks that every load began as written, and that each of its actions took place. */
 export function checkExperiment({ loads }: RawRun): string[] {
@@ -62,7 +62,12 @@ export function checkSummaryCsv({ loads, staleReads }: RawRun, text: string): st
 function figuresOf(load: RawLoad, row: CsvRow): Record<string, number> {
   const writes = load.writes.filter((write) => write.row === row['row']);
   const isWhole = row['row'] === load.name;
-  const longest = Math.max(...silencesOf(load).map(({ fromMs, toMs }) => toMs - fromMs));
+  // The time after the last success does not count if the last write succeeded, and no action followed it.
+  const last = load.writes.toSorted((a, b) => a.intendedMs - b.intendedMs).at(-1);
+  const actions = load.events.filter(({ kind, beganMs }) => kind !== 'takeover' && beganMs <= endOf(load));
+  const endsWell = last?.ok && actions.every(({ beganMs }) => beganMs < last.intendedMs - 0.001);
+  const silences = silencesOf(load).filter(({ isOpen }) => !isOpen || !endsWell);
+  const longest = Math.max(...silences.map(({ fromMs, toMs }) => toMs - fromMs));
   const isForced = load.events.some(({ text }) => text.endsWith('by force'));
   return {
     requests: writes.length,

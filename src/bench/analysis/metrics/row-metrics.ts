@@ -46,7 +46,8 @@ const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
 const LATENCY = { latencyOf: 'writes', whenSlow: 'higher' } as const;
 const READ_LATENCY = { latencyOf: 'reads', whenSlow: 'higher' } as const;
 const SIMULATED_LATENCY = { latencyOf: 'writes', better: 'neither' } as const;
-const REPLICATION_TIME = { whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+const TRACE = "kvctl's own store, and one leader that runs until the end of the load";
+const REPLICATION_TIME = { needs: TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
 
 export const ROW_METRICS: readonly RowMetric[] = [
   { names: ['n'], meaning: 'number of writes', column: 'requests', better: 'more', value: ({ row }) => row.requests },
@@ -169,6 +170,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['unacked'],
     meaning: "number of followers' confirmations that the leader had not received when kvctl stopped waiting; one write can lack several",
+    needs: TRACE,
     isMeasured: ({ row }) => row.replication_samples + row.replication_unacked > 0,
     value: ({ row }) => row.replication_unacked,
   },

@@ -7,6 +7,8 @@ import { isCompared } from '../row-figures.ts';
 import type { Value } from '../threshold.ts';
 import type { Metric, Scope } from './metric.ts';
 
+const MODEL = 'successful reads, and neither simulated loss nor a slow disk';
+
 /** Of the reads at one time after the acknowledgement, and of the writes of their step. */
 export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'writes' | 'failed'>>[] = [
   { names: ['reads'], meaning: 'number of successful reads', better: 'more', value: ({ reads }) => reads },
@@ -17,10 +19,11 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
   // A read that is sent late is less often stale.
   { names: ['share'], meaning: 'fraction of the reads that were stale', whenSlow: 'lower', ideal: () => 1, value: ({ share }) => share },
-  { names: ['model'], meaning: 'the fraction that the delays predict', better: 'neither', value: ({ model }) => model },
+  { names: ['model'], meaning: 'the fraction that the delays predict', needs: MODEL, better: 'neither', value: ({ model }) => model },
   {
     names: ['distance', 'gap'],
     meaning: 'absolute difference between `share` and `model`',
+    needs: MODEL,
     whenSlow: 'higher',
     value: ({ share, model }) => (share === null || model === null ? null : Math.abs(share - model)),
   },

@@ -37,7 +37,7 @@ import { ownTrace } from './other-clients.ts';
 import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
 import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
 import { detectSlowDisk } from './slow-disk.ts';
-import { forcesQuorum, hasFault, type StepContext } from './step-context.ts';
+import { forcesQuorum, hasFault, isBeyondModel, type StepContext } from './step-context.ts';
 import { type ChangedSettings, runTimedLoad, type TimedLoad, warmUp } from './timed-load.ts';
 
 /** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
@@ -120,7 +120,6 @@ class RowMeasurement {
   #trace: readonly WriteTrace[] = [];
   /** The same data split by row, if the settings changed during the load. Empty otherwise. */
   #segments: readonly RowData[] = [];
-  /** True if the network lost records or a disk was slowed. The model knows neither. */
   #isBeyondModel = false;
 
   constructor(context: StepContext, step: MeasureStep) {
@@ -143,7 +142,7 @@ class RowMeasurement {
     const before = await reseedAndReadState(context, settings);
     const load = await runTimedLoad(context, step, settings, connect);
     this.#samples = [...this.#samples, ...load.samples];
-    this.#isBeyondModel = settings.facts.loss > 0 || control.settings.isDiskSlow;
+    this.#isBeyondModel = isBeyondModel(context, settings);
     if (load.isInterrupted) {
       // No action may still be under way when the cluster is removed.
       await load.actions;
@@ -283,6 +282,7 @@ class RowMeasurement {
       settleMs: parity.settleMs,
       isBeyondModel: this.#isBeyondModel,
       generatorBusy: load.busy,
+      hasNewLeader,
       leaders: this.#step.during.length > 0 || hasNewLeader ? [...leaders] : undefined,
     };
   }
@@ -430,7 +430,9 @@ function warnOfShortTrace(context: StepContext, { label }: MeasureStep, trace: r
   const acknowledged = countAcknowledged(samples);
   if (trace.length === 0 || trace.length >= acknowledged) return;
   const last = `the last ${trace.length} of ${acknowledged} writes`;
-  context.warn(`${label}: the leader kept the trace of ${last}, so the overhead and the forecasts describe only these`);
+  context.warn(
+    `${label}: the leader kept the trace of ${last}, so the replication times, the overhead and the forecasts describe only these`,
+  );
 }
 
 /** An SQL database locks a row until its commit is acknowledged. The model then needs the number of writes in flight. */

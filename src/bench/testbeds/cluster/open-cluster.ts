@@ -36,6 +36,8 @@ export interface ExperimentCluster extends ControlledCluster {
    * True if another node may lead at any time, because others use the cluster, too, or because its nodes replace a leader by themselves.
    */
   readonly mayChangeLeader: boolean;
+  /** The timeout of an automatic failover; 0 if it is off. */
+  readonly failoverMs: number;
   readonly followers: readonly NodeAddress[];
   /** The beginning of the names of all keys that a load writes. */
   readonly keyPrefix: string;
@@ -67,6 +69,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     store: spec.store,
     place: placeOf(state),
     mayChangeLeader: failoverMsOf(state) > 0,
+    failoverMs: failoverMsOf(state),
     entry,
     waitTimeoutMs,
     client: new KvClient(access),
@@ -98,6 +101,7 @@ export async function openRunningCluster(
     place: placeOf(cluster),
     isRemote: cluster.target === 'remote',
     mayChangeLeader: true,
+    failoverMs: failoverMsOf(cluster),
     client,
     nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
     leader: initial.leader,

@@ -18,7 +18,7 @@ import type { StaleStep } from '../../plan/plan.ts';
 import { traceSince } from './measure-step.ts';
 import { settleTimeoutMs } from './row-parity.ts';
 import { readRowSettings } from './settings-in-force.ts';
-import type { StepContext } from './step-context.ts';
+import { isBeyondModel, type StepContext } from './step-context.ts';
 
 /** Number of writers. More of them would put so much load on the cluster that it changes the results. */
 const WRITERS = 8;
@@ -61,7 +61,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     : await traceSince(cluster, before.head);
   await context.keep({ row: step.step, trace, staleReads: reads });
   if (signal.aborted) return null;
-  const points = stalePoints(step, reads, trace, found.facts.loss > 0);
+  const points = stalePoints(step, reads, trace, isBeyondModel(context, found));
   const { facts } = found;
   const nodes = readNodes(cluster, step).map(({ id }) => id);
   const measured = {

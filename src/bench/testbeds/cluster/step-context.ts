@@ -5,15 +5,18 @@ import type { ActionResult } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction } from '../../../cluster/model/action.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
+import { quantileOf } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf, promotionOf } from '../../../lib/majority.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { StoreName } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
+import { runFinding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
 import type { ActStep } from '../../plan/plan.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import type { OtherClients } from './other-clients.ts';
+import type { RowSettings } from './settings-in-force.ts';
 
 export interface StepContext extends PlanRun {
   readonly cluster: ExperimentCluster;
@@ -59,6 +62,8 @@ export async function runActStep(context: StepContext, { step, action, expected 
 /** Returns null if a promotion is still refused after `withinMs`. A node that has just come back may be refused at first. */
 async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<string | null> {
   const { cluster, control, recorder, signal, nowMs } = context;
+  // The action may end a bad network before its step does.
+  noteBadNetwork(context);
   const action = planned.kind === 'quorum' && forcesQuorum(context, planned.quorum) ? { ...planned, isForced: true } : planned;
   const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
   const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs, everyMs: POLL_MS });
@@ -67,6 +72,20 @@ async function attempt(context: StepContext, planned: Action, withinMs: Ms, bega
   const text = action.kind === 'quorum' ? detail : describeAction(action);
   recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs }, nowMs());
   return detail;
+}
+
+/** The models have one network delay for each follower, and know neither lost messages nor slow disks. */
+export function isBeyondModel({ control }: StepContext, { facts }: RowSettings): boolean {
+  return facts.loss > 0 || control.settings.isDiskSlow;
+}
+
+const HEARTBEATS = runFinding('unchecked', 'whether this network would cause a failover: heartbeats skip the simulated delays and loss');
+
+/** Adds a note if a real network like the simulated one could keep heartbeats away for the timeout of a failover. */
+export function noteBadNetwork({ cluster: { failoverMs, store, followers }, control, recorder }: StepContext): void {
+  if (failoverMs === 0 || traitsOf(store).hasGateway) return;
+  const links = followers.flatMap(({ id }) => control.settings.current.links.get(id) ?? []);
+  if (links.some(({ delay, loss }) => loss > 0 || quantileOf(delay, 0.999) >= failoverMs / 2)) recorder.recordFindings([HEARTBEATS]);
 }
 
 /** Returns true if a fault of the plan keeps this follower from the leader. */

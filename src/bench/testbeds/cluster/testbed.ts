@@ -19,7 +19,7 @@ import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
 import { readRowSettings } from './settings-in-force.ts';
 import { runStaleStep } from './stale-reads-step.ts';
-import { runActStep, type StepContext } from './step-context.ts';
+import { noteBadNetwork, runActStep, type StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
 import { warmUpCluster } from './warm-up.ts';
 
@@ -87,11 +87,13 @@ export class ClusterTestbed implements Testbed {
     await control.leadership.refresh();
     const { leader } = context.cluster;
     const isLeaderDown = control.faults.unavailable.has(leader.id);
-    return this.#runStep(step, context).catch((error: unknown) => {
+    const outcome = await this.#runStep(step, context).catch((error: unknown) => {
       if (!isLeaderDown || !(error instanceof KvctlError) || error.code !== 'unreachable') throw error;
       const message = `the leader ${leader.id} is down: add a step before this one that brings it back, or that promotes a follower`;
       throw new KvctlError(error.code, message, error.detail, error);
     });
+    noteBadNetwork(context);
+    return outcome;
   }
 
   async #runStep(step: Exclude<Step, RebuildStep>, context: StepContext): Promise<StepOutcome | null> {
