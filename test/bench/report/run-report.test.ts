@@ -195,3 +195,12 @@ test('the sweep of a scenario has that line too, with a flag that `run` takes', 
   const line = 'The load at quorum 1 drew long delays by chance: the model expects 167 ms. Try another --seed.';
   expect(markdownOf({ ...input, result: { ...result, sweeps } })).toContain(line);
 });
+
+test.each([quorumSweep, (lab: object) => singleLoad('', lab)])(
+  'a chart that compares steps names the delays in which they differ',
+  (step) => {
+    const { input } = makeRun({ sweeps: [step({ name: 'near', delay: '0-110' }), step({ name: 'far', delay: '0-370' })] });
+    const [first] = chartsOf(documentOf(input));
+    expect(first?.onPage?.[0]?.subtitle[0]).toContain('; delay 0-110 ms in "near"; delay 0-370 ms in "far"');
+  },
+);

@@ -12,6 +12,11 @@ export function labelOf(load: RawLoad, { loads }: RawRun): { readonly steps: str
 
 /** Returns a problem for each setting in a title or subtitle that does not hold for all these loads. */
 export function unsharedParts(text: string, loads: readonly RawLoad[], run: RawRun): string[] {
+  const [ofSteps, delay = '', steps = ''] = /;? (delay [^ ]+ ms) in ((?:"[^"]+"(?:, | and )?)+)/.exec(text) ?? [];
+  if (ofSteps !== undefined) {
+    const named = loads.filter(({ step }) => steps.includes(`"${step}"`));
+    return [...unsharedParts(delay, named, run), ...unsharedParts(text.replace(ofSteps, ''), loads, run)];
+  }
   const parts = text.replace(/^At the start: |\.$| per (?:quorum|row|load)/g, '').split(/, | · /);
   const unshared = parts.filter((part) => part !== '' && !loads.every((load) => settingsOf(load, run).includes(part)));
   return unshared.map((part) => `"${part}" of "${text}" does not hold for ${loads.map(({ name }) => name)}`);

@@ -1,4 +1,6 @@
 /** Labels the loads of a scenario with the names of their steps and with their swept values: in tables, charts and the headline. */
+
+import { list } from '../../../lib/text.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Parameter, Phase } from '../../analysis/result-schema.ts';
 import { firstRowOf, nameValues, type SweptRow } from '../sweep.ts';
@@ -78,6 +80,29 @@ export function labelColumns<Row>(loads: readonly LabelledLoad[], loadOf: (row: 
 /** Returns the settings of the cluster with which all these loads began. */
 export function sharedCluster(loads: readonly LabelledLoad[]): string {
   return clusterNote(loads.map(({ settings }) => settings));
+}
+
+type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'settings'>;
+
+/** Returns the shared settings for a chart, followed by the networks that its labels do not name. */
+export function chartNote(all: readonly Labelled[]): string {
+  const shared = clusterNote(all.map(({ settings }) => settings));
+  return [shared, ...networkNotes(all)].filter((note) => note !== '').join('; ');
+}
+
+/** Returns a note like `delay 50 ms in "far"` for each network, if the steps differ in theirs. */
+export function networkNotes(all: readonly Labelled[]): string[] {
+  if (all.every(({ step }) => step === all[0]?.step)) return [];
+  const differing = differencesOf(all.map(({ settings }) => settings)).filter((name) => name === 'delay' || name === 'loss');
+  const byNetwork = Map.groupBy(all, ({ swept, settings }) => {
+    const unlabelled = differing.filter((name) => swept[name] === undefined);
+    return unlabelled.map((name) => nameValues(name, [`${settings[name]}`])).join(', ');
+  });
+  byNetwork.delete('');
+  return [...byNetwork].map(([network, own]) => {
+    const steps = new Set(own.map(({ step }) => `"${step}"`));
+    return `${network} in ${list([...steps])}`;
+  });
 }
 
 /** Also names the leader, because the events name only nodes. */

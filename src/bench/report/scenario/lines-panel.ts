@@ -7,7 +7,7 @@ import { lines, namesBeside, type Point, type Series } from '../charts/series.ts
 import { short } from '../format.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { type LabelledLoad, labelOf, sharedCluster } from './labels.ts';
+import { chartNote, type LabelledLoad, labelOf } from './labels.ts';
 
 /** Longest label of a line, in characters. */
 const MAX_LABEL = 32;
@@ -35,7 +35,7 @@ export function linesPanel(loads: readonly LabelledLoad[], figure: Figure): Pane
   const names = series.flatMap((line) => nameOf(line, rows.at(-1) as SweptRow, figure));
   return {
     title,
-    subtitle: [sharedCluster(loads), legend].filter((text) => text !== ''),
+    subtitle: [chartNote(loads), legend].filter((text) => text !== ''),
     alt: `${title}. ${series.map((line) => describeLine(line, figure)).join('; ')}.`,
     draw: (width, height) => ({
       encoding: { x: sweptAxis({ rows, result }, width), y },

@@ -10,7 +10,7 @@ import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
 import { latencyText, short, slug } from '../format.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { type LabelledLoad, labelOf, sharedCluster, sweepsOf } from './labels.ts';
+import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';
 import { linesPanel } from './lines-panel.ts';
 import { isSwept } from './settings.ts';
 
@@ -89,7 +89,7 @@ function meansChart(loads: readonly LabelledLoad[]): Chart {
     'latency-by-load',
     {
       title,
-      subtitle: [sharedCluster(loads), ...(loads.some(({ row }) => row.verdict !== 'ok') ? [UNRELIABLE_SIGN] : [])],
+      subtitle: [chartNote(loads), ...(loads.some(({ row }) => row.verdict !== 'ok') ? [UNRELIABLE_SIGN] : [])],
       alt: `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join('; ')}.`,
       draw: () => ({
         data: { values: bars.map((bar) => ({ ...bar, text: `${short(bar.label, MAX_LABEL)}: ${bar.text}` })) },

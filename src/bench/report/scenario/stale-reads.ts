@@ -6,7 +6,7 @@ import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from 
 import { figure } from '../format.ts';
 import { staleTable } from '../run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
-import { labelOf, type Reading, whereOf } from './labels.ts';
+import { chartNote, labelOf, type Reading, whereOf } from './labels.ts';
 import { clusterNote, delayText, differencesOf, faultsText, type Settings, settingColumn } from './settings.ts';
 
 interface StaleRow {
@@ -63,7 +63,7 @@ export function staleBlocks(result: RunResult): Block[] {
   ];
   const linePerRow = rows.map((row) => ({ ...row, label: labelOf(row) }));
   const linePerStep = rows.map((row) => ({ ...row, label: row.step }));
-  const chart = times.length > 1 ? staleLinesChart(linePerRow, cluster) : staleByQuorumChart(linePerStep, cluster);
+  const chart = times.length > 1 ? staleLinesChart(linePerRow, chartNote(rows)) : staleByQuorumChart(linePerStep, chartNote(rows));
   const table = tableByTime(columns, rows, times, cluster);
   return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
 }

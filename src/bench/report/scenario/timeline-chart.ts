@@ -5,7 +5,7 @@ import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } 
 import { lanesOf, type TimeScale } from '../charts/time-marks.ts';
 import { short } from '../format.ts';
 import type { RawRequest } from '../input.ts';
-import { eventsText, type LabelledLoad, labelOf, startNote } from './labels.ts';
+import { eventsText, type LabelledLoad, labelOf, networkNotes, startNote } from './labels.ts';
 
 /** Sizes in px. The timelines share `TOTAL_HEIGHT` until each is down to `MIN_HEIGHT`. */
 const WIDTH = 800;
@@ -53,7 +53,9 @@ export function timelineChart(loads: readonly LabelledLoad[], requests: readonly
     return [headerView(heading, events, scale), { height, spec: { encoding: { x }, layer: [rules, ...layer] } }];
   });
   const alt = `${TITLE}. ${strips.map(({ heading }) => heading).join('; ')}.`;
-  const subtitle = all.every(({ ok }) => ok) ? startNote(loads) : [startNote(loads), FAILED_LEGEND];
+  const notes = networkNotes(loads);
+  if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
+  const subtitle = notes.length === 0 ? startNote(loads) : [startNote(loads), ...notes];
   return { name: 'timeline', alt, spec: stackViews({ title: TITLE, subtitle, alt }, WIDTH, views, 0) };
 }
 
