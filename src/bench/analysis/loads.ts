@@ -57,8 +57,10 @@ export function isDisturbed(load: LoadFacts): boolean {
   return load.has_actions || load.has_new_leader;
 }
 
-export function totalOf(rows: readonly QuorumResult[], member: 'requests' | 'successes' | 'fails' | 'replication_unacked'): number {
-  return rows.reduce((sum, row) => sum + row[member], 0);
+type Counted = 'requests' | 'successes' | 'fails' | 'unreplicated' | 'replication_unacked';
+
+export function totalOf(rows: readonly QuorumResult[], member: Counted): number {
+  return rows.reduce((sum, row) => sum + (row[member] ?? 0), 0);
 }
 
 /** Returns a lower bound of the acknowledged writes that were lost; undefined if they were not counted. */

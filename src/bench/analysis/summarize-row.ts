@@ -146,6 +146,7 @@ export function summarizeRow(run: RowInput): RowFigures {
       ...thinFields({ 'overhead_ms.p99': 99 }, overhead?.n),
       ...thinFields({ 'replication_ms.median': 50, 'replication_ms.p95': 95, 'replication_ms.p99': 99 }, replicated?.n),
     ],
+    unreplicated: failures.filter(({ isUnreplicated }) => isUnreplicated).length,
     replication_samples: replication.ackedMs.length,
     replication_unacked: replication.unacked,
     reads: summarizeReads(run.samples),

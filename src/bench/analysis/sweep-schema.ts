@@ -137,6 +137,8 @@ const row = reads.extend({
   still_ms: number.optional(),
   /** How many writes failed, by the code of their error. */
   errors: z.record(z.string(), count).optional(),
+  /** How many of them a database has committed without their copies; absent in runs of older versions. */
+  unreplicated: count.optional(),
   /** Pairs of a write and a follower with an acknowledgement, and those without one when the trace was read. */
   replication_samples: count,
   replication_unacked: count,

@@ -17,6 +17,8 @@ const phase = z.object({
   down: z.array(z.string()),
   writes: count,
   failed: count,
+  /** The failed writes that were committed without their copies; absent if there are none. */
+  unreplicated: count.optional(),
   /** Of the successful writes; null without any. */
   mean_ms: z.number().nullable(),
   p95_ms: z.number().nullable(),

@@ -138,12 +138,14 @@ function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary
   return [{ marks: [], fromMs: 0, doneMs: 0 }, ...later];
 }
 
-function countsOf(requests: readonly Sample[]): Pick<Phase, 'writes' | 'failed' | 'mean_ms' | 'p95_ms' | 'reads' | 'reads_failed'> {
+function countsOf(requests: readonly Sample[]): Omit<Phase, 'from_ms' | 'events' | 'done_ms' | 'quorum' | 'leader' | 'down'> {
   const { put: writes = [], get: reads = [] } = Object.groupBy(requests, ({ op }) => op);
   const latency = summarise(writes.filter(({ ok }) => ok).map(latencyOf));
+  const unreplicated = writes.filter(({ isUnreplicated }) => isUnreplicated).length;
   return {
     writes: writes.length,
     failed: writes.length - (latency?.n ?? 0),
+    ...(unreplicated > 0 && { unreplicated }),
     mean_ms: latency?.mean ?? null,
     p95_ms: latency?.p95 ?? null,
     reads: reads.length,

@@ -50,6 +50,13 @@ const COLUMNS: readonly Column[] = [
     value: of(({ fails }) => `${fails}`),
   },
   {
+    heading: 'unreplicated',
+    ...COUNT,
+    tables: ['latency'],
+    isShown: ({ lines }) => lines.some(({ row }) => row?.unreplicated),
+    value: of(({ unreplicated = 0 }) => `${unreplicated}`),
+  },
+  {
     heading: 'longest outage',
     ...MS,
     wrapAt: 7,

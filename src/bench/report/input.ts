@@ -23,7 +23,7 @@ export interface ReportInput {
 /** The same with the loads of the run. Each kind of report gets this. */
 export type RunInput = ReportInput & { readonly result: Run };
 
-export interface RawRequest extends Pick<Sample, 'quorum' | 'op' | 'key' | 'ok' | 'status' | 'error' | 'version'> {
+export interface RawRequest extends Pick<Sample, 'quorum' | 'op' | 'key' | 'ok' | 'status' | 'error' | 'isUnreplicated' | 'version'> {
   /** Name of the row or step to which the request belongs. */
   readonly row: string;
   /** When the request was to start, in ms since the run began. */

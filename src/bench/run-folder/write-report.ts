@@ -113,8 +113,9 @@ function requestsOf(row: string, beganMs: number, samples: readonly Sample[]): R
   return samples
     .filter((sample) => sample.phase === 'load')
     .map((sample) => {
-      const { quorum, op, key, ok, status, error, version } = sample;
-      return { row, quorum, op, key, at_ms: beganMs + sample.intendedMs, latency_ms: latencyOf(sample), ok, status, error, version };
+      const { quorum, op, key, ok, status, error, isUnreplicated, version } = sample;
+      const atMs = beganMs + sample.intendedMs;
+      return { row, quorum, op, key, at_ms: atMs, latency_ms: latencyOf(sample), ok, status, error, isUnreplicated, version };
     });
 }
 

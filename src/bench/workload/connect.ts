@@ -89,7 +89,7 @@ export class MovingTarget {
   }
 }
 
-type ConnectionOutcome = Pick<LoadResponse, 'error' | 'version' | 'acks' | 'floorMs'>;
+type ConnectionOutcome = Pick<LoadResponse, 'error' | 'isUnreplicated' | 'version' | 'acks' | 'floorMs'>;
 
 const NOTHING = { version: null, acks: null, floorMs: null };
 
@@ -117,10 +117,11 @@ class DatabaseConnection implements LoadClient {
     const quorum = requested ?? this.#settings.quorum;
     const timeoutMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
     return this.#time(async () => {
-      const { seq, acks, failureReason } = await this.#engine.write(this.#primary, { key, value, quorum, timeoutMs });
-      return failureReason === null
-        ? { error: null, version: formatSeq(seq), acks, floorMs: this.#floorMs(quorum) }
-        : { error: 'quorum_not_met', ...NOTHING };
+      const outcome = await this.#engine.write(this.#primary, { key, value, quorum, timeoutMs });
+      const { seq, acks, failureReason } = outcome;
+      if (failureReason === null) return { error: null, version: formatSeq(seq), acks, floorMs: this.#floorMs(quorum) };
+      const failure = { error: 'quorum_not_met', ...NOTHING };
+      return 'isUnreplicated' in outcome ? { ...failure, isUnreplicated: true } : failure;
     });
   }
 

@@ -28,6 +28,8 @@ export const sampleSchema = z.object({
   status: z.number(),
   /** The error code of the response, or `unreachable`; null for a success. */
   error: z.string().nullable(),
+  /** Present for a failed write that a database has committed without its copies. */
+  isUnreplicated: z.literal(true).optional(),
   /** The version that was written or read, `epoch.seq`; null if the request failed. */
   version: z.string().nullable(),
   /** How many followers had acked the write when its client was answered. */

@@ -204,3 +204,10 @@ test.each([quorumSweep, (lab: object) => singleLoad('', lab)])(
     expect(first?.onPage?.[0]?.subtitle[0]).toContain('; delay 0-110 ms in "near"; delay 0-370 ms in "far"');
   },
 );
+
+test('the column of a new metric follows those of reads, of later sweeps and of stale reads', () => {
+  const keys = quorumSweep({ name: 'keys', parameter: 'keys', values: ['1'], each: () => ({ readShare: 0.5 }) });
+  const { result } = makeRun({ sweeps: [singleLoad('writes'), keys], staleReads: [makeStale().stale] });
+  const [header] = toCsv(runRows(result)).split('\n');
+  expect(header).toMatch(/,may_be_away,began_ms,ended_ms,keys,reads_requests,.*,model_share,unreplicated\b/);
+});

@@ -265,6 +265,13 @@ export const ROW_METRICS: readonly RowMetric[] = [
     // A row in which every write failed has no mean to mark, so its stored verdict can be `ok`.
     value: ({ row }) => (hasOnlyFailures(row) ? 'inconclusive' : row.verdict),
   },
+  {
+    names: ['unreplicated'],
+    meaning: 'number of failed writes that a database committed without their copies',
+    column: 'unreplicated',
+    isMeasured: hasWrites,
+    value: ({ row }) => row.unreplicated ?? null,
+  },
 ];
 
 function hasWrites({ row }: RowEvidence): boolean {

@@ -1,7 +1,7 @@
 /**
  * The chart of a whole run over time: the latency of every request at the time when it was to start, with what was done to the cluster.
  *
- * A failed request has no latency. It is shown as a cross in a row above the others.
+ * A failed request has no latency. It is shown as a cross in a row above the others, or as a triangle if it is unreplicated.
  */
 
 import { count } from '../../../lib/text.ts';
@@ -82,15 +82,21 @@ export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, ax
   const failed = points.filter((point) => !point.ok);
   const xOf = (point: TimePoint) => (point.at_ms / scale.endMs) * scale.width;
   const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.share(point.latency_ms) * height], most);
-  const shownFailed = thinOut(failed, (point) => [xOf(point), 0], most);
+  const shownFailed = thinOut(failed, (point) => [xOf(point), point.isUnreplicated ? height : 0], most);
   const at = (point: TimePoint, value: number) => ({ s: point.at_ms / 1000, ms: value });
   const failedAt = axis.at(1 - FAILED_ROW_PX / height);
+  const { crosses = [], triangles } = Object.groupBy(shownFailed, (point) => (point.isUnreplicated ? 'triangles' : 'crosses'));
   const y = {
     field: 'ms',
     type: 'quantitative',
     scale: axis.scale,
     // If no request succeeded, figures on the axis would suggest a scale.
     axis: { title, values: successful.length === 0 ? [] : axis.ticks, format: ',.6~f', ...UPRIGHT_TITLE },
+  };
+  const unreplicated = {
+    data: { values: triangles?.map((point) => at(point, failedAt)) },
+    mark: { type: 'point', shape: 'triangle-up', color: COLORS.text, strokeWidth: 1.2, size: 50 },
+    encoding: { y },
   };
   return {
     height,
@@ -102,7 +108,7 @@ export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, ax
         encoding: { y },
       },
       {
-        data: { values: shownFailed.map((point) => at(point, failedAt)) },
+        data: { values: crosses.map((point) => at(point, failedAt)) },
         mark: { type: 'point', shape: 'cross', angle: 45, filled: true, color: COLORS.bad, opacity: 0.8, size: 50 },
         encoding: { y },
       },
@@ -111,6 +117,7 @@ export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, ax
         mark: { type: 'text', align: 'right', baseline: 'middle', dx: -8, color: COLORS.bad, fontWeight: 'bold' },
         encoding: { y, ...TEXT },
       },
+      ...(triangles === undefined ? [] : [unreplicated]),
     ],
   };
 }
@@ -163,8 +170,10 @@ export function withScale(heading: string, { scale }: LatencyAxis): string {
 export function outcomeText(points: readonly TimePoint[], noun: string): string {
   const failed = points.filter((point) => !point.ok);
   if (failed.length === 0) return points.length === 1 ? `The ${noun} succeeded` : `All ${count(points.length, noun)} succeeded`;
-  if (failed.length === points.length) return `All ${count(points.length, noun)} failed`;
-  return `${failed.length} of ${count(points.length, noun)} failed`;
+  const howMany = failed.length === points.length ? 'All' : `${failed.length} of`;
+  const failures = `${howMany} ${count(points.length, noun)} failed`;
+  const unreplicated = failed.filter((point) => point.isUnreplicated).length;
+  return unreplicated === 0 ? failures : `${failures}, ${unreplicated} of them unreplicated (△)`;
 }
 
 function altText({ marks }: Run, writes: readonly TimePoint[], reads: readonly TimePoint[]): string {

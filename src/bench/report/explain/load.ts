@@ -1,7 +1,8 @@
 /** Sentences about the load: why writes failed, and which rows cannot be trusted. */
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { shownReasons } from '../../analysis/caveats.ts';
-import { isDisturbed } from '../../analysis/loads.ts';
+import { isDisturbed, totalOf } from '../../analysis/loads.ts';
+import type { QuorumResult } from '../../analysis/result-schema.ts';
 import { followersOf } from '../../analysis/row-figures.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
@@ -33,7 +34,13 @@ export function explainFailures({ rows }: Pick<Facts, 'rows'>): string | null {
       const why = (code === 'quorum_not_met' ? missingFollowers(rows) : null) ?? WHY_WRITES_FAIL[code];
       return `${count(failed, 'write')} failed with ${code}${why === undefined ? '' : `: ${why}`}`;
     });
-  return `${causes.join('; ')}.`;
+  return [`${causes.join('; ')}.`, ...explainUnreplicated(rows)].join(' ');
+}
+
+export function explainUnreplicated(rows: readonly QuorumResult[]): string[] {
+  const writes = totalOf(rows, 'unreplicated');
+  if (writes === 1) return ['1 failed write is unreplicated: committed without its copies.'];
+  return writes === 0 ? [] : [`${writes} failed writes are unreplicated: committed without their copies.`];
 }
 
 /** Returns null unless the same number of unreachable followers explains all rows that missed their quorum. */

@@ -3,6 +3,7 @@
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { RunResult } from '../../analysis/result-schema.ts';
 import { type Headline, headlineFrom } from '../document.ts';
+import { explainUnreplicated } from '../explain/load.ts';
 import { latencyText, ms } from '../format.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { eventsText, type LabelledLoad, lostText, type Reading, whereOf } from './labels.ts';
@@ -16,7 +17,7 @@ export function scenarioHeadline(result: RunResult, loads: readonly LabelledLoad
   if (failures.length > 0) return { ...headlineFrom(failures), isBad: verdict !== 'interrupted' };
   if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows]);
   const measured = measuredHeadline(loads, staleShares(result));
-  if (measured !== null) return headlineFrom([measured]);
+  if (measured !== null) return headlineFrom([measured, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
   if (steps.length === 0) return headlineFrom([]);
   return headlineFrom(['The scenario ran to its end.']);
 }

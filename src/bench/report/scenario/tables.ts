@@ -56,10 +56,13 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
     value: ({ load, isFirst }) => (isFirst ? textOf(load) : ''),
   });
   const down: ColumnDefinition<OutageLine> = { heading: 'already down', wrapAt: 7, priority: 'lowest', value: alreadyDown };
+  const hasUnreplicated = loads.some(({ rows }) => totalOf(rows, 'unreplicated') > 0);
+  const unreplicated = counted('unreplicated', ({ rows }) => `${totalOf(rows, 'unreplicated')}`);
   const columns: readonly ColumnDefinition<OutageLine>[] = [
     ...labelColumns(loads, (line: OutageLine) => line.load),
     { ...counted('writes', ({ rows }) => `${totalOf(rows, 'requests')}`), priority: 'low' },
     { ...counted('failed', ({ rows }) => `${totalOf(rows, 'fails')}`), isBrief: true },
+    ...onlyIf(hasUnreplicated, unreplicated),
     { ...counted('lost', lostCell), isBrief: true, isBad: ({ load, isFirst }) => isFirst && (lostIn(load) ?? 0) > 0 },
     { heading: 'no write acknowledged', wrapAt: 12, isBrief: true, value: outageTimes },
     ...onlyIf(lines.some(alreadyDown), down),
@@ -109,7 +112,7 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
   const ifAny = (holds: (line: PhaseLine) => boolean, column: Column): Column[] => onlyIf(lines.some(holds), column);
   const ifVaries = (column: Column): Column[] => onlyIf(new Set(lines.map(column.value)).size > 1, column);
   const numeric = (heading: string, unit: string, value: Column['value']): Column => ({ heading, unit, isNumber: true, wrapAt: 6, value });
-  const counted = (heading: string, member: keyof Phase): Column => numeric(heading, '', (line) => `${line[member]}`);
+  const counted = (heading: string, member: keyof Phase): Column => numeric(heading, '', (line) => `${line[member] ?? 0}`);
   const done = numeric('done', 's', (line) => (line.events.length === 0 ? null : seconds(line.done_ms)));
   const columns: readonly Column[] = [
     ...labelColumns(loads, (line: PhaseLine) => line.load),
@@ -121,6 +124,7 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
     ...ifVaries({ heading: 'down', priority: 'medium', value: (line) => line.down.join(' ') || null }),
     counted('writes', 'writes'),
     { ...counted('failed', 'failed'), isBrief: true, isBad: (line) => line.failed > 0 },
+    ...ifAny((line) => line.unreplicated !== undefined, counted('unreplicated', 'unreplicated')),
     { ...numeric('mean', 'ms', (line) => latencyCell(line.mean_ms)), isBrief: true, isUnreliable: (line) => isUnreliable(line.load, line) },
     { ...numeric('p95', 'ms', (line) => latencyCell(line.p95_ms)), priority: 'lowest' },
     ...ifAny((line) => line.reads > 0, { ...counted('reads', 'reads'), priority: 'low' }),

@@ -55,6 +55,7 @@ export function timelineChart(loads: readonly LabelledLoad[], requests: readonly
   const alt = `${TITLE}. ${strips.map(({ heading }) => heading).join('; ')}.`;
   const notes = networkNotes(loads);
   if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
+  if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
   const subtitle = notes.length === 0 ? startNote(loads) : [startNote(loads), ...notes];
   return { name: 'timeline', alt, spec: stackViews({ title: TITLE, subtitle, alt }, WIDTH, views, 0) };
 }
