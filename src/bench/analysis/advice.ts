@@ -6,7 +6,7 @@ import type { Advice, SettingLatency, Topology } from '../../databases/advice/to
 import { descriptorOf, type MeasuredDescriptor } from '../../databases/traits.ts';
 import { delaysOf, recordedDelays } from '../../lib/delay-plan.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
-import { isAlike } from './recommendation.ts';
+import { isAsFastAs } from './recommendation.ts';
 import type { BenchResult, DatabaseResult, QuorumTradeoffs } from './result-schema.ts';
 
 /** The nodes whose latencies an answer has. */
@@ -33,7 +33,7 @@ export function adviceOf(record: MeasuredDescriptor, answer: Pick<QuorumTradeoff
   const costs: Costs = {
     quorums: quorums.filter(({ ms }) => ms != null).map(({ quorum }) => quorum),
     latency: latencyOf(quorums, placement),
-    isAlike: (quorum, lower) => quorums.some((each) => each.quorum === quorum && isAlike(each, lower)),
+    isAlike: (quorum, lower) => quorums.some((each) => each.quorum === quorum && isAsFastAs(each, lower)),
   };
   return advise(record, topologyOf(placement), costs);
 }

@@ -1,14 +1,16 @@
 /**
- * Fits a curve to the rows of the user's own program, and finds the rows that are far from it. The curve comes first, because a leader
- * with a fault is far from the model of a correct one on any machine.
+ * Judges the mean latencies of the user's own program by a curve: the latency at each quorum that a kind of leader would have.
+ *
+ * A leader with a mistake, such as one that waits for all followers, is far from the curve of a correct leader on any machine. So
+ * infer-fan-out.ts first finds the kind of leader whose curve fits. Only a mean far above that curve is blamed on a busy machine.
  */
 import { recordedDelays } from '../../lib/delay-plan.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
-import { reliabilityOf } from './caveats.ts';
+import { type Caveat, reliabilityOf } from './caveats.ts';
+import { hadBusyMachine } from './compare-bounds.ts';
 import { withBatchInterval } from './figure-limits.ts';
 import { type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf, predictedLatencyMs } from './infer-fan-out.ts';
 import type { BenchResult, LabResult, QuorumResult } from './result-schema.ts';
-import { MANY_OTHERS } from './row-reliability.ts';
 
 /** The mean of fewer writes varies too much for a fit. */
 export const MIN_WRITES = 20;
@@ -16,37 +18,41 @@ export const MIN_WRITES = 20;
 const FAR = 0.2;
 
 export interface LabCurve extends FanOutEvidence {
-  /** The rows of `means`. */
+  /** The rows that are reliable enough for the fit. */
   readonly rows: readonly QuorumResult[];
-  readonly sending: FanOut | null;
+  /** How the leader seems to send a write to its followers; null if no curve fits. */
+  readonly fanOut: FanOut | null;
 }
 
 type LabFindings = Pick<LabResult, 'has_known_delays' | 'single_writes'>;
 
 export function labCurveOf(lab: LabFindings, { results, cluster, workload }: BenchResult): LabCurve {
   const delay = lab.has_known_delays ? recordedDelays(cluster.delay).all : null;
-  const rows = results.filter(
-    ({ quorum, successes, caveats }) =>
-      quorum <= cluster.followers && successes >= MIN_WRITES && caveats.every(({ code }) => code === 'above_curve'),
-  );
+  const rows = results.filter((row) => row.quorum <= cluster.followers && isFitForCurve(row));
   const evidence: FanOutEvidence = {
-    means: rows.map((row) => ({ quorum: row.quorum, meanMs: row.avg_latency_ms ?? 0, isBusy: isBusy(row) })),
+    means: rows.map((row) => ({ quorum: row.quorum, meanMs: row.avg_latency_ms ?? 0, isBusy: hadBusyMachine(row) })),
     delays: delay === null ? [] : Array.from({ length: cluster.followers }, () => delay),
-    // An open loop does not wait for responses, so any number of its writes can be in flight.
+    // Only a closed loop has a known number of writes that could queue at the leader.
     inFlight: workload.rate === null ? workload.concurrency : 1,
     single: lab.single_writes ?? null,
   };
-  return { ...evidence, rows, sending: inferFanOut(evidence) };
+  return { ...evidence, rows, fanOut: inferFanOut(evidence) };
+}
+
+/** The fit is repeated after each row, so a caveat from an earlier fit does not exclude a row. */
+function isFitForCurve({ successes, caveats }: QuorumResult): boolean {
+  return successes >= MIN_WRITES && caveats.every(({ code }) => code === 'above_curve');
 }
 
 /** Returns the rows of a sweep. Those that are far above the curve that fits, on a busy machine, are inconclusive. */
 export function judgedByCurve(lab: LabFindings, sweep: BenchResult): QuorumResult[] {
   const curve = labCurveOf(lab, sweep);
-  const { sending, rows } = curve;
   return sweep.results.map((row) => {
-    if (!rows.includes(row)) return row;
-    const isUnreliable = sending !== null && isBusy(row) && sideOf(row, predictedLatencyMs(sending, curve, row.quorum), curve) === 'above';
-    return { ...row, ...reliabilityOf(isUnreliable ? [{ code: 'above_curve' }] : []) };
+    if (!curve.rows.includes(row)) return row;
+    const curveMs = curve.fanOut && predictedLatencyMs(curve.fanOut, curve, row.quorum);
+    const isFarAbove = curveMs !== null && sideOf(row, curveMs, curve) === 'above';
+    const caveats: Caveat[] = isFarAbove && hadBusyMachine(row) ? [{ code: 'above_curve' }] : [];
+    return { ...row, ...reliabilityOf(caveats) };
   });
 }
 
@@ -54,11 +60,6 @@ export function judgedByCurve(lab: LabFindings, sweep: BenchResult): QuorumResul
 export function farFromModel(curve: LabCurve, side: 'above' | 'below'): QuorumResult[] {
   if (curve.delays.length === 0) return [];
   return curve.rows.filter((row) => sideOf(row, expectedKth(curve.delays, row.quorum), curve) === side);
-}
-
-/** Returns true if the processors were in use before the load. The program's own containers count, too. */
-export function isBusy({ others_busy: share }: QuorumResult): boolean {
-  return (share ?? 0) > MANY_OTHERS;
 }
 
 function sideOf(row: QuorumResult, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {

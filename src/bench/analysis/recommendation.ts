@@ -9,16 +9,18 @@
 import { majorityOf, survivedFailures, toleratedOutages } from '../../lib/majority.ts';
 import type { QuorumTradeoffs } from './result-schema.ts';
 
+/** `ms` is its mean latency. `more` is the increase of that latency over the next lower quorum that was measured, `more.than`. */
 type Quorum = QuorumTradeoffs['quorums'][number];
+type MeasuredQuorum = Quorum & { readonly ms: number };
 
 export interface Recommendation {
-  readonly chosen: Quorum & { readonly ms: number };
+  readonly chosen: MeasuredQuorum;
   /** Lower quorums that tolerate as many failures and are hardly faster than the chosen one. */
   readonly alike: readonly Quorum[];
 }
 
 /** A higher quorum counts as equally fast if a write takes at most this fraction longer, even if the difference is significant. */
-const ALIKE = 0.05;
+const NEGLIGIBLE_INCREASE = 0.05;
 
 /** Returns the lowest quorum at which every write is stored outside of the leader's zone; 0 if no quorum ensures that. */
 export function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: QuorumTradeoffs): number {
@@ -34,32 +36,44 @@ export function toleratedFailures({ followers, elects_by_majority: elects = true
 
 /** Returns null if no write succeeded at any quorum above 0. */
 export function recommend(answer: QuorumTradeoffs): Recommendation | null {
-  const measured = answer.quorums.flatMap((each) => (each.quorum === 0 || each.ms == null ? [] : [{ ...each, ms: each.ms }]));
-  const outside = measured.filter(({ quorum }) => quorum >= quorumAgainstZone(answer));
-  const usable = outside.length === 0 ? measured : outside;
-  const toleratedBy = ({ quorum }: Quorum): number => toleratedFailures(answer, quorum);
-  const most = Math.max(...usable.map(toleratedBy));
-  const best = usable.filter((each) => toleratedBy(each) === most);
-  const [lowest, ...others] = best;
+  const [lowest, ...higher] = mostTolerant(answer);
   if (lowest === undefined) return null;
-  const dearer = others.findIndex((each, i) => !isAlike(each, best[i]?.quorum));
-  const alike = dearer === -1 ? best : best.slice(0, dearer + 1);
-  return { chosen: alike.at(-1) ?? lowest, alike: alike.slice(0, -1) };
+  const alike: Quorum[] = [];
+  let chosen = lowest;
+  for (const next of higher) {
+    if (!isAsFastAs(next, chosen.quorum)) break;
+    alike.push(chosen);
+    chosen = next;
+  }
+  return { chosen, alike };
+}
+
+/** Returns the measured quorums that tolerate the most failures, in ascending order. Those that reach another zone take precedence. */
+function mostTolerant(answer: QuorumTradeoffs): MeasuredQuorum[] {
+  const measured = answer.quorums.filter((each): each is MeasuredQuorum => each.quorum > 0 && each.ms != null);
+  const reachingOtherZone = measured.filter(({ quorum }) => quorum >= quorumAgainstZone(answer));
+  const candidates = reachingOtherZone.length > 0 ? reachingOtherZone : measured;
+  const most = Math.max(...candidates.map(({ quorum }) => toleratedFailures(answer, quorum)));
+  return candidates.filter(({ quorum }) => toleratedFailures(answer, quorum) === most);
 }
 
 /**
- * Returns true if a write certainly takes as long as with the quorum before. The whole interval has to be small, so that noise
+ * Returns true if a write certainly takes as long as at `lowerQuorum`. The whole interval of the increase has to be small, so that noise
  * raises no recommendation. A higher quorum that seems much faster is noise, too.
  */
-export function isAlike({ more, ms }: Quorum, than?: number): boolean {
-  if (more === null || ms == null || (than !== undefined && more.than !== than)) return false;
-  const ends = more.basis === 'forecast' ? [more.ms] : more.ci95_ms;
-  return ends?.every((end) => Math.abs(end) <= ALIKE * (ms - more.ms)) ?? false;
+export function isAsFastAs({ more: increase, ms }: Quorum, lowerQuorum: number): boolean {
+  if (ms == null || increase?.than !== lowerQuorum) return false;
+  const lowerMs = ms - increase.ms;
+  const isNegligible = (increaseMs: number): boolean => Math.abs(increaseMs) <= NEGLIGIBLE_INCREASE * lowerMs;
+  // A forecast has no interval.
+  if (increase.basis === 'forecast') return isNegligible(increase.ms);
+  return increase.ci95_ms?.every(isNegligible) ?? false;
 }
 
 /** Returns true if writes measurably take longer than with the quorum before. Without an interval (too few writes), the mean decides. */
 export function isSlower(quorum: Quorum): boolean {
-  const { more } = quorum;
-  if (more === null || more.ms <= 0 || isAlike(quorum)) return false;
-  return more.verdict === 'more' || more.ci95_ms === null;
+  const increase = quorum.more;
+  if (increase === null || increase.ms <= 0 || isAsFastAs(quorum, increase.than)) return false;
+  const isSignificant = increase.verdict === 'more';
+  return isSignificant || increase.ci95_ms === null;
 }

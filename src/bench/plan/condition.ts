@@ -1,9 +1,12 @@
 /**
  * The condition of a cluster: everything that the actions of a scenario can change. The planner predicts it, and a run reads it from
  * its control of the cluster. Data are not part of it.
+ *
+ * A sweep returns to the same condition before each row. It goes through the three lists of stages below, in their order. Each stage
+ * compares one aspect of the present condition with the wanted one, and returns the actions that remove the difference.
  */
 import type { Action } from '../../cluster/model/action.ts';
-import { type Link, pairsOf, type Settings } from '../../cluster/spec/runtime-settings.ts';
+import { type Link, pairsOf, type Settings, withCuts } from '../../cluster/spec/runtime-settings.ts';
 import { type Distribution, formatDistribution } from '../../lib/distribution.ts';
 
 export interface Condition {
@@ -12,7 +15,6 @@ export interface Condition {
   readonly unavailable: ReadonlyMap<string, 'down' | 'paused'>;
 }
 
-/** Returns the actions that make one aspect of the cluster as in `wanted`; none if it is so already. */
 export type Stage = (now: Condition, wanted: Condition) => readonly Action[];
 
 /** Brings the nodes back. The network comes before a restart if a leader can take it, because a restart waits for replication. */
@@ -59,18 +61,26 @@ function heal(now: Condition, wanted: Condition): Action[] {
   return cutLinks(now.settings).some((link) => !kept.has(link)) ? [{ kind: 'heal', groups: [] }] : [];
 }
 
+/**
+ * Nodes that must be cut off from the same peers form a side, and one action cuts a side off from these peers. The smallest side comes
+ * first, so that `partition n3` is chosen and not `partition n1,n2`, which cuts the same links.
+ */
 function partition(now: Condition, wanted: Condition): Action[] {
   const ids = idsOf(wanted);
-  const done = new Set(cutLinks(now.settings));
-  const peersOf = (id: string): string[] => ids.filter((other) => wanted.settings.cut.get(`${id} ${other}`));
-  const sides = [...Map.groupBy(ids, (id) => `${peersOf(id)}`).values()].sort((a, b) => a.length - b.length);
-  return sides.flatMap((side): Action[] => {
-    const peers = peersOf(side[0] as string);
-    const links = pairsOf(ids, [side, peers]).flatMap(([a, b]) => [`${a} ${b}`, `${b} ${a}`]);
-    if (links.every((link) => done.has(link))) return [];
-    for (const link of links) done.add(link);
-    return [{ kind: 'partition', groups: side.length + peers.length === ids.length ? [`${side}`] : [`${side}`, `${peers}`] }];
-  });
+  const peersOf = (id: string): string[] => ids.filter((other) => isCut(wanted.settings, id, other));
+  const sides = groupNodes(ids, peersOf, (a, b) => new Set(a).symmetricDifference(new Set(b)).size === 0);
+  sides.sort((a, b) => a.nodes.length - b.nodes.length);
+  const actions: Action[] = [];
+  let { settings } = now;
+  for (const { nodes, shared: peers } of sides) {
+    const pairs = pairsOf(ids, [nodes, peers]);
+    if (pairs.every(([a, b]) => isCut(settings, a, b) && isCut(settings, b, a))) continue;
+    settings = withCuts(settings, 'cut', pairs);
+    const isCutFromAllOthers = nodes.length + peers.length === ids.length;
+    const groups = isCutFromAllOthers ? [nodes] : [nodes, peers];
+    actions.push({ kind: 'partition', groups: groups.map((group) => group.join(',')) });
+  }
+  return actions;
 }
 
 function resume(now: Condition, wanted: Condition): Action[] {
@@ -97,40 +107,62 @@ function setQuorum(now: Condition, { settings: { quorum } }: Condition): Action[
   return now.settings.quorum === quorum ? [] : [{ kind: 'quorum', quorum }];
 }
 
+/** Nodes that need the same delay and loss share an action. Only a running leader can take it. */
 function setNetwork(now: Condition, wanted: Condition): Action[] {
   if (now.unavailable.has(now.leader)) return [];
   const linkOf = ({ settings }: Condition, id: string): Link => settings.links.get(id) as Link;
-  const textOf = ({ delay, loss }: Link): string => `${formatDistribution(delay)} ${loss}`;
   const ids = idsOf(wanted);
-  const changed = ids.filter((id) => textOf(linkOf(now, id)) !== textOf(linkOf(wanted, id)));
-  return [...Map.groupBy(changed, (id) => textOf(linkOf(wanted, id))).values()].map((nodes) => {
-    const { delay, loss } = linkOf(wanted, nodes[0] as string);
-    const isLossChanged = nodes.some((id) => linkOf(now, id).loss !== loss);
-    const selector = nodes.length === ids.length ? 'followers' : `${nodes}`;
-    return { kind: 'network', change: { nodes: selector, delay: { all: delay, perNode: new Map() }, loss: isLossChanged ? loss : null } };
+  const changed = ids.filter((id) => !isSameLink(linkOf(now, id), linkOf(wanted, id)));
+  const groups = groupNodes(changed, (id) => linkOf(wanted, id), isSameLink);
+  return groups.map(({ nodes, shared: link }) => {
+    const selector = nodes.length === ids.length ? 'followers' : nodes.join(',');
+    const loss = nodes.every((id) => linkOf(now, id).loss === link.loss) ? null : link.loss;
+    return { kind: 'network', change: { nodes: selector, delay: { all: link.delay, perNode: new Map() }, loss } };
   });
 }
 
 function setDisks(now: Condition, wanted: Condition): Action[] {
-  const textOf = (delay: Distribution | null): string => (delay === null ? '' : formatDistribution(delay));
   return idsOf(wanted).flatMap((id): Action[] => {
     const by = diskDelayOf(wanted.settings, id);
-    if (textOf(by) === textOf(diskDelayOf(now.settings, id))) return [];
+    if (isSameDelay(by, diskDelayOf(now.settings, id))) return [];
     return [by === null ? { kind: 'mend-disk', nodes: id } : { kind: 'slow-disk', nodes: id, by }];
   });
 }
 
 function onNodes(kind: 'kill' | 'pause' | 'resume' | 'restart', condition: Condition, isMeant: (id: string) => boolean): Action[] {
   const ids = idsOf(condition).filter(isMeant);
-  return ids.length === 0 ? [] : [{ kind, nodes: `${ids}` }];
+  return ids.length === 0 ? [] : [{ kind, nodes: ids.join(',') }];
 }
 
 function idsOf({ settings }: Condition): string[] {
   return [...settings.links.keys()].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 }
 
+/** Groups the nodes by a property, which the nodes of a group share. */
+function groupNodes<Shared>(ids: readonly string[], propertyOf: (id: string) => Shared, isSame: (a: Shared, b: Shared) => boolean) {
+  const groups: { readonly nodes: string[]; readonly shared: Shared }[] = [];
+  for (const id of ids) {
+    const group = groups.find(({ shared }) => isSame(shared, propertyOf(id)));
+    if (group === undefined) groups.push({ nodes: [id], shared: propertyOf(id) });
+    else group.nodes.push(id);
+  }
+  return groups;
+}
+
+function isSameLink(a: Link, b: Link): boolean {
+  return a.loss === b.loss && isSameDelay(a.delay, b.delay);
+}
+
+function isSameDelay(a: Distribution | null, b: Distribution | null): boolean {
+  return a === null || b === null ? a === b : formatDistribution(a) === formatDistribution(b);
+}
+
+function isCut({ cut }: Settings, from: string, to: string): boolean {
+  return cut.get(`${from} ${to}`) === true;
+}
+
 function cutLinks({ cut }: Settings): string[] {
-  return [...cut].flatMap(([link, isCut]) => (isCut ? [link] : []));
+  return [...cut.keys()].filter((link) => cut.get(link));
 }
 
 function diskDelayOf({ faults }: Settings, id: string): Distribution | null {

@@ -1,7 +1,8 @@
 /** Explains the latencies of the user's own program: by the way of sending that fits them, or with a list of possible causes. */
 import { capitalised, count, list, visible } from '../../lib/text.ts';
+import { hadBusyMachine } from '../analysis/compare-bounds.ts';
 import { constantHoldersOf, detectQueueing, type FanOut, type FanOutStrategy, holdersOf, MIN_ROWS } from '../analysis/infer-fan-out.ts';
-import { farFromModel, isBusy, type LabCurve, MIN_WRITES } from '../analysis/program-curve.ts';
+import { farFromModel, type LabCurve, MIN_WRITES } from '../analysis/program-curve.ts';
 import type { QuorumResult } from '../analysis/result-schema.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { ms, msRange, quorums } from './format.ts';
@@ -22,16 +23,16 @@ const WAYS: Readonly<Record<FanOutStrategy, (followers: number) => string>> = {
 };
 
 /** Returns a phrase like `a leader that waits for all 5 followers`; null if no way fits. */
-export function leaderThatFits({ sending, delays }: LabCurve): string | null {
-  if (sending === null) return null;
-  return `a leader that ${sending.isQueued ? 'handles one write at a time, and ' : ''}${WAYS[sending.way](delays.length)}`;
+export function leaderThatFits({ fanOut, delays }: LabCurve): string | null {
+  if (fanOut === null) return null;
+  return `a leader that ${fanOut.isQueued ? 'handles one write at a time, and ' : ''}${WAYS[fanOut.way](delays.length)}`;
 }
 
 /** Says how long a write takes. `rows` have a mean, and there is at least one. */
 export function latencySentence(rows: readonly QuorumResult[], curve: LabCurve): string {
   const sorted = rows.toSorted((a, b) => a.quorum - b.quorum);
   const means = sorted.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
-  const way = curve.sending?.way;
+  const way = curve.fanOut?.way;
   const [least, most] = [Math.min(...means), Math.max(...means)];
   const isFlat = way === 'all' || way === 'all in turn' || way === 'none' || least >= (1 - NEARLY_SAME) * most;
   const rises = !isFlat && means[0] === least && means.at(-1) === most;
@@ -43,18 +44,18 @@ export function latencySentence(rows: readonly QuorumResult[], curve: LabCurve):
 
 /** Returns what the single writes showed, and then what another way of sending would change, or what may cause the latencies. */
 export function explainProgramLatency(curve: LabCurve): string[] {
-  const { sending } = curve;
+  const { fanOut } = curve;
   return [
     ...queueing(curve),
     ...earlyAcks(curve),
-    ...(sending === null ? possibleCauses(curve) : adviceOn(curve, sending)),
+    ...(fanOut === null ? possibleCauses(curve) : adviceOn(curve, fanOut)),
     ...busyCaveat(curve),
   ];
 }
 
 /** A busy machine can add any time to a load, and so imitate every strategy that is slower than a correct leader. */
-function busyCaveat({ sending, means }: LabCurve): string[] {
-  const isSlow = sending !== null && (sending.isQueued || !['quorum', 'one fewer', 'none'].includes(sending.way));
+function busyCaveat({ fanOut, means }: LabCurve): string[] {
+  const isSlow = fanOut !== null && (fanOut.isQueued || !['quorum', 'one fewer', 'none'].includes(fanOut.way));
   if (!isSlow || !means.some((row) => row.isBusy)) return [];
   return [`${capitalised(BUSY)}, which can make a leader look slower than it is. To be sure, run it again on an idle machine.`];
 }
@@ -65,7 +66,7 @@ function queueing(curve: LabCurve): string[] {
   const { quorum, singleMs, loadedMs } = found;
   const finding = `At quorum ${quorum}, a write takes ${ms(singleMs)} alone and ${ms(loadedMs)} under the load.`;
   // Without a way that fits, the possible causes follow anyway.
-  return curve.sending?.isQueued === false ? [finding, `Possible causes: ${QUEUE}; ${BUSY}.`] : [finding];
+  return curve.fanOut?.isQueued === false ? [finding, `Possible causes: ${QUEUE}; ${BUSY}.`] : [finding];
 }
 
 function earlyAcks({ single }: LabCurve): string[] {
@@ -117,7 +118,7 @@ function possibleCauses(curve: LabCurve): string[] {
     'it does not send to all followers at once',
     QUEUE,
     'the program itself is slow',
-    ...(above.some(isBusy) ? [BUSY] : []),
+    ...(above.some(hadBusyMachine) ? [BUSY] : []),
   ];
   const faster = ['the leader responds before its quorum is reached', 'its delays are shorter than kvctl assumes'];
   return [
