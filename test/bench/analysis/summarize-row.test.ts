@@ -98,6 +98,7 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     thin: ['p95_latency_ms', 'p99_latency_ms', 'p999_latency_ms', 'overhead_ms.p99', 'replication_ms.p95', 'replication_ms.p99'],
     generator_busy: 0.1,
     leader_busy: 0.2,
+    unreplicated: 0,
     replication_samples: 3,
     replication_unacked: 1,
     reads: null,
