@@ -1,10 +1,8 @@
-/** Adds to the result of a run what it answers about the write quorum: it makes the plain data of quorum-tradeoffs.ts from rows and requests. */
+/** Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts). */
 
-import { descriptorOf, traitsOf } from '../../databases/traits.ts';
-import { survivedFailures } from '../../lib/majority.ts';
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
 import { existingAdvice, type Placement } from './advice.ts';
-import { computeTradeoffs, type MeasuredCost, withRecommendation } from './quorum-tradeoffs.ts';
+import { computeTradeoffs, type MeasuredCost } from './quorum-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, QuorumResult, QuorumTradeoffs, RunResult } from './result-schema.ts';
 import { toleratedOutagesIn } from './row-figures.ts';
 import { followerIds, observedSlowFollower } from './slow-follower.ts';
@@ -18,11 +16,8 @@ export function addTradeoffs(result: RunResult, samples: Samples): RunResult {
   return { ...result, sweeps: result.sweeps.map((sweep) => addSweepTradeoffs(sweep, samples, result.database)) };
 }
 
-/** Returns one table with its answer; another one as it is. */
 export function addSweepTradeoffs(sweep: BenchResult, samples: Samples, database?: DatabaseResult): BenchResult {
-  const placement: Placement = database === undefined ? sweep.cluster : { ...sweep.cluster, existing: existingAdvice(database, sweep) };
-  if (sweep.answer !== undefined) return { ...sweep, answer: completed(sweep.answer, sweep, placement) };
-  if (sweep.sweep.parameter !== 'quorum') return sweep;
+  if (sweep.answer !== undefined || sweep.sweep.parameter !== 'quorum') return sweep;
   const ids = followerIds(sweep.cluster);
   const costs = sweep.results.map((row) => ({
     ...costOf(row, samples.get(row.row) ?? []),
@@ -30,9 +25,13 @@ export function addSweepTradeoffs(sweep: BenchResult, samples: Samples, database
   }));
   const { store, followers } = sweep.cluster;
   const source = database !== undefined && database.forecast.length > 0 ? 'forecast' : 'measured';
-  const answer = computeTradeoffs({ source, store, followers, placement, costs });
+  const answer = computeTradeoffs({ source, store, followers, placement: placementOf(sweep, database), costs });
   if (answer === null) return sweep;
   return { ...sweep, answer: database?.topology === undefined ? withObservedOutages(answer, sweep) : answer };
+}
+
+export function placementOf(sweep: BenchResult, database: DatabaseResult | undefined): Placement {
+  return database === undefined ? sweep.cluster : { ...sweep.cluster, existing: existingAdvice(database, sweep) };
 }
 
 /** Subtracts the followers that were unreachable from those that may be down, as the rows do. */
@@ -42,25 +41,6 @@ function withObservedOutages(answer: QuorumTradeoffs, { results }: BenchResult):
     return row === undefined ? each : { ...each, may_be_away: Math.min(each.may_be_away, toleratedOutagesIn(row)) };
   });
   return { ...answer, quorums };
-}
-
-/** Adds what answers of older versions lack, as far as the rows have it. */
-function completed(
-  { store: known, ...old }: QuorumTradeoffs,
-  { results, cluster: { store } }: BenchResult,
-  placement: Placement,
-): QuorumTradeoffs {
-  const { successor, withoutQuorum } = traitsOf(known ?? store);
-  const rules = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
-  const answer = { ...old, store: known ?? store, elects_by_majority: successor !== 'any', ...rules };
-  const lacksAdvice = answer.advice === undefined && descriptorOf(answer.store) !== null;
-  if (answer.recommended !== undefined) return lacksAdvice ? withRecommendation(answer, placement) : answer;
-  const quorums = answer.quorums.map((each) => {
-    const row = results.find(({ quorum }) => quorum === each.quorum);
-    const survives = survivedFailures(each.quorum, answer.followers, answer.elects_by_majority);
-    return { ...each, ms: row?.avg_latency_ms ?? null, is_doubted: row?.verdict !== 'ok', survives };
-  });
-  return withRecommendation({ ...answer, quorums }, placement);
 }
 
 function costOf({ quorum, verdict, row_locks_ms: locksMs = 0 }: QuorumResult, samples: readonly Sample[]): MeasuredCost {

@@ -9,7 +9,7 @@ import { expectedKth } from '../stats/order-statistic.ts';
 import { isAsFastAs } from './recommendation.ts';
 import type { BenchResult, DatabaseResult, QuorumTradeoffs } from './result-schema.ts';
 
-/** The nodes whose latencies an answer has. */
+/** The nodes that were measured, with their zones and delays. */
 export interface Placement {
   readonly nodes: readonly { readonly id: string; readonly zone?: string | undefined }[];
   readonly leader: string;
@@ -19,6 +19,7 @@ export interface Placement {
   readonly existing?: Advice | undefined;
 }
 
+const NOT_ESTIMATED = { ms: null, unknown_because: 'an earlier version of kvctl made this run, and estimated it from medians' };
 const NOT_RECORDED: Topology = {
   source: 'observed',
   primary: { is_persistent: true },
@@ -27,7 +28,7 @@ const NOT_RECORDED: Topology = {
 };
 
 /** Returns the advice for this database, if its replicas were those of the answer. */
-export function adviceOf(record: MeasuredDescriptor, answer: Pick<QuorumTradeoffs, 'quorums'>, placement: Placement): Advice {
+export function adviceOf(descriptor: MeasuredDescriptor, answer: Pick<QuorumTradeoffs, 'quorums'>, placement: Placement): Advice {
   if (placement.existing !== undefined) return placement.existing;
   const { quorums } = answer;
   const costs: Costs = {
@@ -35,7 +36,7 @@ export function adviceOf(record: MeasuredDescriptor, answer: Pick<QuorumTradeoff
     latency: latencyOf(quorums, placement),
     isAlike: (quorum, lower) => quorums.some((each) => each.quorum === quorum && isAsFastAs(each, lower)),
   };
-  return advise(record, topologyOf(placement), costs);
+  return advise(descriptor, topologyOf(placement), costs);
 }
 
 export function topologyOf({ nodes, leader }: Placement): Topology {
@@ -68,37 +69,34 @@ function latencyOf(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay }: P
 
 /** Evaluates the settings of an existing database. */
 export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Advice | undefined {
-  const record = descriptorOf(sweep.cluster.store);
+  const descriptor = descriptorOf(sweep.cluster.store);
   const quorums = sweep.results.filter(({ successes }) => successes > 0).map(({ quorum }) => quorum);
   const costs = { quorums: quorums.toSorted((a, b) => a - b), latency: existingLatency(database, sweep), isAlike: () => false };
-  return record === null ? undefined : advise(record, database.topology ?? NOT_RECORDED, costs);
+  return descriptor === null ? undefined : advise(descriptor, database.topology ?? NOT_RECORDED, costs);
 }
 
-/** The latency of the present setting is that of real commits, or unknown. */
-export function existingLatency(
-  { topology, commit_levels: levels, estimates, replicas }: DatabaseResult,
-  { results }: BenchResult,
-): Latency {
+/** A setting with the present list of replicas has the latency of real commits, or none. Any other setting has an estimate. */
+export function existingLatency(database: DatabaseResult, { results }: BenchResult): Latency {
+  const { topology, commit_levels: levels, estimates, replicas } = database;
   const present = topology?.present;
-  const measured = (
-    row: Pick<DatabaseResult['commit_levels'][number], 'avg_latency_ms' | 'unknown_because'> | undefined,
-  ): ReturnType<Latency> => ({
-    ms: row?.avg_latency_ms ?? null,
-    is_estimated: false,
-    ...(row?.avg_latency_ms == null ? { unknown_because: row?.unknown_because ?? 'no commit with this setting was completed' } : {}),
-  });
   return (setting) => {
     const row = results.find(({ quorum }) => quorum === awaitedCount(setting));
-    if (present === undefined) return measured(row);
-    if (hasSameList(present, setting) || present.quorum + setting.quorum === 0) {
-      const isLocal = awaitedCount(setting) === 0 && setting.level !== 'off';
-      return measured(levels.find(({ level }) => level === measuredLevelOf(setting)) ?? (isLocal ? row : undefined));
+    // Without a setting of the server, each write asks for its own quorum, so all rows are real commits.
+    if (present === undefined) return measuredLatency(row);
+    if (hasSameList(present, setting) || (present.quorum === 0 && setting.quorum === 0)) {
+      const commits = levels.find(({ level }) => level === measuredLevelOf(setting));
+      const waitsOnlyForPrimary = awaitedCount(setting) === 0 && setting.level !== 'off';
+      return measuredLatency(commits ?? (waitsOnlyForPrimary ? row : undefined));
     }
-    const isRow = setting.quorum === 0 || (replicas.every(({ id }) => setting.replicas.includes(id)) && measuredLevelOf(setting) === 'on');
-    const older = isRow
-      ? measured(row)
-      : { ms: null, unknown_because: 'an earlier version of kvctl made this run, and estimated it from medians' };
-    const { ms, unknown_because, times_out }: SettingLatency = estimates?.find((each) => hasSameList(each, setting)) ?? older;
+    // Older versions stored no estimates, but only rows, which wait until any of the replicas have flushed a write.
+    const waitsLikeRow = replicas.every(({ id }) => setting.replicas.includes(id)) && measuredLevelOf(setting) === 'on';
+    const fallback = setting.quorum === 0 || waitsLikeRow ? measuredLatency(row) : NOT_ESTIMATED;
+    const { ms, unknown_because, times_out }: SettingLatency = estimates?.find((each) => hasSameList(each, setting)) ?? fallback;
     return { ms, unknown_because, times_out, is_estimated: true };
   };
+}
+
+function measuredLatency(row?: Pick<DatabaseResult['commit_levels'][number], 'avg_latency_ms' | 'unknown_because'>): ReturnType<Latency> {
+  if (row?.avg_latency_ms != null) return { ms: row.avg_latency_ms, is_estimated: false };
+  return { ms: null, is_estimated: false, unknown_because: row?.unknown_because ?? 'no commit with this setting was completed' };
 }

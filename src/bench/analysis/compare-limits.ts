@@ -16,23 +16,23 @@ export interface Limit {
   readonly unit: '%' | 'ms';
 }
 
+/** FIGURE, an optional {ROW}, the operator, the size and its unit. */
+const LIMIT = /^([^\s{<>]+) *(?:\{([^{}]+)\} *)?([<>])=? *(\d+(?:\.\d+)?) *(%|ms)$/;
+
 /** Reads `p(95)>10%`, `mean>20ms` or `failed{quorum=3}>5%`, and for --expect the same with `<`. */
 export function parseLimit(text: string, option: Limit['option'] = '--fail-on'): Result<Limit> {
-  const [, name = '', row = null, operator, size, unit] =
-    /^([^\s{<>]+) *(?:\{([^{}]+)\} *)?([<>])=? *(\d+(?:\.\d+)?) *(%|ms)$/.exec(text.trim()) ?? [];
-  const given = name.replace(/^p(\d+)$/, 'p($1)');
-  const [expectedOperator, otherOption] = option === '--expect' ? ['<', '--fail-on'] : ['>', '--expect'];
-  if (operator !== undefined && operator !== expectedOperator)
-    return fail(`${option} takes a limit with ${expectedOperator}; use ${otherOption} for one with ${operator}`);
-  const share = SHARE_FIGURES.find((each) => each.name === given || each.figure === given);
-  const figure = share?.figure ?? given;
-  const isShare = share !== undefined;
-  const isKnown = isShare || LATENCY_FIGURES.some((each) => each.figure === figure);
-  if (isKnown && !(isShare && unit === 'ms')) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
+  const [, name = '', row = null, operator, size, unit] = LIMIT.exec(text.trim()) ?? [];
+  const ownOperator = option === '--expect' ? '<' : '>';
+  const otherOption = option === '--expect' ? '--fail-on' : '--expect';
+  if (operator !== undefined && operator !== ownOperator)
+    return fail(`${option} takes a limit with ${ownOperator}; use ${otherOption} for one with ${operator}`);
+  const latency = LATENCY_FIGURES.find((each) => each.figure === name.replace(/^p(\d+)$/, 'p($1)'));
+  const share = SHARE_FIGURES.find((each) => unit === '%' && (each.name === name || each.figure === name));
+  const figure = (latency ?? share)?.figure;
+  if (figure !== undefined) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
   const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map((each) => each.name)].join(', ');
-  return fail(
-    `expected a limit like "p(95) ${expectedOperator} 10%" or "mean{quorum=3} ${expectedOperator} 20ms", of one of ${names} (shares in % only), got ${jsonStart(text)}`,
-  );
+  const examples = `"p(95) ${ownOperator} 10%" or "mean{quorum=3} ${ownOperator} 20ms"`;
+  return fail(`expected a limit like ${examples}, of one of ${names} (shares in % only), got ${jsonStart(text)}`);
 }
 
 export interface LimitResult {

@@ -132,7 +132,7 @@ export function describeGot(got: ExpectationResult['got']): string {
   return typeof got === 'number' ? `${Number(got.toPrecision(6))}` : got;
 }
 
-function describeSuccess({ durability, chaos, expectations, sweeps }: Measured): string {
+function describeSuccess({ durability, chaos, expectations, loads }: Measured): string {
   if (chaos !== null) {
     const done = chaos.faults.filter((fault) => fault.took_effect).length;
     return `${count(done, 'fault')} took effect, no answer was wrong, no acknowledged write is lost, and the replicas are equal`;
@@ -140,14 +140,11 @@ function describeSuccess({ durability, chaos, expectations, sweeps }: Measured):
   if (durability !== null) {
     const safe = durability.results.reduce((sum, row) => sum + row.safe.trials, 0);
     const outside = durability.results.filter((row) => row.alone.is_expected === false).map(({ quorum }) => quorum);
-    const within =
-      outside.length === 0
-        ? 'the expected share of lost writes lies within the 95 % interval at every quorum'
-        : `the expected share of lost writes lies outside the 95 % interval at quorum ${outside.join(', ')}, ` +
-          'as it does in one row of twenty by chance';
-    return `none of ${safe} safe promotions lost an acknowledged write; for unsafe promotions, ${within}`;
+    const start = `none of ${safe} safe promotions lost an acknowledged write; for unsafe promotions, the expected share of lost writes`;
+    if (outside.length === 0) return `${start} lies within the 95 % interval at every quorum`;
+    return `${start} lies outside the 95 % interval at quorum ${outside.join(', ')}, as it does in one row of twenty by chance`;
   }
-  const rows = sweeps.flatMap(({ results }) => results);
+  const rows = loads.flatMap((load) => load.rows);
   const areAcknowledged = rows.some(({ requests }) => requests > 0) && rows.every(({ fails }) => fails === 0);
   if (expectations.length === 0) return areAcknowledged ? 'all writes were acknowledged' : 'the run has no expectations';
   return expectations.length === 1 ? 'the expectation is met' : `all ${expectations.length} expectations are met`;

@@ -13,7 +13,7 @@ export function runRows(result: RunResult): readonly FlatRow[] {
   if (result.kind === 'bench' && only !== undefined)
     return rowsInRunOrder(only).map((row) => ({ ...writesOf(only, row), ...endOf(only, row) }));
   const measured = [...sweepRows(result), ...staleRows(result), ...durabilityRows(result), ...faultRows(result)];
-  return measured.length > 0 ? withAllColumns(measured) : stepRows(result);
+  return measured.length > 0 ? withAllColumns(measured) : result.steps;
 }
 
 /** Later rows can have further columns, such as those of stale reads. `LAST_COLUMNS` must follow these, too. */
@@ -25,22 +25,21 @@ function withAllColumns(rows: readonly FlatRow[]): FlatRow[] {
 
 /** Returns all that a run found, for `-o ndjson`. The member `kind` of each row is row, stale_reads, expectation, parity, mark or step. */
 export function runRecords(result: RunResult): readonly FlatRow[] {
-  const of = (kind: string, rows: readonly FlatRow[]) =>
-    rows.map(({ kind: own, ...row }) => ({ kind, ...(own === undefined ? {} : { [`${kind}_kind`]: own }), ...row }));
+  const expectations = result.expectations.map(({ step, threshold, got, is_met }) => ({ step, threshold, got, is_met: Number(is_met) }));
+  const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') }));
   return [
-    ...of('row', sweepRows(result)),
-    ...of('stale_reads', staleRows(result)),
-    ...of(
-      'expectation',
-      result.expectations.map(({ step, threshold, got, is_met: isMet }) => ({ step, threshold, got, is_met: isMet ? 1 : 0 })),
-    ),
-    ...of('parity', parityRows(result)),
-    ...of(
-      'mark',
-      result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') })),
-    ),
-    ...of('step', stepRows(result)),
+    ...withKind('row', sweepRows(result)),
+    ...withKind('stale_reads', staleRows(result)),
+    ...withKind('expectation', expectations),
+    ...withKind('parity', parityRows(result)),
+    ...withKind('mark', marks),
+    ...withKind('step', result.steps),
   ];
+}
+
+/** Marks and steps have a kind of their own, which becomes `mark_kind` or `step_kind`. */
+function withKind(kind: string, rows: readonly FlatRow[]): FlatRow[] {
+  return rows.map(({ kind: own, ...row }) => (own === undefined ? { kind, ...row } : { kind, [`${kind}_kind`]: own, ...row }));
 }
 
 function sweepRows({ sweeps }: RunResult): FlatRow[] {
@@ -86,10 +85,6 @@ function parityRows({ parity }: RunResult): FlatRow[] {
       keys: keys.map((key) => JSON.stringify(key)).join(' '),
     })),
   );
-}
-
-function stepRows({ steps }: RunResult): FlatRow[] {
-  return steps.map((step) => ({ ...step }));
 }
 
 function durabilityRows({ durability }: RunResult): FlatRow[] {

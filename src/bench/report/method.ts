@@ -83,11 +83,12 @@ const OUTAGE: Terms = {
     'the time from the beginning of an action, or a change of leader, to the next one. A request counts in the phase in which it was due.',
   Outage:
     'a time in which writes were due and none succeeded. It counts if a write that was due in it failed, unless an earlier write ended it. ' +
-    `It also counts if it lasted to the end of the load, or if it has an event and an acknowledgement was ${STALL_MS} ms overdue. ` +
+    `It also counts if it has an event and an acknowledgement was ${STALL_MS} ms overdue. ` +
     'A write is expected to take its simulated delay, or else the median latency. The report lists the events of an outage, and names no cause.',
   'Longest outage':
     'longest time without a successful write, from the beginning of a load to its last response. ' +
-    'Times without a scheduled write do not count. It is gap_ms in summary.csv, and gap in expectations.',
+    'Times without a scheduled write do not count, nor does the wait for earlier writes to time out after the last one has succeeded. ' +
+    'It is gap_ms in summary.csv, and gap in expectations.',
 };
 export const TIME_TERMS: Terms = {
   Time: 'counts from the beginning of the first step, on one monotonic clock. A mark shows when an action began; if that is unknown, when it had taken effect.',

@@ -79,17 +79,16 @@ export function rowsInAxisOrder(result: BenchResult): readonly SweptRow[] {
 /** Names rows in a sentence, like `quorums 1 to 3 and 5`, `delay 0-10 and 0-100 ms` or `1 and 3 followers`. */
 export function nameRows(parameter: Parameter, rows: readonly SweptRow[]): string {
   if (parameter === 'quorum' && rows.every((row) => typeof row.x === 'number')) return quorums(rows.map((row) => row.quorum));
-  return nameValues(
-    parameter,
-    rows.map((row) => row.value),
-  );
+  const values = rows.map((row) => row.value);
+  return nameValues(parameter, values);
 }
 
 export function nameValues(parameter: Parameter, texts: readonly string[]): string {
   const { noun, unit, isCount } = PARAMETERS[parameter];
   const values = list(texts);
-  if (isCount) return `${values} ${values === '1' ? noun.replace(/s$/, '') : noun}`;
-  return `${parameter === 'quorum' ? 'quorum' : noun} ${values}${unit === '' ? '' : ` ${unit}`}`;
+  if (isCount) return values === '1' ? `1 ${noun.replace(/s$/, '')}` : `${values} ${noun}`;
+  const name = parameter === 'quorum' ? 'quorum' : noun;
+  return unit === '' ? `${name} ${values}` : `${name} ${values} ${unit}`;
 }
 
 function unique(values: readonly string[]): string[] {

@@ -3,11 +3,16 @@
  * or in their plan. The patterns here describe those files, so they do not change with the wording of this version.
  */
 import { z } from 'zod';
+import { descriptorOf, traitsOf } from '../../databases/traits.ts';
 import type { Document } from '../../lib/document.ts';
+import { survivedFailures } from '../../lib/majority.ts';
+import { placementOf } from '../analysis/add-tradeoffs.ts';
+import type { Placement } from '../analysis/advice.ts';
 import type { Caveat } from '../analysis/caveats.ts';
 import { staleReadsSchema } from '../analysis/kind-schemas.ts';
 import { withLoads } from '../analysis/loads.ts';
-import { type BenchResult, type LoadFacts, type Mark, type RunResult, runSchema } from '../analysis/result-schema.ts';
+import { withRecommendation } from '../analysis/quorum-tradeoffs.ts';
+import { type BenchResult, type LoadFacts, type Mark, type QuorumTradeoffs, type RunResult, runSchema } from '../analysis/result-schema.ts';
 import { followersOf } from '../analysis/row-figures.ts';
 import { sweepSchema } from '../analysis/sweep-schema.ts';
 
@@ -50,7 +55,25 @@ function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActio
     load: row.load ?? inferLoad(isSplit ? name : row.row, row, run, actions),
     caveats: row.caveats.length === row.reasons.length ? row.caveats : row.reasons.map(caveatOf),
   }));
-  return { ...stored, step: stored.step ?? step, is_split: stored.is_split ?? isSplit, results };
+  const upgraded = { ...stored, step: stored.step ?? step, is_split: stored.is_split ?? isSplit, results };
+  if (stored.answer === undefined || run.lab !== undefined) return upgraded;
+  return { ...upgraded, answer: upgradeAnswer(stored.answer, upgraded, placementOf(upgraded, run.database)) };
+}
+
+/** Adds the rules of the store, the recommendation, and for a database the advice. */
+function upgradeAnswer(stored: QuorumTradeoffs, { results, cluster }: BenchResult, placement: Placement): QuorumTradeoffs {
+  const store = stored.store ?? cluster.store;
+  const { successor, withoutQuorum } = traitsOf(store);
+  const rules = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
+  const answer = { ...stored, store, elects_by_majority: successor !== 'any', ...rules };
+  const lacksAdvice = answer.advice === undefined && descriptorOf(store) !== null;
+  if (answer.recommended !== undefined) return lacksAdvice ? withRecommendation(answer, placement) : answer;
+  const quorums = answer.quorums.map((each) => {
+    const row = results.find(({ quorum }) => quorum === each.quorum);
+    const survives = survivedFailures(each.quorum, answer.followers, answer.elects_by_majority);
+    return { ...each, ms: row?.avg_latency_ms ?? null, is_doubted: row?.verdict !== 'ok', survives };
+  });
+  return withRecommendation({ ...answer, quorums }, placement);
 }
 
 function sweptValue({ row, quorum }: StoredRow, index: number, { parameter, values }: StoredSweep['sweep']): string {

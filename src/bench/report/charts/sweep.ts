@@ -41,22 +41,19 @@ export function hasSuccessor({ results }: BenchResult): boolean {
 export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyDistribution[], prefix = ''): readonly Chart[] {
   const facts = factsOf(sweep);
   const distribution = latencyDistribution(facts, distributions);
-  const histograms: readonly Drawn[] =
-    distribution === null ? [] : [[`${prefix}latency-distribution`, distribution, Math.max(LOW / 2, ROW_HEIGHT * distributions.length)]];
+  const histogramsHeight = Math.max(LOW / 2, ROW_HEIGHT * distributions.length);
+  const histograms: Drawn[] = distribution === null ? [] : [[`${prefix}latency-distribution`, distribution, histogramsHeight]];
   if (sweep.results.length < 2) return histograms.map((each) => chart(...each));
   if (hasSuccessor(sweep)) return [chart(`${prefix}${mainChartName(sweep)}`, barsPanel(facts, FIGURES.outage), LOW)];
-  const panels: readonly Drawn[] = [
+  const panels: Drawn[] = [
     [`${prefix}${mainChartName(sweep)}`, latencyPanel(facts)],
     ...histograms,
     [`${prefix}throughput`, barsPanel(facts, FIGURES.throughput), LOW],
-    ...(facts.followers === 0 ? [] : [[`${prefix}parity-at-last-ack`, parityAtLastAck(facts), LOW] as const]),
   ];
+  if (facts.followers > 0) panels.push([`${prefix}parity-at-last-ack`, parityAtLastAck(facts), LOW]);
   const title = `Latency, throughput and parity by ${PARAMETERS[sweep.sweep.parameter].noun}`;
-  const overview = overviewOf(
-    `${prefix}overview`,
-    { title, subtitle: workloadText(sweep) },
-    panels.map(([, panel]) => panel),
-  );
+  const contents = panels.map(([, panel]) => panel);
+  const overview = overviewOf(`${prefix}overview`, { title, subtitle: workloadText(sweep) }, contents);
   const single = panels.map((each) => chart(...each));
   const model = meanVsModel(facts);
   if (model !== null) single.splice(1, 0, chart(`${prefix}model`, model));

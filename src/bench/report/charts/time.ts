@@ -36,20 +36,17 @@ export function timeChart(result: Run, points: readonly TimePoint[]): Chart | nu
   const alt = `${title}. ${altText(result, writes, reads)}`;
   const scale = scaleOf(result, points);
   const { strip, lines } = markStrip(result, scale);
-  const panels = [
-    ...(writes.length === 0 ? [] : [requestsPanel(writes, scale, latencyAxis('latency of a write, ms', writes, WRITES_HEIGHT))]),
-    ...(reads.length === 0 ? [] : [requestsPanel(reads, scale, latencyAxis('latency of a read, ms', reads, READS_HEIGHT))]),
-  ];
-  const subtitle = [
-    `${count(writes.length, 'write')}${reads.length === 0 ? '' : `, ${count(reads.length, 'read')}`}, ` +
-      'each at the time when it was to start',
-    ...(panels.some(({ isThinned }) => isThinned) ? ['of points that cover each other one is drawn'] : []),
-  ].join(' · ');
+  const panels: RequestsPanel[] = [];
+  if (writes.length > 0) panels.push(requestsPanel(writes, scale, latencyAxis('latency of a write, ms', writes, WRITES_HEIGHT)));
+  if (reads.length > 0) panels.push(requestsPanel(reads, scale, latencyAxis('latency of a read, ms', reads, READS_HEIGHT)));
+  const ofReads = reads.length === 0 ? '' : `, ${count(reads.length, 'read')}`;
+  const thinning = panels.some(({ isThinned }) => isThinned) ? ' · of points that cover each other one is drawn' : '';
+  const subtitle = `${count(writes.length, 'write')}${ofReads}, each at the time when it was to start${thinning}`;
   const views = panels.map(({ layer, height }, i) => ({
     height,
     spec: { layer: [...lines, ...layer], encoding: { x: timeAxis(scale, i === panels.length - 1) } },
   }));
-  return { name: 'time', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, [...(strip === null ? [] : [strip]), ...views]) };
+  return { name: 'time', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, strip === null ? views : [strip, ...views]) };
 }
 
 function scaleOf(result: Run, points: readonly TimePoint[]): TimeScale {
@@ -98,28 +95,25 @@ export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, ax
     mark: { type: 'point', shape: 'triangle-up', color: COLORS.text, strokeWidth: 1.2, size: 50 },
     encoding: { y },
   };
-  return {
-    height,
-    isThinned: shownSuccessful.length < successful.length || shownFailed.length < failed.length,
-    layer: [
-      {
-        data: { values: shownSuccessful.map((point) => at(point, point.latency_ms)) },
-        mark: { type: 'point', filled: true, color: COLORS.measured, opacity: 0.6, size: 14 },
-        encoding: { y },
-      },
-      {
-        data: { values: crosses.map((point) => at(point, failedAt)) },
-        mark: { type: 'point', shape: 'cross', angle: 45, filled: true, color: COLORS.bad, opacity: 0.8, size: 50 },
-        encoding: { y },
-      },
-      {
-        data: { values: failed.length === 0 ? [] : [{ s: 0, ms: failedAt, text: `× ${failed.length} failed` }] },
-        mark: { type: 'text', align: 'right', baseline: 'middle', dx: -8, color: COLORS.bad, fontWeight: 'bold' },
-        encoding: { y, ...TEXT },
-      },
-      ...(triangles === undefined ? [] : [unreplicated]),
-    ],
-  };
+  const layer = [
+    {
+      data: { values: shownSuccessful.map((point) => at(point, point.latency_ms)) },
+      mark: { type: 'point', filled: true, color: COLORS.measured, opacity: 0.6, size: 14 },
+      encoding: { y },
+    },
+    {
+      data: { values: crosses.map((point) => at(point, failedAt)) },
+      mark: { type: 'point', shape: 'cross', angle: 45, filled: true, color: COLORS.bad, opacity: 0.8, size: 50 },
+      encoding: { y },
+    },
+    {
+      data: { values: failed.length === 0 ? [] : [{ s: 0, ms: failedAt, text: `× ${failed.length} failed` }] },
+      mark: { type: 'text', align: 'right', baseline: 'middle', dx: -8, color: COLORS.bad, fontWeight: 'bold' },
+      encoding: { y, ...TEXT },
+    },
+  ];
+  const isThinned = shownSuccessful.length < successful.length || shownFailed.length < failed.length;
+  return { height, isThinned, layer: triangles === undefined ? layer : [...layer, unreplicated] };
 }
 
 export interface LatencyAxis {
@@ -149,14 +143,8 @@ export function latencyAxis(title: string | null, points: readonly TimePoint[], 
     const decades = Math.log10(high / low);
     const at = (share: number) => low * 10 ** ((share / end) * decades);
     const ticks = Array.from({ length: Math.round(decades) + 1 }, (_, i) => low * 10 ** i);
-    return {
-      title,
-      height,
-      scale: { type: 'log', domain: [low, at(1)], nice: false },
-      ticks,
-      at,
-      share: (value) => (Math.log10(value / low) / decades) * end,
-    };
+    const share = (value: number) => (Math.log10(value / low) / decades) * end;
+    return { title, height, scale: { type: 'log', domain: [low, at(1)], nice: false }, ticks, at, share };
   }
   const at = (share: number) => (share / end) * top;
   return { title, height, scale: { domain: [0, at(1)], nice: false }, ticks: ticksTo(top), at, share: (value) => (value / top) * end };

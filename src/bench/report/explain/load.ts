@@ -28,12 +28,13 @@ export function explainFailures({ rows }: Pick<Facts, 'rows'>): string | null {
   for (const { errors = {} } of rows)
     for (const [code, failed] of Object.entries(errors)) counts.set(code, (counts.get(code) ?? 0) + failed);
   if (counts.size === 0) return null;
-  const causes = [...counts]
-    .sort(([, a], [, b]) => b - a)
-    .map(([code, failed]) => {
-      const why = (code === 'quorum_not_met' ? missingFollowers(rows) : null) ?? WHY_WRITES_FAIL[code];
-      return `${count(failed, 'write')} failed with ${code}${why === undefined ? '' : `: ${why}`}`;
-    });
+  const commonestFirst = [...counts].sort(([, a], [, b]) => b - a);
+  const causes = commonestFirst.map(([code, failed]) => {
+    const observed = code === 'quorum_not_met' ? missingFollowers(rows) : null;
+    const why = observed ?? WHY_WRITES_FAIL[code];
+    const what = `${count(failed, 'write')} failed with ${code}`;
+    return why === undefined ? what : `${what}: ${why}`;
+  });
   return [`${causes.join('; ')}.`, ...explainUnreplicated(rows)].join(' ');
 }
 

@@ -43,10 +43,10 @@ function observationsOf({ marks, parity }: RunResult, { faults, local_reads: loc
   const successors = marks.filter(({ kind }) => kind === 'takeover').flatMap(({ nodes }) => nodes);
   const replicas = parity.at(-1)?.rows.map(({ node, status }) => `${node} ${status}`) ?? [];
   const settled = settleMs === null ? '' : ` (equal ${formatMs(settleMs)} after healing)`;
-  return [
-    ...faults.filter((fault) => !fault.took_effect).map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`),
-    ...(successors.length === 0 ? [] : [`took over by themselves: ${successors.join(', ')}`]),
-    ...(replicas.length === 0 ? [] : [`replicas: ${replicas.join(', ')}${settled}`]),
-    ...(local === null ? [] : [localReadsText(local)]),
-  ];
+  const withoutEffect = faults.filter((fault) => !fault.took_effect);
+  const lines = withoutEffect.map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`);
+  if (successors.length > 0) lines.push(`took over by themselves: ${successors.join(', ')}`);
+  if (replicas.length > 0) lines.push(`replicas: ${replicas.join(', ')}${settled}`);
+  if (local !== null) lines.push(localReadsText(local));
+  return lines;
 }

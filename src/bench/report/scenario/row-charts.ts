@@ -3,7 +3,7 @@ import { lostIn } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';
-import { type Chart, COLORS, chart, TEXT } from '../charts/chart.ts';
+import { type Chart, COLORS, chart, type Panel, TEXT } from '../charts/chart.ts';
 import { FIGURES, type FigureName } from '../charts/figures.ts';
 import { latencyPanel } from '../charts/latency.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
@@ -79,30 +79,25 @@ function meansChart(loads: readonly LabelledLoad[]): Chart {
     const latency = mean === null ? 'no write succeeded' : latencyText(mean) + mark;
     return { place, label: labelOf(load), ms: mean ?? 0, text: fails === 0 ? latency : `${latency}, ${fails} failed` };
   });
-  const { encoding } = fromZeroWithFigures(
-    bars.map((bar) => bar.ms),
-    axis,
-    'ms',
-  );
+  const means = bars.map((bar) => bar.ms);
+  const { encoding } = fromZeroWithFigures(means, axis, 'ms');
+  const legend = loads.some(({ row }) => row.verdict !== 'ok') ? [UNRELIABLE_SIGN] : [];
   const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };
-  return chart(
-    'latency-by-load',
-    {
-      title,
-      subtitle: [chartNote(loads), ...(loads.some(({ row }) => row.verdict !== 'ok') ? [UNRELIABLE_SIGN] : [])],
-      alt: `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join('; ')}.`,
-      draw: () => ({
-        data: { values: bars.map((bar) => ({ ...bar, text: `${short(bar.label, MAX_LABEL)}: ${bar.text}` })) },
-        encoding: { y: { field: 'place', type: 'ordinal', axis: null } },
-        layer: [
-          {
-            mark: { type: 'bar', color: COLORS.measured, height: 18, yOffset: 9 },
-            encoding: { x: { ...encoding, axis: { title: axis, tickCount: 5 } } },
-          },
-          { mark: { ...textMark, baseline: 'bottom', dx: 4, dy: -4 }, encoding: { ...TEXT, x: { value: 0 } } },
-        ],
-      }),
-    },
-    BAR_HEIGHT * bars.length,
-  );
+  const panel: Panel = {
+    title,
+    subtitle: [chartNote(loads), ...legend],
+    alt: `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join('; ')}.`,
+    draw: () => ({
+      data: { values: bars.map((bar) => ({ ...bar, text: `${short(bar.label, MAX_LABEL)}: ${bar.text}` })) },
+      encoding: { y: { field: 'place', type: 'ordinal', axis: null } },
+      layer: [
+        {
+          mark: { type: 'bar', color: COLORS.measured, height: 18, yOffset: 9 },
+          encoding: { x: { ...encoding, axis: { title: axis, tickCount: 5 } } },
+        },
+        { mark: { ...textMark, baseline: 'bottom', dx: 4, dy: -4 }, encoding: { ...TEXT, x: { value: 0 } } },
+      ],
+    }),
+  };
+  return chart('latency-by-load', panel, BAR_HEIGHT * bars.length);
 }

@@ -17,6 +17,8 @@ interface StaleRow {
   readonly settings: Settings;
 }
 
+type Column = ColumnDefinition<StaleRow>;
+
 const TITLE = 'Stale reads: reads at followers that missed an acknowledged write';
 
 function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
@@ -56,11 +58,10 @@ export function staleBlocks(result: RunResult): Block[] {
     return [...chartBlocks([staleReadsChart(first)]), ...titledBlocks({ title: TITLE, table })];
   }
   const others = differencesOf(settings).filter((name) => name !== 'quorum');
-  const columns: readonly ColumnDefinition<StaleRow>[] = [
-    ...(rows.some(({ step }) => step !== '') ? [{ heading: 'step', value: ({ step }: StaleRow) => step }] : []),
-    ...(all.some(({ nodes }) => nodes) ? [{ heading: 'read at', value: ({ reads }: StaleRow) => placeOf(reads) }] : []),
-    ...[...others, 'quorum' as const].map((name) => settingColumn(name, (row: StaleRow) => row.settings[name])),
-  ];
+  const columns: Column[] = [];
+  if (rows.some(({ step }) => step !== '')) columns.push({ heading: 'step', value: ({ step }) => step });
+  if (all.some(({ nodes }) => nodes)) columns.push({ heading: 'read at', value: ({ reads }) => placeOf(reads) });
+  for (const name of [...others, 'quorum' as const]) columns.push(settingColumn(name, (row) => row.settings[name]));
   const linePerRow = rows.map((row) => ({ ...row, label: labelOf(row) }));
   const linePerStep = rows.map((row) => ({ ...row, label: row.step }));
   const chart = times.length > 1 ? staleLinesChart(linePerRow, chartNote(rows)) : staleByQuorumChart(linePerStep, chartNote(rows));
@@ -87,40 +88,26 @@ function placeOf({ nodes }: StaleReads): string {
 }
 
 /** Has the counts and the model if there is one time, and else the share at each time. */
-function tableByTime(
-  labels: readonly ColumnDefinition<StaleRow>[],
-  rows: readonly StaleRow[],
-  times: readonly number[],
-  cluster: string,
-): Table {
-  const column = (
-    heading: string,
-    unit: string,
-    afterMs: number | undefined,
-    textOf: (point: StalePoint) => string | null,
-  ): ColumnDefinition<StaleRow> => ({
-    heading,
-    unit,
-    isNumber: true,
-    value: (row) => {
-      const point = row.reads.points.find((each) => each.after_ms === afterMs);
-      return point === undefined ? null : textOf(point);
-    },
-  });
+function tableByTime(labels: readonly Column[], rows: readonly StaleRow[], times: readonly number[], cluster: string): Table {
   const percentage = (share: number | null): string | null => (share === null ? null : figure(share * 100));
-  const [only] = times;
-  const figures =
-    times.length > 1
-      ? times.map((afterMs) => column(`${afterMs}`, 'ms', afterMs, ({ share }) => percentage(share)))
-      : [
-          column('reads', '', only, ({ reads }) => `${reads}`),
-          column('stale', '', only, ({ stale }) => `${stale}`),
-          column('share', '%', only, ({ share }) => percentage(share)),
-          column('model', '%', only, ({ model }) => percentage(model)),
-        ];
-  const legend =
-    times.length > 1
-      ? 'Share in %, by the time after the acknowledgement.'
-      : `Each read was due ${only ?? 0} ms after the acknowledgement.`;
-  return tableOf([...labels, ...figures], rows, [legend, `Cluster: ${cluster}.`]);
+  if (times.length > 1) {
+    const shares = times.map((afterMs) => pointColumn(`${afterMs}`, 'ms', afterMs, ({ share }) => percentage(share)));
+    return tableOf([...labels, ...shares], rows, ['Share in %, by the time after the acknowledgement.', `Cluster: ${cluster}.`]);
+  }
+  const [afterMs = 0] = times;
+  const figures = [
+    pointColumn('reads', '', afterMs, ({ reads }) => `${reads}`),
+    pointColumn('stale', '', afterMs, ({ stale }) => `${stale}`),
+    pointColumn('share', '%', afterMs, ({ share }) => percentage(share)),
+    pointColumn('model', '%', afterMs, ({ model }) => percentage(model)),
+  ];
+  return tableOf([...labels, ...figures], rows, [`Each read was due ${afterMs} ms after the acknowledgement.`, `Cluster: ${cluster}.`]);
+}
+
+function pointColumn(heading: string, unit: string, afterMs: number, textOf: (point: StalePoint) => string | null): Column {
+  const value = ({ reads }: StaleRow): string | null => {
+    const point = reads.points.find((each) => each.after_ms === afterMs);
+    return point === undefined ? null : textOf(point);
+  };
+  return { heading, unit, isNumber: true, value };
 }

@@ -79,14 +79,17 @@ export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext
   const acknowledged = load.samples.filter(({ op, ok }) => op === 'put' && ok);
   const lastResponseMs = load.beganMs + load.elapsedMs;
   const lastAckMs = acknowledged.length === 0 ? lastResponseMs : load.beganMs + (acknowledged.at(-1)?.endMs ?? 0);
-  const silenced = recorder.marks.list(nowMs()).filter(({ kind }) => TRAITS[kind as MarkKind].isSilent);
+  // The marks of killed and paused nodes.
+  const stops = recorder.marks.list(nowMs()).filter(({ kind }) => TRAITS[kind as MarkKind].isSilent);
   const wentDownLater = (node: string): boolean => {
-    const own = silenced.filter(({ nodes, until_ms: until }) => nodes.includes(node) && (until ?? 0) > lastAckMs);
-    return own.length > 0 && own.every(({ at_ms: at }) => at > lastAckMs);
+    const notYetOver = stops.filter(({ nodes, until_ms: untilMs }) => nodes.includes(node) && (untilMs ?? 0) > lastAckMs);
+    return notYetOver.length > 0 && notYetOver.every(({ at_ms: atMs }) => atMs > lastAckMs);
   };
   const atLastAck = first.rows.map((row) => (traced === null ? row : tracedRow(row, traced, writtenKeys, wentDownLater(row.node))));
   const totals = parityTotals(atLastAck);
   const observedMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
+  // If the trace lacks an acknowledgement, only the final reading shows by when the followers were in sync.
+  const isSettleBound = traced?.inSyncAfterMs === null && observedMs !== null;
   return {
     atLastAck,
     settled: final.rows,
@@ -98,7 +101,7 @@ export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext
       source: traced === null ? 'read' : 'trace',
       read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
       waited_ms: final.endedMs - lastAckMs,
-      ...(traced !== null && traced.inSyncAfterMs === null && observedMs !== null && { is_settle_bound: true }),
+      ...(isSettleBound && { is_settle_bound: true }),
     },
   };
 }
@@ -109,19 +112,21 @@ export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext
  */
 function tracedRow(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: ReadonlySet<string>, wentDownLater: boolean): ParityRow {
   const { why, unverified_keys, ...read } = row;
-  const own = lacked.get(read.node);
-  const wasDown = read.status === 'unreachable' && own?.length !== 0 && !wentDownLater;
-  if (own === undefined || read.status === 'mismatch' || wasDown) return row;
+  const lackedKeys = lacked.get(read.node);
+  const wasDown = read.status === 'unreachable' && lackedKeys?.length !== 0 && !wentDownLater;
+  if (lackedKeys === undefined || read.status === 'mismatch' || wasDown) return row;
   const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !earlierKeys.has(key);
-  const missing = own.filter(isMissing).length;
+  const missing = lackedKeys.filter(isMissing).length;
   return {
     ...read,
-    status: own.length === 0 ? 'match' : 'lag',
+    status: lackedKeys.length === 0 ? 'match' : 'lag',
     missing,
-    stale: own.length - missing,
+    stale: lackedKeys.length - missing,
     extra: 0,
     corrupt: 0,
-    ...namedKeys(own.map(({ key, version, followerVersion }) => ({ key, reason: 'lag', leader: version, replica: followerVersion }))),
+    ...namedKeys(
+      lackedKeys.map(({ key, version, followerVersion }) => ({ key, reason: 'lag', leader: version, replica: followerVersion })),
+    ),
     compared_by: 'trace',
     compared_keys: keys,
   };
