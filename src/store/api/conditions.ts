@@ -57,6 +57,10 @@ export function requirePreconditions(preconditions: Preconditions, key: string, 
   if (failed === null) return;
   const state = version === null ? 'has no value' : `is at version ${version}`;
   const pending = isPending ? ', which waits for its quorum, and which reads show after that' : '';
-  const message = `${failed} does not hold, because ${JSON.stringify(key)} ${state}${pending}: nothing was written`;
+  const isWeak = failed === 'If-Match' && version !== null && preconditions.ifMatch?.includes(`W/${entityTag(version)}`);
+  const reason = isWeak
+    ? 'a weak tag never matches (remove W/, which a proxy may have added)'
+    : `${JSON.stringify(key)} ${state}${pending}`;
+  const message = `${failed} does not hold, because ${reason}: nothing was written`;
   throw new KvctlError('version_differs', message, { key, version, is_pending: isPending });
 }

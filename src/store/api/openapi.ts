@@ -48,7 +48,7 @@ function describeOperation(operation: Operation): object {
   return {
     summary,
     description: only && `Only for ${only}.`,
-    security: needsToken(path) ? [{ token: [] }] : undefined,
+    security: needsToken(path) ? [{ token: [] }] : [],
     parameters: path === KEY_PATH ? [KEY, ...inHeaders, ...inQuery] : inQuery,
     requestBody: describeBody(operation),
     responses: { ...describeSuccess(operation), default: { $ref: '#/components/responses/error' } },
@@ -56,7 +56,11 @@ function describeOperation(operation: Operation): object {
 }
 
 function describeBody({ body }: Operation): object | undefined {
-  const required = (schema: object, example: object): object => ({ required: true, content: { [JSON_TYPE]: { schema, example } } });
+  // Postman's importer takes the member `value` of a single `example` for the whole body.
+  const required = (schema: object, example: object): object => ({
+    required: true,
+    content: { [JSON_TYPE]: { schema, examples: { usual: { value: example } } } },
+  });
   if (body === undefined) return undefined;
   if (body === 'empty') return required({ type: 'object' }, {});
   if (body === 'value') return required(reference('writeRequest'), { value: 1 });
@@ -103,8 +107,17 @@ function responseSchemaOf(name: SchemaName): object {
 /** As input, a response allows unknown members, so that a generated client keeps working with a later kvctl. */
 function jsonSchemaOf(name: SchemaName): z.core.JSONSchema.BaseSchema {
   const schemas: Readonly<Record<SchemaName, z.ZodMiniType>> = api;
-  const { $schema: _, ...schema } = z.toJSONSchema(schemas[name], { io: 'input' });
+  const { $schema: _, ...schema } = z.toJSONSchema(schemas[name], {
+    io: 'input',
+    override: ({ jsonSchema }) => simplifyForGenerators(jsonSchema),
+  });
   return schema;
+}
+
+/** Generators of clients declare a member with a default as always present, and turn a boolean constant into a string. */
+function simplifyForGenerators(schema: z.core.JSONSchema.BaseSchema): void {
+  delete schema.default;
+  if (schema.type === 'boolean') delete schema.const;
 }
 
 function reference(name: string): object {

@@ -39,9 +39,11 @@ export function createApiApp(handlers: Handlers, options: ApiAppOptions): Koa {
   const router = new Router({ strict: true, sensitive: true });
   const aboutApi: Handlers = {
     getIndex: () => ({ service: SERVICE, routes: MAIN_ROUTES, more: options.hintFor?.('/') ?? ROUTE_HINT }),
-    getOpenApi: async () => {
+    getOpenApi: async (_, { host, headers }) => {
       const { describeApi } = await import('../api/openapi.ts');
-      return JSON.stringify(describeApi('/'));
+      const scheme = headers['x-forwarded-proto'] === 'https' ? 'https' : 'http';
+      // Postman does not resolve a relative address.
+      return JSON.stringify(describeApi(host === '' ? '/' : `${scheme}://${host}`));
     },
   };
   addOperations(router, { ...aboutApi, ...handlers }, options);

@@ -6,7 +6,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { CheckHost } from './auth.ts';
 import { BrokenRequests } from './broken-requests.ts';
-import { inOrder } from './in-order.ts';
+import { inOrder, isRead } from './in-order.ts';
 import { type ErrorFormat, nativeErrorFormat, sendError } from './response.ts';
 
 const MAX_HEADER_BYTES = 16 * 1024;
@@ -36,6 +36,8 @@ export function createApiServer(options: ApiServerOptions): Server {
   const { checkHost, requestTimeoutMs, formatErrorOf, brokenRequests = new BrokenRequests(nativeErrorFormat) } = options;
   const serveNow = (request: IncomingMessage, response: ServerResponse): void => {
     response.on('timeout', closeIfResponseUnread);
+    // A cache would hide a new value or leader. It keeps the responses of other methods only if they ask for that.
+    if (isRead(request)) response.setHeader('cache-control', 'no-store');
     const { url = '' } = request;
     const target = originForm(url);
     // An absolute URL names a host, too, which must pass the same check as the Host header.

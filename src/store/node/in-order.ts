@@ -41,7 +41,7 @@ export function inOrder(broken: BrokenRequests, serve: Serve, canOverlap: CanOve
   };
 }
 
-function isRead({ method }: IncomingMessage): boolean {
+export function isRead({ method }: IncomingMessage): boolean {
   return method === 'GET' || method === 'HEAD';
 }
 
