@@ -45,6 +45,8 @@ export interface EngineRow {
   readonly key: string;
   readonly value: string | null;
   readonly seq: number;
+  /** Set by `read` if an application has written the value, so that `seq` does not identify it. */
+  readonly isForeign?: true;
 }
 
 export interface EngineWrite {

@@ -227,3 +227,26 @@ test('of concurrent writes that expect the same version, one succeeds on etcd', 
   requireEngine(context, 'etcd');
   await expectOneWinner(senderFor(await startBehindGateway('etcd'), GATEWAY_TOKEN));
 });
+
+test('a value that an application wrote to Redis has no entity tag, even if kvctl wrote the key before', async (context) => {
+  requireEngine(context, 'redis');
+  const cluster = await startBehindGateway('redis');
+  const send = senderFor(cluster, GATEWAY_TOKEN);
+  const { version } = JSON.parse((await send('PUT', '/kv/old', '{"value":1}')).text);
+  expect((await send('GET', '/kv/old')).headers.etag).toBe(`"${version}"`);
+  for (const key of ['old', 'new']) {
+    await cluster.send('n1', `SET ${key} 2`);
+    const { status, headers } = await send('GET', `/kv/${key}`);
+    expect([status, headers.etag]).toEqual([200, undefined]);
+  }
+});
+
+test('the description has an absolute address, and nothing that importers and generators misread', async () => {
+  await using cluster = await startHere({ followers: 0 });
+  const { text } = await call(cluster.leader.port, { path: '/openapi.json' });
+  const { servers, paths, components } = JSON.parse(text);
+  expect(servers).toEqual([{ url: cluster.leader.url }]);
+  expect(JSON.stringify(components.schemas)).not.toMatch(/"default":|"const":(true|false)/);
+  expect(text).not.toContain('"example":');
+  for (const [, { method, path }] of ALL_OPERATIONS) expect(paths[path][method.toLowerCase()]).toHaveProperty('security');
+});

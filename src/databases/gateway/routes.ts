@@ -8,6 +8,7 @@ import { Readable } from 'node:stream';
 import type Koa from 'koa';
 import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { entityTag } from '../../store/api/conditions.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { ZERO } from '../../store/core/version.ts';
 import { Prover } from '../../store/handshake/proof.ts';
@@ -17,7 +18,6 @@ import { authorizer, hostChecker, proofFor } from '../../store/node/auth.ts';
 import { Bodies } from '../../store/node/body.ts';
 import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
 import type { Handlers, Input, RequestRules } from '../../store/node/operation-routes.ts';
-import { tagRead } from '../../store/node/routes/read.ts';
 import { requestedWrite, writeHeaders, writeResponse } from '../../store/node/routes/write.ts';
 import { formatSeq, seqOf } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
@@ -132,7 +132,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
         key,
         ...(isPending && { pending_version: null }),
       });
-    tagRead(context, formatSeq(row.seq));
+    if (!row.isForeign) context.set('etag', entityTag(formatSeq(row.seq)));
     const pending = isPending ? ',"pending_version":null' : '';
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
     return `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"${pending}}`;

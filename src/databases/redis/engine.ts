@@ -97,7 +97,7 @@ end)
 if isRecorded then return result end
 return redis.error_reply('${UNRECORDED} ' .. (result.err or result))`;
 const READ = `
-return {redis.call('GET', KEYS[1]), redis.call('HGET', '${VERSIONS}', KEYS[1])}`;
+return {redis.call('GET', KEYS[1]), redis.call('HGET', '${VERSIONS}', KEYS[1]), isForeign(KEYS[1])}`;
 /** Reads some keys, and stops after 1 MiB of values. Returns key, seq and value of each that has a value. */
 const LIST = `
 local rows, bytes = {}, 0
@@ -251,10 +251,12 @@ export class RedisEngine implements Engine {
   async read(node: number, key: string, { isOwnOnly }: ReadOptions): Promise<EngineRow | null> {
     rejectReservedKey(key);
     return this.#connections.use(node, async (client) => {
-      const [value, seq] = await client
-        .sendCommand<[string | null, string | null]>(['EVAL_RO', scriptOf(READ, isOwnOnly), '1', key])
+      const [value, seq, foreign] = await client
+        .sendCommand<[string | null, string | null, 1 | null]>(['EVAL_RO', scriptOf(READ, isOwnOnly), '1', key])
         .catch(rethrowScriptError);
-      return value === null ? null : { key, value: asJson(value), seq: Number(seq ?? 0) };
+      if (value === null) return null;
+      const row = { key, value: asJson(value), seq: Number(seq ?? 0) };
+      return foreign === 1 ? { ...row, isForeign: true } : row;
     });
   }
 

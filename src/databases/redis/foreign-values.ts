@@ -16,13 +16,14 @@ const REFUSAL = 'KVCTLFOREIGN';
  */
 export function foreignValueFunctions(versions: string, isOwnOnly: boolean): string {
   return `
-local function isHidden(key)
-  if ${!isOwnOnly} or redis.call('EXISTS', key) == 0 then return false end
+local function isForeign(key)
+  if redis.call('EXISTS', key) == 0 then return false end
   if redis.call('TYPE', key).ok ~= 'string' then return true end
   local digest = redis.call('HGET', '${DIGESTS}', key)
   if digest then return digest ~= redis.sha1hex(redis.call('GET', key)) end
   return redis.call('HEXISTS', '${versions}', key) == 0
 end
+local function isHidden(key) return ${isOwnOnly} and isForeign(key) end
 local function valueOf(key) return redis.call('TYPE', key).ok == 'string' and not isHidden(key) and redis.call('GET', key) end
 local function noteValue(key, value) redis.call('HSET', '${DIGESTS}', key, value and redis.sha1hex(value) or '') end
 if KEYS[1] and isHidden(KEYS[1]) then return redis.error_reply('${REFUSAL} key') end`;
