@@ -193,6 +193,8 @@ export const nodeStatus = z.object({
   fsync: z.optional(z.literal(false)),
   /** The shortest time that the node has needed to store writes; absent before the first. */
   fastest_commit_ms: z.optional(z.number()),
+  /** The number of writes that the log has omitted since the start; absent unless its level logs writes. */
+  unlogged_writes: z.optional(z.int()),
   epoch: z.int(),
   /** The id of the cluster, which is chosen at its first start. */
   lineage: z.nullable(z.string()),

@@ -2,13 +2,16 @@
 export const WRITE_STEPS = [
   'refused',
   'accepted',
+  'lost',
   'sent',
   'stored',
   'ignored as older',
+  'no response',
   'confirmed',
   'acknowledged',
   'failed',
   'client left',
+  'committed',
 ] as const;
 
 export type WriteStep = (typeof WRITE_STEPS)[number];

@@ -65,7 +65,7 @@ export class AckTracker {
   onClientDisconnect(id: number, now: Ms): void {
     const write = this.#writes.waitingFor(id);
     if (write === undefined) return;
-    this.#trace.ended(write.record.version.seq, 'client_left', now);
+    this.#trace.clientLeft(write.record.version.seq, now);
     this.#giveUp(write);
   }
 
@@ -122,9 +122,9 @@ export class AckTracker {
           ...timing,
         },
       });
-      this.#trace.ended(version.seq, 'ok', now);
+      this.#trace.acknowledged(version.seq, write.acks.count, now);
       this.#deadlines.remove(write);
-    }
+    } else this.#trace.committedLate(write.record.version.seq, write.acks.count, now);
     this.#writes.settle(write);
   }
 
@@ -140,7 +140,8 @@ export class AckTracker {
           ? `but ${this.#upLinks} ${this.#upLinks === 1 ? 'is' : 'are'} reachable`
           : `${acked}${write.storedAt === null ? ", and the leader's own disk has not taken it yet" : ''}`;
       const advice = `write ${formatVersion(version)} is still pending and may commit later. Read the key before you retry`;
-      this.#trace.ended(version.seq, 'quorum_not_met', now);
+      const missing = this.#links.filter(({ index }) => !write.acks.has(index)).map(({ node }) => node);
+      this.#trace.quorumMissed(write.record, { acks: write.acks.count, quorum, missing }, now);
       this.#fail(write, 'quorum_not_met', `${needed}, ${progress}; ${advice}`);
     }
   }
@@ -163,7 +164,11 @@ export class AckTracker {
 
   /** Fails all waiting requests with `deposed`, because this node has stepped down. The outcome of their writes is unknown. */
   stop(message: string): void {
-    for (const write of [...this.#writes.all()]) if (write.isWaiting) this.#fail(write, 'deposed', message);
+    for (const write of [...this.#writes.all()]) {
+      if (!write.isWaiting) continue;
+      this.#trace.deposed(write.record.version.seq, this.#host.now());
+      this.#fail(write, 'deposed', message);
+    }
   }
 
   #ack(write: PendingWrite, link: Link, now: Ms): void {

@@ -37,7 +37,7 @@ import { Reads } from './reads.ts';
 import type { KvRecord, Member, OpenedEpochs, QuorumSetting } from './record.ts';
 import { refusalOfVersion } from './refusal.ts';
 import type { Status } from './status.ts';
-import { Trace } from './trace.ts';
+import { Trace, type TraceLog } from './trace.ts';
 import { compareVersions, isNewer, minVersion, type Version, ZERO } from './version.ts';
 
 export interface LeaderLimits extends LinkLimits {
@@ -58,6 +58,7 @@ export interface LeaderLimits extends LinkLimits {
 /** The dependencies that the parts of a leader share. */
 interface LeaderContext extends LinkContext {
   readonly limits: LeaderLimits;
+  readonly traceLog: TraceLog | undefined;
 }
 
 /** Writes whose quorum exceeds the number of followers that are up may use only this fraction of `waitingWrites` and `unsettledBytes`. */
@@ -128,7 +129,7 @@ export class Leader implements LinkOwner {
     this.#lineage = hard.lineage;
     this.#members = node.members;
     this.#followers = node.members.map((member) => member.id).filter((id) => id !== nodeId);
-    this.trace = new Trace(head, this.#followers.length, limits.tracedWrites);
+    this.trace = new Trace(head, this.#followers, limits.tracedWrites, context.traceLog);
     this.#confirmations = new Confirmations(this.#followers.length, limits.quorumTimeoutMs, host);
     this.#reads = new Reads(nodeId, this.#confirmations, this.pendingWrites, context);
     this.#quorum = new ClusterQuorum(quorum, () => this.#head, this.#confirmations, context);
@@ -202,7 +203,7 @@ export class Leader implements LinkOwner {
     this.#head = version;
     const record: KvRecord = { key: input.key, value: input.value, version, quorum, timestampMs: input.timestampMs };
     const delays = this.#network.drawDelays(this.#followers);
-    this.trace.admit(version.seq, quorum, now, delays);
+    this.trace.admit(record, now, delays);
     const write: PendingWrite = {
       id: input.id,
       record,
@@ -247,6 +248,7 @@ export class Leader implements LinkOwner {
   replicate(to: Link, records: readonly KvRecord[], page: PageHeader | null): number {
     const now = this.#host.now();
     if (page === null) for (const { version } of records) this.trace.sent(version.seq, to.index, now);
+    else for (const { version } of records) this.trace.sentInPage(version.seq, to.index);
     const includesProgress =
       records.length === 0 || page !== null || now >= (this.#progressSentAt[to.index] ?? Number.NEGATIVE_INFINITY) + PROGRESS_INTERVAL_MS;
     if (includesProgress) this.#progressSentAt[to.index] = now;

@@ -19,6 +19,7 @@ import type { Network } from './network.ts';
 import type { KvRecord, OpenedEpochs } from './record.ts';
 import { Install, isWithinHistory } from './rollback.ts';
 import { type QueueLimits, SendQueue } from './send-queue.ts';
+import type { Trace } from './trace.ts';
 import { compareVersions, isNewer, maxVersion, minVersion, type Version, ZERO } from './version.ts';
 
 type LinkState = 'probe' | 'install' | 'catch-up' | 'stream';
@@ -44,6 +45,7 @@ export interface LinkOwner {
   readonly head: Version;
   /** The starts of the recent epochs, up to the leader's. */
   readonly history: OpenedEpochs;
+  readonly trace: Trace;
   replicate(to: Link, records: readonly KvRecord[], page: PageHeader | null): number;
   install(to: Link, after: Version, rows: Rows): number;
 }
@@ -107,7 +109,12 @@ export class Link {
     this.#leader = leader;
     this.#host = host;
     this.#timer = new ProbeTimer(limits);
-    const drawRetransmitAt = (now: Ms): Ms | null => (network.losesNext(node) ? now + limits.retransmitMs + network.drawAgain(node) : null);
+    const drawRetransmitAt = ({ version }: KvRecord, now: Ms): Ms | null => {
+      if (!network.losesNext(node)) return null;
+      const retryAt = now + limits.retransmitMs + network.drawAgain(node);
+      leader.trace.lost(version.seq, index, now, retryAt);
+      return retryAt;
+    };
     this.#queue = new SendQueue(leader.head, limits, drawRetransmitAt);
   }
 
@@ -220,7 +227,9 @@ export class Link {
   }
 
   onFailure(request: number, now: Ms): void {
-    if (this.#inFlight.take(request) === undefined) return;
+    const sent = this.#inFlight.take(request);
+    if (sent === undefined) return;
+    for (const { version } of sent.records) this.#leader.trace.requestFailed(version.seq, this.index);
     this.isUp = false;
     this.#timer.backOff(now, this.#host.jitter());
     this.#become('probe');

@@ -41,7 +41,7 @@ import type { KvRecord, Member } from './record.ts';
 import { type NodeAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
 import { isOfNewerLeader, showsOpenEpoch } from './sender-role.ts';
 import type { Phase, Status, Wait } from './status.ts';
-import type { TraceRow } from './trace.ts';
+import type { TraceLog, TraceRow } from './trace.ts';
 import { isNewer, maxVersion, type Version } from './version.ts';
 
 interface ReplicaConfig extends CandidateConfig {
@@ -60,6 +60,7 @@ interface ReplicaConfig extends CandidateConfig {
   readonly publicUrls?: ReadonlyMap<NodeId, string>;
   /** How long a leader may be silent before a follower starts a pre-vote; 0 if only an operator changes the leader. */
   readonly failoverMs?: Ms;
+  readonly traceLog?: TraceLog;
 }
 
 export class Replica {
@@ -422,7 +423,8 @@ export class Replica {
           onFailure: whileLeading((request, reason) => leader.onFailure(to, request, reason, this.#now)),
         }),
     };
-    const leader: Leader = new Leader(settings, this.follower, { limits: this.#config.limits, network: this.network, host: leaderHost });
+    const { limits, traceLog } = this.#config;
+    const leader: Leader = new Leader(settings, this.follower, { limits, traceLog, network: this.network, host: leaderHost });
     return leader;
   }
 

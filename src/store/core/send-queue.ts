@@ -28,7 +28,7 @@ export interface QueueLimits {
  */
 export class SendQueue {
   readonly #limits: QueueLimits;
-  readonly #drawRetransmitAt: (now: Ms) => Ms | null;
+  readonly #drawRetransmitAt: (record: KvRecord, now: Ms) => Ms | null;
   readonly #backlog = new Backlog();
   /** Records of the stream whose delays are not over. */
   readonly #waiting = new Heap<QueuedRecord>(
@@ -50,7 +50,7 @@ export class SendQueue {
    * @param drawRetransmitAt draws whether an attempt to send a record is lost, and returns when the next one is due, or null if this one
    * succeeds
    */
-  constructor(head: Version, limits: QueueLimits, drawRetransmitAt: (now: Ms) => Ms | null) {
+  constructor(head: Version, limits: QueueLimits, drawRetransmitAt: (record: KvRecord, now: Ms) => Ms | null) {
     this.#limits = limits;
     this.#newest = head;
     this.#drawRetransmitAt = drawRetransmitAt;
@@ -159,7 +159,7 @@ export class SendQueue {
   }
 
   #attemptTransmit(entry: QueuedRecord, now: Ms): void {
-    const dueAt = this.#drawRetransmitAt(now);
+    const dueAt = this.#drawRetransmitAt(entry.record, now);
     if (dueAt === null) this.#ready.push(entry);
     else this.#waiting.push({ record: entry.record, dueAt });
   }

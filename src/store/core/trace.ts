@@ -4,8 +4,12 @@
  *
  * The numbers are kept in a ring, one typed array that the garbage collector need not
  * look at. For five followers it has 16 MB, and gets them as writes come.
+ *
+ * The leader reports each step of a write here when it happens, and the trace passes it on to the node's log (etcd raft: state_trace.go).
  */
 import type { Ms } from '../../lib/units.ts';
+import type { NodeId } from './message.ts';
+import type { KvRecord } from './record.ts';
 import { isNewer, type Version } from './version.ts';
 
 /** The columns of a row: first those of the write, and then three for each follower. NaN stands for what has not happened. */
@@ -29,54 +33,129 @@ export interface TraceRow {
   readonly followers: readonly { readonly delayMs: Ms; readonly sentMs: Ms | null; readonly ackedMs: Ms | null }[];
 }
 
+export type LeaderStep =
+  'accepted' | 'lost' | 'sent' | 'no response' | 'stored' | 'confirmed' | 'acknowledged' | 'failed' | 'client left' | 'committed';
+
+/** What a log may show of a write. */
+export interface LoggedWrite {
+  readonly key: string;
+  readonly version: Version;
+  readonly isDelete: boolean;
+}
+
+export function withoutValue({ key, version, value }: KvRecord): LoggedWrite {
+  return { key, version, isDelete: value === null };
+}
+
+export interface MissedQuorum {
+  readonly acks: number;
+  readonly quorum: number;
+  /** The followers that have not acked the write. */
+  readonly missing: readonly NodeId[];
+}
+
+/** Has no influence on the protocol. It gets a step before the effects of that step are applied, and so before another node's next step. */
+export interface TraceLog {
+  /** Is called once for each accepted write. Returns true to get its steps. */
+  selects(now: Ms): boolean;
+  step(step: LeaderStep, write: LoggedWrite, fields: object): void;
+  /** Is called whether or not the write was selected. */
+  quorumMissed(write: LoggedWrite, missed: MissedQuorum): void;
+}
+
+type StepLog = (step: LeaderStep, fields?: object) => void;
+
 export class Trace {
   /** The opening of the leader's epoch. The writes of the trace follow it without a gap. */
   readonly opening: Version;
-  readonly #followers: number;
+  readonly #followers: readonly NodeId[];
   #last: number;
   readonly #width: number;
   readonly #capacity: number;
   readonly #cells: Float64Array;
+  readonly #log: TraceLog | undefined;
+  /** The writes of the ring that the log has selected, by their seq. */
+  readonly #selected = new Map<number, LoggedWrite>();
 
-  constructor(opening: Version, followers: number, capacity: number) {
+  constructor(opening: Version, followers: readonly NodeId[], capacity: number, log?: TraceLog) {
     this.opening = opening;
     this.#followers = followers;
     this.#last = opening.seq;
-    this.#width = FIRST_FOLLOWER + followers * PER_FOLLOWER;
+    this.#width = FIRST_FOLLOWER + followers.length * PER_FOLLOWER;
     this.#capacity = capacity;
     this.#cells = new Float64Array(capacity * this.#width);
+    this.#log = log;
   }
 
-  admit(seq: number, quorum: number, now: Ms, delays: Float64Array): void {
+  admit(record: KvRecord, now: Ms, delays: Float64Array): void {
+    const { seq } = record.version;
     this.#last = seq;
     const row = this.#rowOf(seq);
     this.#cells.fill(Number.NaN, row, row + this.#width);
-    this.#cells[row + QUORUM] = quorum;
+    this.#cells[row + QUORUM] = record.quorum;
     this.#cells[row + ADMITTED] = now;
-    for (let index = 0; index < this.#followers; index++)
-      this.#cells[row + FIRST_FOLLOWER + index * PER_FOLLOWER + DELAY] = delays[index] as number;
+    for (let index = 0; index < this.#followers.length; index++) this.#cells[row + columnOf(index, DELAY)] = delays[index] as number;
+    this.#selected.delete(seq - this.#capacity);
+    if (this.#log?.selects(now)) this.#selected.set(seq, withoutValue(record));
+    this.#logOf(seq)?.('accepted', { quorum: record.quorum });
   }
 
   stored(seq: number, now: Ms): void {
-    this.#mark(seq, STORED, now);
+    if (this.#mark(seq, STORED, now)) this.#logOf(seq)?.('stored');
   }
 
-  /** Notes how the write ended for its client, which happens once. */
-  ended(seq: number, ending: TraceEnding, now: Ms): void {
-    if (!this.#has(seq)) return;
-    const row = this.#rowOf(seq);
-    this.#cells[row + ENDING] = ENDINGS.indexOf(ending);
-    this.#cells[row + ENDED] = now - (this.#cells[row + ADMITTED] as number);
+  /** The simulated network has lost an attempt to send the record. */
+  lost(seq: number, follower: number, now: Ms, retryAt: Ms): void {
+    this.#logOf(seq)?.('lost', { to: this.#followers[follower], after_ms: this.#ageMs(seq, now), retry_in_ms: Math.round(retryAt - now) });
   }
 
-  /** Notes when the record was first sent to the follower. */
+  /** The record leaves in the follower's stream. */
   sent(seq: number, follower: number, now: Ms): void {
-    this.#mark(seq, FIRST_FOLLOWER + follower * PER_FOLLOWER + SENT, now);
+    this.#mark(seq, columnOf(follower, SENT), now);
+    this.#logOf(seq)?.('sent', { to: this.#followers[follower], delay_ms: Math.round(this.#cell(seq, columnOf(follower, DELAY))) });
   }
 
-  /** Notes when the follower first acked the record. */
+  sentInPage(seq: number, follower: number): void {
+    const log = this.#logOf(seq);
+    // The refill of a follower repeats writes whose steps are complete.
+    if (log && Number.isNaN(this.#cell(seq, columnOf(follower, ACKED)))) log('sent', { to: this.#followers[follower], catch_up: true });
+  }
+
+  /** A request with the record has failed. The follower may have stored the record. */
+  requestFailed(seq: number, follower: number): void {
+    this.#logOf(seq)?.('no response', { from: this.#followers[follower] });
+  }
+
+  /** Only the first ack of a follower counts. */
   acked(seq: number, follower: number, now: Ms): void {
-    this.#mark(seq, FIRST_FOLLOWER + follower * PER_FOLLOWER + ACKED, now);
+    const isFirst = this.#mark(seq, columnOf(follower, ACKED), now);
+    if (isFirst) this.#logOf(seq)?.('confirmed', { by: this.#followers[follower], after_ms: this.#ageMs(seq, now) });
+  }
+
+  acknowledged(seq: number, acks: number, now: Ms): void {
+    this.#end(seq, 'ok', now);
+    this.#logOf(seq)?.('acknowledged', { acks, after_ms: this.#ageMs(seq, now) });
+  }
+
+  quorumMissed(record: KvRecord, missed: MissedQuorum, now: Ms): void {
+    const { seq } = record.version;
+    this.#end(seq, 'quorum_not_met', now);
+    this.#logOf(seq)?.('failed', { error: 'quorum_not_met', after_ms: this.#ageMs(seq, now), missing: missed.missing });
+    this.#log?.quorumMissed(withoutValue(record), missed);
+  }
+
+  deposed(seq: number, now: Ms): void {
+    this.#logOf(seq)?.('failed', { error: 'deposed', after_ms: this.#ageMs(seq, now) });
+  }
+
+  clientLeft(seq: number, now: Ms): void {
+    this.#end(seq, 'client_left', now);
+    this.#logOf(seq)?.('client left', { after_ms: this.#ageMs(seq, now) });
+  }
+
+  /** The write has reached its quorum, but its client no longer waits. */
+  committedLate(seq: number, acks: number, now: Ms): void {
+    this.#logOf(seq)?.('committed', { acks, after_ms: this.#ageMs(seq, now) });
   }
 
   /** The follower has every write in (after, through], by catch-up. */
@@ -105,9 +184,8 @@ export class Trace {
   }
 
   #row(seq: number): TraceRow {
-    const row = this.#rowOf(seq);
-    const cell = (column: number) => this.#cells[row + column] as number;
-    const followers = Array.from({ length: this.#followers }, (_, index) => {
+    const cell = (column: number) => this.#cell(seq, column);
+    const followers = this.#followers.map((_, index) => {
       const first = FIRST_FOLLOWER + index * PER_FOLLOWER;
       return { delayMs: cell(first + DELAY), sentMs: known(cell(first + SENT)), ackedMs: known(cell(first + ACKED)) };
     });
@@ -122,11 +200,32 @@ export class Trace {
     };
   }
 
-  /** Notes when something first happened to a write. */
-  #mark(seq: number, column: number, now: Ms): void {
-    if (!this.#has(seq)) return;
+  /** Returns undefined unless the write was selected, so that a call with `?.` does not even compute its fields. */
+  #logOf(seq: number): StepLog | undefined {
+    const write = this.#selected.get(seq);
+    return write && ((step, fields = {}) => this.#log?.step(step, write, fields));
+  }
+
+  /** Notes how the write ended for its client, which happens once. */
+  #end(seq: number, ending: TraceEnding, now: Ms): void {
+    if (this.#mark(seq, ENDED, now)) this.#cells[this.#rowOf(seq) + ENDING] = ENDINGS.indexOf(ending);
+  }
+
+  /** Notes when something first happened to a write. Returns true if that is now. */
+  #mark(seq: number, column: number, now: Ms): boolean {
+    if (!this.#has(seq)) return false;
     const row = this.#rowOf(seq);
-    if (Number.isNaN(this.#cells[row + column])) this.#cells[row + column] = now - (this.#cells[row + ADMITTED] as number);
+    if (!Number.isNaN(this.#cells[row + column])) return false;
+    this.#cells[row + column] = now - (this.#cells[row + ADMITTED] as number);
+    return true;
+  }
+
+  #ageMs(seq: number, now: Ms): Ms {
+    return Math.round(now - this.#cell(seq, ADMITTED));
+  }
+
+  #cell(seq: number, column: number): number {
+    return this.#cells[this.#rowOf(seq) + column] as number;
   }
 
   #first(): number {
@@ -141,6 +240,10 @@ export class Trace {
   #rowOf(seq: number): number {
     return (seq % this.#capacity) * this.#width;
   }
+}
+
+function columnOf(follower: number, column: number): number {
+  return FIRST_FOLLOWER + follower * PER_FOLLOWER + column;
 }
 
 function known(ms: number): Ms | null {

@@ -1,7 +1,6 @@
 /** Limits the log lines about writes, so that a load cannot fill the disk. The log says where lines were omitted. */
 import type { Log } from '../../io/log.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { WriteFailure } from '../core/message.ts';
 
 export const BURST_WRITES = 1_000;
 const WRITES_PER_SECOND = 5;
@@ -12,6 +11,7 @@ const MISSED_QUORUM_INTERVAL_MS: Ms = 1_000;
  * no lines after its first writes, however long it lasts.
  */
 export class WriteBudget {
+  omittedSinceStart = 0;
   readonly #log: Log;
   #tokens = BURST_WRITES;
   #updatedAt: Ms = 0;
@@ -31,6 +31,7 @@ export class WriteBudget {
     if (available < 1) {
       if (this.#omitted === 0) this.#log.debug(`omits writes while more than ${WRITES_PER_SECOND} arrive per second`);
       this.#omitted += 1;
+      this.omittedSinceStart += 1;
       return false;
     }
     if (this.#omitted > 0) this.#log.debug({ omitted: this.#omitted }, 'logs writes again');
@@ -40,16 +41,16 @@ export class WriteBudget {
 }
 
 /** Returns a function that logs a write which has missed its quorum. Further ones within a second are only counted. */
-export function missedQuorumLogger(log: Log): (key: string, failure: WriteFailure) => void {
+export function missedQuorumLogger(log: Log): (fields: object) => void {
   let missed = 0;
   const endInterval = (): void => {
     if (missed > 1) log.warn({ writes: missed - 1 }, 'quorum missed by further writes');
     missed = 0;
   };
-  return (key, { detail }) => {
+  return (fields) => {
     missed += 1;
     if (missed > 1) return;
-    log.warn({ key, version: detail.version, acks: detail.follower_acks, quorum: detail.required }, 'quorum missed');
+    log.warn(fields, 'quorum missed');
     setTimeout(endInterval, MISSED_QUORUM_INTERVAL_MS).unref();
   };
 }

@@ -13,6 +13,20 @@ export const METRICS_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
 
 const LATENCY_BUCKETS_S = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
 const LOOP_SAMPLE_MS = 100;
+/** Their series start at 0, because `increase()` of Prometheus misses the first value of a series. */
+const WRITE_RESULTS = [
+  'ok',
+  'quorum_not_met',
+  'deposed',
+  'version_differs',
+  'not_leader',
+  'not_open',
+  'invalid_quorum',
+  'overloaded',
+  'draining',
+  'storage_failed',
+  'internal',
+] as const;
 const LINK_STATES = ['probe', 'install', 'catch-up', 'stream'] as const;
 
 /** What a node reports of its cluster. */
@@ -45,6 +59,7 @@ export class CommonMetrics {
       labelNames: ['result'],
       registers,
     });
+    for (const result of WRITE_RESULTS) this.#results.inc({ result }, 0);
     this.#seconds = new Histogram({
       name: 'kvctl_write_seconds',
       help: 'Admission to commit of successful writes.',

@@ -31,6 +31,7 @@ import { sha256 } from './store/sha256.ts';
 import { openSqliteStore } from './store/sqlite.ts';
 import { DATA_FILE } from './store/sqlite-format.ts';
 import type { Store } from './store/store.ts';
+import { WriteLog } from './write-log.ts';
 
 /** How often a starting leader polls whether its epoch is open, so that it accepts writes. */
 const OPEN_POLL_MS = 50;
@@ -55,8 +56,11 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
   const newLineage = randomBytes(8).toString('hex');
   // The random id of this process, by which other nodes detect a restart.
   const start = randomInt(2 ** 32);
+  const nodeName = (): string => config.label ?? replica.nodeId;
+  const log = openLog(nodeName, config.logLevel);
+  const writeLog = new WriteLog(store, log);
   const replica = new Replica(
-    { ...config, ...storedIdentity(config, hardState), incarnation, newLineage, start },
+    { ...config, ...storedIdentity(config, hardState), incarnation, newLineage, start, traceLog: writeLog },
     {
       hard: hardState,
       position: store.position(),
@@ -66,8 +70,6 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
     },
     store,
   );
-  const nodeName = () => config.label ?? replica.nodeId;
-  const log = openLog(nodeName, config.logLevel);
   const fatal = (error: unknown): void => {
     try {
       log.fatal({ err: error }, 'the node ends');
@@ -92,6 +94,7 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
     configuredQuorum?.turn();
   };
   const runtime = new Runtime({
+    writeLog,
     replica,
     store,
     hardStates: hardStateFile,

@@ -32,14 +32,13 @@ import type { KvRecord } from '../core/record.ts';
 import type { Replica } from '../core/replica.ts';
 import type { Version } from '../core/version.ts';
 import type { Failpoints } from './failpoints.ts';
-import { missedQuorumLogger } from './log-limits.ts';
 import type { Metrics } from './metrics.ts';
 import type { Peers } from './peers.ts';
 import type { SlowDisk } from './slow-disk.ts';
 import type { Store } from './store/store.ts';
 import { damageOf, StoreError } from './store/store-error.ts';
 import { WaitingReads } from './waiting-reads.ts';
-import { WriteLog } from './write-log.ts';
+import type { RefusedWrite, WriteLog } from './write-log.ts';
 
 export interface HardStates {
   save(state: Extract<Effect, { t: 'saveHard' }>['state']): Promise<void>;
@@ -53,6 +52,7 @@ export interface RuntimeParts {
   readonly clock: Clock;
   readonly metrics: Metrics;
   readonly log: Log;
+  readonly writeLog: WriteLog;
   readonly failpoints: Failpoints;
   readonly disk: SlowDisk;
   readonly memberChange: MemberChange | null;
@@ -74,7 +74,7 @@ type WriteResult = WriteSuccess | WriteFailure;
 type ReadOutcome = Extract<Effect, { t: 'readReady' | 'readFailed' }>;
 
 interface WaitingWrite {
-  readonly key: string;
+  readonly request: PutRequest;
   readonly done: (result: WriteResult) => void;
 }
 
@@ -86,6 +86,7 @@ export class Runtime {
   readonly store: Store;
   readonly clock: Clock;
   readonly disk: SlowDisk;
+  readonly writeLog: WriteLog;
   /** Reads that wait for a version. */
   readonly waitingReads: WaitingReads;
   /** The duration of the fastest commit of records; null before the first. Unlike a mean, it hardly grows on a busy processor. */
@@ -98,7 +99,6 @@ export class Runtime {
   readonly #reads = new Numbered<(result: ReadOutcome) => void>();
   readonly #peerRequests = new Numbered<(result: PeerResponse) => void>();
   readonly #drive: Drive;
-  readonly #logMissedQuorum: (key: string, failure: WriteFailure) => void;
   #isTurnScheduled = false;
   readonly #stop = new AbortController();
   #lastRequestId = 0;
@@ -107,9 +107,8 @@ export class Runtime {
   constructor(parts: RuntimeParts) {
     this.#parts = parts;
     this.replica = parts.replica;
-    this.#logMissedQuorum = missedQuorumLogger(parts.log);
-    const core = parts.log.isLevelEnabled('debug') ? new WriteLog(parts.replica, parts.store, parts.log) : parts.replica;
-    this.#drive = new Drive(core, (effect) => this.#apply(effect));
+    this.writeLog = parts.writeLog;
+    this.#drive = new Drive(parts.replica, (effect) => this.#apply(effect));
     this.store = parts.store;
     this.clock = parts.clock;
     this.disk = parts.disk;
@@ -144,11 +143,17 @@ export class Runtime {
   put(request: PutRequest, response: ServerResponse, done: (result: WriteResult) => void): void {
     if (this.stopped.aborted) return done(STOPPED);
     const id = ++this.#lastRequestId;
-    this.#writes.set(id, { key: request.key, done });
+    this.#writes.set(id, { request, done });
     response.once('close', () => {
       if (this.#writes.take(id) !== undefined) this.drive({ t: 'left', id });
     });
     this.drive({ t: 'put', id, ...request, timestampMs: Date.now() });
+  }
+
+  /** Counts and logs a write that was refused before it reached the core. */
+  recordRefusal(write: RefusedWrite, error: KvctlError): void {
+    this.#parts.metrics.failed(error.code);
+    this.writeLog.refused(write, error, this.clock.now());
   }
 
   setQuorum(quorum: number, isForced: boolean): Promise<QuorumOutcome> {
@@ -298,7 +303,8 @@ export class Runtime {
     const write = this.#writes.take(id);
     if (write === undefined) return;
     if (result.ok) return write.done(result);
-    if (result.code === 'quorum_not_met') this.#logMissedQuorum(write.key, result);
+    const wasAccepted = result.code === 'quorum_not_met' || result.code === 'deposed';
+    if (!wasAccepted) this.writeLog.refused(write.request, result, this.clock.now());
     write.done(withMemberChange(result, this.#parts.memberChange));
   }
 
@@ -337,6 +343,7 @@ export class Runtime {
         const commitMs = this.#parts.clock.now() - startedAt;
         this.#parts.metrics.committed(commitMs);
         if (records.length > 0) this.fastestCommitMs = Math.min(this.fastestCommitMs ?? commitMs, commitMs);
+        if (leader === null && !this.stopped.aborted) this.writeLog.received(records, startedAt + commitMs);
         this.drive({ t: 'persisted', token, previous });
       },
       (error: unknown) => this.#storeFailed(error),

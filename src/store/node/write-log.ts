@@ -1,140 +1,74 @@
 /**
- * Logs the steps of each write at the level `debug`. It wraps the core, and reads its inputs, its effects and the leader's trace. At other
- * levels the runtime drives the core directly, so writes do not pay for this log.
+ * Logs the steps of each write at the level `debug`, and a missed quorum as a warning. The leader's trace reports the steps of an accepted
+ * write, and the runtime reports refusals and the commits of a follower.
  *
- * Invariants: no line has a value. A step is logged before its effects are applied, and so before another node can log the next step.
+ * Invariant: no line has a value.
  */
 import type { Log } from '../../io/log.ts';
+import type { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { Preconditions } from '../api/conditions.ts';
+import { NO_VERSION } from '../api/key.ts';
 import type { WriteStep } from '../api/write-steps.ts';
-import type { Leader } from '../core/leader.ts';
-import type { Effect, Input, NodeId, PutInput, StoredRows } from '../core/message.ts';
+import type { StoredRows } from '../core/message.ts';
 import type { KvRecord } from '../core/record.ts';
-import type { Replica } from '../core/replica.ts';
-import type { TraceRow } from '../core/trace.ts';
-import { formatVersion, isNewer, maxVersion, type Version, ZERO } from '../core/version.ts';
-import { BURST_WRITES, WriteBudget } from './log-limits.ts';
-import { newestPerKey } from './store/store.ts';
+import { type LoggedWrite, type MissedQuorum, type TraceLog, withoutValue } from '../core/trace.ts';
+import { formatVersion, isNewer, type Version, ZERO } from '../core/version.ts';
+import { missedQuorumLogger, WriteBudget } from './log-limits.ts';
 import { StoreError } from './store/store-error.ts';
 
-type EffectOf<Tag> = Extract<Effect, { t: Tag }>;
-type Write = Pick<KvRecord, 'key' | 'version'>;
+const MAX_TAGS_LENGTH = 80;
 
-interface AcceptedWrite extends Write {
-  readonly acceptedAt: Ms;
+export interface RefusedWrite extends Pick<KvRecord, 'key' | 'value'> {
+  readonly preconditions?: Preconditions;
 }
 
-interface FollowerWrites {
-  /** The follower's place in a row of the trace. */
-  readonly index: number;
-  /** The logged writes that it has not confirmed, by their seq. */
-  readonly unconfirmed: Map<number, AcceptedWrite>;
-}
-
-export class WriteLog {
-  readonly #replica: Replica;
+export class WriteLog implements TraceLog {
   readonly #store: StoredRows;
   readonly #log: Log;
-  readonly #budget: WriteBudget;
-  /** The logged writes whose clients wait, by the id of the request. */
-  readonly #waiting = new Map<number, AcceptedWrite>();
-  /** The receiver of each request to a follower that has no response yet. */
-  readonly #receivers = new Map<number, FollowerWrites>();
-  #leader: Leader | null = null;
-  #followers = new Map<NodeId, FollowerWrites>();
-  /** The logged writes for the leader's next commit. */
-  #unstored: Write[] = [];
-  /** The logged writes of the running commit. `newer` is the version that is kept instead. */
-  #storing: readonly (Write & { readonly newer?: Version })[] = [];
+  /** Null unless the level includes `debug`. */
+  readonly #budget: WriteBudget | null;
+  readonly #logMissedQuorum: (fields: object) => void;
 
-  constructor(replica: Replica, store: StoredRows, log: Log) {
-    this.#replica = replica;
+  constructor(store: StoredRows, log: Log) {
     this.#store = store;
     this.#log = log;
-    this.#budget = new WriteBudget(log);
+    this.#budget = log.isLevelEnabled('debug') ? new WriteBudget(log) : null;
+    this.#logMissedQuorum = missedQuorumLogger(log);
   }
 
-  step(now: Ms, input: Input): readonly Effect[] {
-    const headBefore = this.#leader?.head ?? ZERO;
-    const effects = this.#replica.step(now, input);
-    if (this.#replica.leader !== this.#leader) this.#changeLeader(this.#replica.leader);
-    if (input.t === 'put' && this.#budget.take(now)) this.#onPut(input, headBefore, effects);
-    if (input.t === 'left') this.#endWait(input.id, 'client left', {}, now);
-    if (input.t === 'persisted') this.#onPersisted();
-    if (input.t === 'answer') this.#onResponse(input.request);
-    if (input.t === 'answer' || input.t === 'failed') this.#receivers.delete(input.request);
-    for (const effect of effects) {
-      if (effect.t === 'send') this.#onSend(effect);
-      if (effect.t === 'persist') this.#onPersist(effect, now);
-      if (effect.t === 'reply') this.#onReply(effect, now);
+  /** The number of writes that the budget has omitted since the start; null if the level logs no writes. */
+  get omittedWrites(): number | null {
+    return this.#budget?.omittedSinceStart ?? null;
+  }
+
+  selects(now: Ms): boolean {
+    return this.#budget?.take(now) ?? false;
+  }
+
+  step(step: WriteStep, write: LoggedWrite, fields: object): void {
+    this.#log.debug({ ...fieldsOf(write), ...fields }, step);
+  }
+
+  quorumMissed(write: LoggedWrite, missed: MissedQuorum): void {
+    this.#logMissedQuorum({ ...fieldsOf(write), ...missed });
+  }
+
+  refused({ key, value, preconditions }: RefusedWrite, { code, detail }: Pick<KvctlError, 'code' | 'detail'>, now: Ms): void {
+    if (!this.selects(now)) return;
+    const condition = preconditions === undefined ? { if_version: detail.expected ?? NO_VERSION } : headerFields(preconditions);
+    const conflict = code === 'version_differs' ? { ...condition, has: detail.version ?? NO_VERSION } : {};
+    this.#log.debug({ key, ...deleteField(value === null), error: code, ...conflict }, 'refused' satisfies WriteStep);
+  }
+
+  /** Call it after the commit of records from another node. The store then shows which of them it has kept. */
+  received(records: readonly KvRecord[], now: Ms): void {
+    for (const record of records) {
+      if (!this.selects(now)) continue;
+      const kept = this.#storedVersionOf(record.key);
+      if (isNewer(kept, record.version)) this.step('ignored as older', withoutValue(record), { has: formatVersion(kept) });
+      else this.step('stored', withoutValue(record), {});
     }
-    return effects;
-  }
-
-  #changeLeader(leader: Leader | null): void {
-    this.#leader = leader;
-    this.#followers = new Map(leader?.links.map(({ node, index }) => [node, { index, unconfirmed: new Map() }]));
-    this.#receivers.clear();
-    this.#unstored = [];
-  }
-
-  #onPut({ id, key }: PutInput, headBefore: Version, effects: readonly Effect[]): void {
-    const [row] = this.#replica.trace(headBefore, 1);
-    if (row === undefined) {
-      const result = effects.find((effect) => effect.t === 'reply')?.result;
-      if (result?.ok === false) this.#log.debug({ key, error: result.code }, 'refused' satisfies WriteStep);
-      return;
-    }
-    const write = { key, version: row.version, acceptedAt: row.admittedAt };
-    this.#print('accepted', write, { quorum: row.quorum });
-    this.#waiting.set(id, write);
-    this.#unstored.push(write);
-    // A follower that is down must not fill the memory.
-    for (const { unconfirmed } of this.#followers.values()) if (unconfirmed.size < BURST_WRITES) unconfirmed.set(row.version.seq, write);
-  }
-
-  #onSend({ to, request, message }: EffectOf<'send'>): void {
-    const follower = this.#followers.get(to);
-    if (follower === undefined || message.t !== 'replicate') return;
-    this.#receivers.set(request, follower);
-    for (const record of message.records) {
-      if (!follower.unconfirmed.has(record.version.seq)) continue;
-      const times = this.#timesOf(record, follower);
-      const cause = message.page === null ? { delay_ms: times && Math.round(times.delayMs) } : { catch_up: true };
-      this.#print('sent', record, { to, ...cause });
-    }
-  }
-
-  /** The trace shows which writes the core has counted as confirmed. A response may confirm more than its request had, or nothing. */
-  #onResponse(request: number): void {
-    const follower = this.#receivers.get(request);
-    if (follower === undefined) return;
-    const by = this.#leader?.links[follower.index]?.node;
-    for (const [seq, write] of follower.unconfirmed) {
-      const ackedMs = this.#timesOf(write, follower)?.ackedMs;
-      if (ackedMs === null) continue;
-      follower.unconfirmed.delete(seq);
-      if (ackedMs !== undefined) this.#print('confirmed', write, { by, after_ms: Math.round(ackedMs) });
-    }
-  }
-
-  /** Returns undefined if the write is too old for the trace. */
-  #timesOf({ version: { epoch, seq } }: Write, { index }: FollowerWrites): TraceRow['followers'][number] | undefined {
-    const [row] = this.#replica.trace({ epoch, seq: seq - 1 }, 1);
-    return row?.version.seq === seq ? row.followers[index] : undefined;
-  }
-
-  #onPersist({ records }: EffectOf<'persist'>, now: Ms): void {
-    if (this.#leader !== null) {
-      this.#storing = this.#unstored.splice(0);
-      return;
-    }
-    const newestOfCommit = new Map(newestPerKey(records).map(({ key, version }) => [key, version]));
-    const logged = records.filter(() => this.#budget.take(now));
-    this.#storing = logged.map(({ key, version }) => {
-      const newest = maxVersion(newestOfCommit.get(key) ?? ZERO, this.#storedVersionOf(key));
-      return isNewer(newest, version) ? { key, version, newer: newest } : { key, version };
-    });
   }
 
   #storedVersionOf(key: string): Version {
@@ -146,27 +80,17 @@ export class WriteLog {
       throw error;
     }
   }
+}
 
-  #onPersisted(): void {
-    for (const write of this.#storing) {
-      if (write.newer === undefined) this.#print('stored', write, {});
-      else this.#print('ignored as older', write, { has: formatVersion(write.newer) });
-    }
-    this.#storing = [];
-  }
+function fieldsOf({ key, version, isDelete }: LoggedWrite): object {
+  return { key, version: formatVersion(version), ...deleteField(isDelete) };
+}
 
-  #onReply({ id, result }: EffectOf<'reply'>, now: Ms): void {
-    if (result.ok) this.#endWait(id, 'acknowledged', { acks: result.acks }, now);
-    else this.#endWait(id, 'failed', { error: result.code }, now);
-  }
+function deleteField(isDelete: boolean): object {
+  return isDelete ? { delete: true } : {};
+}
 
-  #endWait(id: number, step: WriteStep, fields: object, now: Ms): void {
-    const write = this.#waiting.get(id);
-    this.#waiting.delete(id);
-    if (write !== undefined) this.#print(step, write, { ...fields, after_ms: Math.round(now - write.acceptedAt) });
-  }
-
-  #print(step: WriteStep, { key, version }: Write, fields: object): void {
-    this.#log.debug({ key, version: formatVersion(version), ...fields }, step);
-  }
+function headerFields({ ifMatch, ifNoneMatch }: Preconditions): object {
+  const textOf = (tags: readonly string[] | null): string | undefined => tags?.join().replaceAll('"', '').slice(0, MAX_TAGS_LENGTH);
+  return { if_match: textOf(ifMatch), if_none_match: textOf(ifNoneMatch) };
 }

@@ -4,6 +4,7 @@ import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import { Link } from '../../../src/store/core/link.ts';
 import type { ReplicateResponse } from '../../../src/store/core/message.ts';
 import { Network } from '../../../src/store/core/network.ts';
+import { Trace } from '../../../src/store/core/trace.ts';
 import type { Version } from '../../../src/store/core/version.ts';
 import { MemoryStore } from '../../../src/store/node/store/memory.ts';
 import { sha256 } from '../../../src/store/node/store/sha256.ts';
@@ -35,6 +36,7 @@ function pageSizes(isWriting: boolean): number[] {
   const leader = {
     head: at(ROWS),
     history: [],
+    trace: new Trace(at(ROWS), ['n2'], 1),
     install: () => 0,
     replicate: (_: Link, rows: readonly unknown[]) => sizes.push(rows.length),
   };

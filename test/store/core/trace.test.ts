@@ -2,9 +2,11 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Trace, type TraceEnding, type TraceRow } from '../../../src/store/core/trace.ts';
 
-const FOLLOWERS = 2;
+const FOLLOWERS = ['n2', 'n3'];
 const CAPACITY = 500;
 const START = 7;
+
+const recordOf = (seq: number, quorum = 1) => ({ key: 'a', value: '1', version: { epoch: 3, seq }, quorum, timestampMs: 0 });
 
 interface ModelRow {
   readonly seq: number;
@@ -53,7 +55,7 @@ test('a trace tells what an array would, of the newest writes, while it fills an
         if (step.t === 'admit') {
           for (let i = 1; i <= step.count; i++) {
             const delays = Float64Array.from([head + i, i / 2]);
-            trace.admit(head + i, i % 4, now, delays);
+            trace.admit(recordOf(head + i, i % 4), now, delays);
             all.push({
               seq: head + i,
               need: i % 4,
@@ -76,7 +78,10 @@ test('a trace tells what an array would, of the newest writes, while it fills an
           if (step.t === 'stored') trace.stored(seq, now);
           else if (step.t === 'sent') trace.sent(seq, step.follower, now);
           else if (step.t === 'acked') trace.acked(seq, step.follower, now);
-          else trace.ended(seq, step.t, now);
+          else if (row?.ended) continue;
+          else if (step.t === 'ok') trace.acknowledged(seq, 1, now);
+          else if (step.t === 'client_left') trace.clientLeft(seq, now);
+          else trace.quorumMissed(recordOf(seq), { acks: 0, quorum: 1, missing: FOLLOWERS }, now);
           if (row === undefined) continue;
           if (step.t === 'stored') row.storedMs ??= now - row.at;
           else if (step.t !== 'sent' && step.t !== 'acked') Object.assign(row, { ended: step.t, endedMs: now - row.at });
@@ -97,4 +102,21 @@ test('a trace tells what an array would, of the newest writes, while it fills an
     }),
     { numRuns: 25 },
   );
+});
+
+test('the log gets the steps of the selected writes, as long as the ring has them', () => {
+  const lines: string[] = [];
+  const trace = new Trace({ epoch: 3, seq: 0 }, FOLLOWERS, 2, {
+    selects: (now) => now < 3,
+    step: (name, { version }, fields) => void lines.push(`${version.seq} ${name} ${Object.values(fields)}`),
+    quorumMissed: () => {},
+  });
+  for (const seq of [1, 2, 3]) trace.admit(recordOf(seq), seq, new Float64Array(2));
+  for (const seq of [1, 2, 3]) trace.lost(seq, 1, 10, 210);
+  for (const now of [300, 400]) {
+    trace.sentInPage(2, 1);
+    trace.ackedThrough(0, 3, 1, now);
+  }
+  trace.requestFailed(2, 0);
+  expect(lines).toEqual(['1 accepted 1', '2 accepted 1', '2 lost n3,8,200', '2 sent n3,true', '2 confirmed n3,298', '2 no response n2']);
 });

@@ -15,6 +15,7 @@ test('a load of an hour logs only its first writes, and a write one second later
   expect(logged).toBeGreaterThanOrEqual(BURST_WRITES);
   expect(logged).toBeLessThan(1.1 * BURST_WRITES);
   expect(budget.take(3_601_000)).toBe(true);
+  expect(budget.omittedSinceStart).toBe(times.length - logged);
   expect(lines).toMatchObject([{ msg: expect.stringContaining('omits writes') }, { omitted: times.length - logged }]);
 });
 
@@ -24,7 +25,7 @@ test('of the writes that miss their quorum within a second, the first is logged 
   const lines: object[] = [];
   const logMissed = missedQuorumLogger(logInto(lines));
   for (const keys of [['a', 'b', 'c'], ['d']]) {
-    for (const key of keys) logMissed(key, { ok: false, code: 'quorum_not_met', message: '', detail: {} });
+    for (const key of keys) logMissed({ key });
     vi.advanceTimersByTime(1_000);
   }
   expect(lines).toMatchObject([{ key: 'a' }, { writes: 2 }, { key: 'd' }]);

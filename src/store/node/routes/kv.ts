@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import type Koa from 'koa';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
-import { type NewestVersion, requirePreconditions } from '../../api/conditions.ts';
+import { entityTag, type NewestVersion, requirePreconditions } from '../../api/conditions.ts';
 import { MAX_KEY_BYTES } from '../../api/key.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
 import type { KvRecord } from '../../core/record.ts';
@@ -11,12 +11,13 @@ import type { Replica } from '../../core/replica.ts';
 import { formatVersion, isNewer, type Version } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { Handlers, Input } from '../operation-routes.ts';
+import { asKvctlError } from '../response.ts';
 import type { Runtime } from '../runtime.ts';
 import { compareKeys } from '../store/key-order.ts';
 import { takeRows } from '../store/page.ts';
 import type { ListRange } from '../store/store.ts';
 import type { WantedVersion } from '../waiting-reads.ts';
-import { tagRead } from './read.ts';
+import type { RefusedWrite } from '../write-log.ts';
 import { requestedWrite, serverTiming, writeError, writeHeaders, writeResponse } from './write.ts';
 
 /**
@@ -42,7 +43,7 @@ async function readKey(node: NodeContext, { key, query }: Input<'getKey'>, conte
   const record = isLocal ? runtime.store.get(key) : await runtime.readCommitted(key, query.read === 'linearizable');
   const freshness = isLocal ? localFreshness(runtime, record) : committedFreshness(runtime, key, record);
   if (record === null || record.value === null) throw notFoundError(key, nodeName(), freshness);
-  tagRead(context, formatVersion(record.version));
+  context.set('etag', entityTag(formatVersion(record.version)));
   return readResponseJson(record, key, nodeName(), freshness);
 }
 
@@ -50,11 +51,20 @@ async function writeKey({ runtime, nodeName }: NodeContext, input: Input<'putKey
   const { key, body: value, query, preconditions } = input;
   const write = { key, value, ...requestedWrite(query, preconditions) };
   // No other write can come between this check and `put`, because nothing is awaited.
-  if (preconditions !== null) requirePreconditions(preconditions, key, newestVersion(runtime, key));
+  if (preconditions !== null) checkPreconditions(runtime, { key, value, preconditions });
   const result = await new Promise<WriteSuccess | WriteFailure>((resolve) => runtime.put(write, context.res, resolve));
   if (!result.ok) throw writeError(result);
   context.set(writeHeaders(write, result.version, serverTiming(result)));
   return writeResponse(nodeName(), write, result);
+}
+
+function checkPreconditions(runtime: Runtime, write: Required<RefusedWrite>): void {
+  try {
+    requirePreconditions(write.preconditions, write.key, newestVersion(runtime, write.key));
+  } catch (thrown) {
+    runtime.recordRefusal(write, asKvctlError(thrown));
+    throw thrown;
+  }
 }
 
 /** Writes that wait for their quorum count, as they do for `if_version`. */

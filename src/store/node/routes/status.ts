@@ -124,6 +124,7 @@ function statusOf({ runtime, config, nodeName, incarnation, notices, memberChang
     ...(config.hostname !== null && { hostname: config.hostname }),
     ...(!isFsyncEnabled() && { fsync: false as const }),
     ...(runtime.fastestCommitMs !== null && { fastest_commit_ms: runtime.fastestCommitMs }),
+    ...(runtime.writeLog.omittedWrites !== null && { unlogged_writes: runtime.writeLog.omittedWrites }),
     epoch: status.epoch,
     lineage: status.lineage,
     incarnation,
