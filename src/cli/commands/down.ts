@@ -2,11 +2,12 @@
 
 import type { Command } from 'commander';
 import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
+import { findOrphans, ORPHANS_UNKNOWN } from '../../cluster/lifecycle/orphans.ts';
 import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
 import { isOwnerAlive } from '../../cluster/state/observe.ts';
-import { clusterPaths } from '../../cluster/state/paths.ts';
+import { clusterPaths, stateHome } from '../../cluster/state/paths.ts';
 import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -72,6 +73,9 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
     columns: ['name', 'was_known', 'ended', 'is_purged'],
   });
   await noteUnusedContainers(context);
+  const orphans = await findOrphans(stateHome());
+  for (const { finding, advice } of orphans.found) out.warn(`${finding}: ${advice}`);
+  if (!orphans.isComplete && stopped.length === 0) out.note(ORPHANS_UNKNOWN);
   const [error, ...others] = errors;
   for (const other of others) out.warn(other.message);
   if (error !== undefined) throw error;

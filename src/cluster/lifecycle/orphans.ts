@@ -1,14 +1,28 @@
-/** Guards the data of a cluster whose state file is missing. Its nodes may still run, and nothing else records their processes. */
+/**
+ * Finds the nodes of a cluster whose state file is missing, and guards their data. Nothing else records their processes.
+ *
+ * Invariant: only the user ends such a node, because it may have the last copy of the data.
+ */
 
 import { existsSync, readdirSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { hasFeature } from '../../io/host/features.ts';
 import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { count } from '../../lib/text.ts';
 import { nameOption } from '../spec/names.ts';
-import type { ClusterPaths } from '../state/paths.ts';
-import { hasNodeData } from '../state/state-file.ts';
+import { type ClusterPaths, clusterPaths, realPath } from '../state/paths.ts';
+import { hasNodeData, hasState, readableStates } from '../state/state-file.ts';
+
+const DOCKER_TIMEOUT_MS = 5_000;
+
+export const ORPHANS_UNKNOWN = 'this system cannot detect nodes whose state directory was deleted';
+
+interface Orphans {
+  readonly finding: string;
+  readonly advice: string;
+}
 
 /**
  * Throws `node_failed` if a process has files of the cluster open. Where that is unknown, it refuses to purge a database, whose
@@ -28,4 +42,40 @@ export function requireNoOrphans(paths: ClusterPaths, { purge, isRecorded }: { p
   const restore = hasNodeData(paths) ? `${suggest('up', nameOption(basename(directory)))} writes it again, or ` : '';
   const message = `${missing}, and processes still use the cluster's files: ${restore}\`kill ${pids.join(' ')}\` ends them`;
   throw new KvctlError('node_failed', message, { pids });
+}
+
+/** Finds what still runs of the clusters whose directories were deleted. Unless `isComplete`, there may be more. */
+export async function findOrphans(home: string): Promise<{ found: Orphans[]; isComplete: boolean }> {
+  const pids = host.processesWithDeletedLog(realPath(join(home, 'clusters')));
+  return { found: [...describeProcesses(pids ?? [], home), ...(await findContainers(home))], isComplete: pids !== null };
+}
+
+function describeProcesses(pids: readonly number[], home: string): Orphans[] {
+  const recorded = readableStates(home).flatMap(({ nodes, gateway }) => [gateway?.pid, ...nodes.map(({ pid }) => pid)]);
+  // A database server ends its own children.
+  const children = new Set(pids.flatMap((pid) => host.childrenOf(pid)));
+  const processes = host.findProcesses(pids.filter((pid) => !children.has(pid) && !recorded.includes(pid)));
+  if (processes.length === 0) return [];
+  const paused = processes.filter(({ isPaused }) => isPaused).map(({ pid }) => pid);
+  const resume = paused.length === 0 ? '' : `kill -CONT ${paused.join(' ')}; `;
+  const command = `${resume}kill ${processes.map(({ pid }) => pid).join(' ')}`;
+  const finding = 'nodes still run, although their state directory was deleted';
+  return [{ finding, advice: `\`${command}\` ends them, and their data are then lost` }];
+}
+
+async function findContainers(home: string): Promise<Orphans[]> {
+  if (!hasFeature('compose')) return [];
+  const { docker } = await import('../drivers/compose/docker.ts');
+  const { PROJECT_LABEL } = await import('../drivers/compose/containers.ts');
+  const listing = ['ps', '--filter', `label=${PROJECT_LABEL}`, '--format', `{{.ID}}\t{{.Label "${PROJECT_LABEL}"}}`];
+  // Most machines have no Docker that runs.
+  const listed = await docker(listing, { timeoutMs: DOCKER_TIMEOUT_MS }).catch(() => '');
+  const containers = listed.split('\n').map((line) => line.split('\t'));
+  return [...Map.groupBy(containers, ([, project = '']) => project)].flatMap(([project, members]) => {
+    const name = project.split('-').slice(1, -1).join('-');
+    const paths = clusterPaths(name, home);
+    if (paths.project !== project || hasState(paths)) return [];
+    const finding = `cluster "${name}" still runs in ${count(members.length, 'container')}, although its state was deleted`;
+    return [{ finding, advice: `\`docker stop ${members.map(([id]) => id).join(' ')}\` ends it` }];
+  });
 }

@@ -4,7 +4,7 @@
  * A zombie counts as gone once its last thread has ended: it has no port and no file open, and in a container it may never be reaped.
  * Before that, other threads of the dying process may still hold its ports.
  */
-import { constants, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { constants, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { fileError } from '../file-error.ts';
 import { readText } from '../read-text.ts';
 import { readCpuQuota } from './linux-cpu-quota.ts';
@@ -31,6 +31,7 @@ export const linux: Host = {
   inheritedFiles,
 
   processesUsing,
+  processesWithDeletedLog,
   plainTarOptions: [],
 
   portOwner,
@@ -93,4 +94,17 @@ function flagsOf(descriptor: number): number | null {
 function processesUsing(directory: string): number[] {
   const prefix = `${realpathSync(directory)}/`;
   return allPids().filter((pid) => pid !== process.pid && findOpenFile(pid, (target) => target.startsWith(prefix)) !== null);
+}
+
+function processesWithDeletedLog(directory: string): number[] {
+  const isDeleted = (link: string): boolean => {
+    try {
+      const target = readlinkSync(link);
+      return target.startsWith(`${directory}/`) && target.endsWith(' (deleted)');
+    } catch {
+      // The process has ended, or belongs to another user.
+      return false;
+    }
+  };
+  return allPids().filter((pid) => isDeleted(`/proc/${pid}/fd/1`));
 }

@@ -18,6 +18,7 @@ export const macos: Host = {
   inheritedFiles: () => [],
 
   processesUsing: () => null,
+  processesWithDeletedLog: () => null,
   plainTarOptions: ['--no-xattrs'],
 
   portOwner,

@@ -73,6 +73,8 @@ interface Files {
   linkDirectory(link: string, directory: string): void;
   /** Returns the other processes that have a file below the directory open, as far as this user may see them; null if that is unknown. */
   processesUsing(directory: string): number[] | null;
+  /** Returns the processes whose stdout is a deleted file below the directory; null if that is unknown. */
+  processesWithDeletedLog(directory: string): number[] | null;
   /** The errors with which a rename or a removal fails while another program has the file open. */
   readonly busyFileCodes: readonly string[];
   /** One of these is appended to the name of a program to get that of its file. */

@@ -43,6 +43,7 @@ export const windows: Host = {
   syncRename,
   linkDirectory,
   processesUsing: () => null,
+  processesWithDeletedLog: () => null,
   // A directory is not empty while a deleted file in it is still open.
   busyFileCodes: ['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY'],
   programSuffixes: ['.exe', '.cmd', '.bat'],
