@@ -72,6 +72,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   requireHostSupport(plan);
   warnOfLeftOverClusters(out);
   const folder = await openFolder(plan, experiment, context.command);
+  if (folder.run.renamedLatest !== null) out.note(`runs/latest was not a link, and is now ${folder.run.renamedLatest}`);
   out.note(experiment.description.join('\n'));
 
   const samples: SamplesByRow = new Map();

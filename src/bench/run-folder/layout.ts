@@ -6,7 +6,7 @@
  */
 
 import { constants } from 'node:fs';
-import { lstat, mkdir, open, readdir, readlink, rm, rmdir, unlink, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, open, readdir, readlink, rename, rm, rmdir, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { fileError } from '../../io/file-error.ts';
 import { host } from '../../io/host/host.ts';
@@ -62,8 +62,8 @@ export async function openRun({ root, out, name, now }: RunOptions): Promise<Run
     // A directory that exists already may have files of the user, which Git must not ignore.
     const isNew = (await mkdir(parent, { recursive: true })) !== undefined;
     if (isNew) await writeFile(join(parent, '.gitignore'), GITIGNORE);
-    await mustBeReplaceable(join(parent, LATEST));
-    return new RunDirectory(await makeUnique(parent, `${compactTime(now)}-${fileNameOf(name)}`), parent);
+    const renamedLatest = await renameUnlessLink(join(parent, LATEST));
+    return new RunDirectory(await makeUnique(parent, `${compactTime(now)}-${fileNameOf(name)}`), parent, renamedLatest);
   } catch (error) {
     throw unusable(parent, error);
   }
@@ -74,8 +74,11 @@ export class RunDirectory {
   readonly dir: string;
   /** The directory that contains the link `latest`; null if the user chose the run's directory. */
   readonly #root: string | null;
+  /** The new path of a `latest` that was not a link; null if there was none. */
+  readonly renamedLatest: string | null;
 
-  constructor(dir: string, root: string | null) {
+  constructor(dir: string, root: string | null, renamedLatest: string | null = null) {
+    this.renamedLatest = renamedLatest;
     this.dir = dir;
     this.#root = root;
   }
@@ -170,10 +173,20 @@ async function takeDirectory(dir: string): Promise<string> {
   }
 }
 
-/** Throws if `latest` is not a symbolic link, because then replacing it would destroy data. */
-async function mustBeReplaceable(latest: string): Promise<void> {
+/** Unzipping turns the link into a directory or a file, which the user may have changed since. Returns its new path, or null. */
+async function renameUnlessLink(latest: string): Promise<string | null> {
   const found = await lstat(latest).catch(() => null);
-  if (found !== null && !found.isSymbolicLink()) throw new Error(`a "${LATEST}" in it that is not a symbolic link: move it away`);
+  if (found === null || found.isSymbolicLink()) return null;
+  let renamed = `${latest}-old`;
+  for (let namesake = 2; await lstat(renamed).catch(() => null); namesake++) renamed = `${latest}-old-${namesake}`;
+  try {
+    await rename(latest, renamed);
+    return renamed;
+  } catch (error) {
+    // Another run has renamed it.
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
 }
 
 function* chunksOf(rows: Iterable<unknown>, size: number): Generator<string[]> {

@@ -64,7 +64,11 @@ async function printRuns({ out }: Context, options: ReportOptions, named: string
   const runs = await listRuns(RUNS);
   const table = () => {
     if (runs.length === 0) return `no run is below ${RUNS}/: ${suggest('bench')} and ${suggest('run')} keep theirs there`;
-    const cells = runs.map(({ run, ending, exit_code: code, command }) => [run, code === null ? ending : `${ending}, ${code}`, command]);
+    const cells = runs.map(({ run, ending, exit_code: code, command }) => {
+      // The files of a killed run are those of one that still runs.
+      const shown = ending === 'running' ? 'unfinished' : ending;
+      return [run, code === null ? shown : `${shown}, ${code}`, command];
+    });
     return out.table(['run', 'ending, exit code', 'command'], cells);
   };
   out.result({ table, json: { runs }, rows: runs, columns: ['run', 'started_at', 'ending', 'exit_code', 'command'] });

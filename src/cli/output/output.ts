@@ -92,7 +92,9 @@ export class Output {
     this.#paintStderr = painter(wantsColor(options.color, stderr.isTTY === true, env));
     // Some CI systems have terminals of width 0, on which nothing can be drawn. With ACCESSIBLE=1, screen readers get each line once.
     const isAnimationOff = env['TERM'] === 'dumb' || (env['CI'] ?? '') !== '' || !['', '0', 'false'].includes(env['ACCESSIBLE'] ?? '');
-    const isLive = stderr.isTTY === true && stderr.columns > 0 && !isAnimationOff;
+    // The terminal of a notebook cannot move its cursor up.
+    const isNotebook = env['JPY_PARENT_PID'] !== undefined;
+    const isLive = stderr.isTTY === true && stderr.columns > 0 && !isAnimationOff && !isNotebook;
     const mode = isLive ? 'live' : 'plain';
     this.#progress = { mode: options.isQuiet ? 'silent' : mode, paint: this.#paintStderr, stderr };
     this.#stdout = stdout;

@@ -83,6 +83,8 @@ export class EntryReader {
   /** Number of CSV cells that were parsed as JSON instead of being stored as strings. */
   #typedCells = 0;
   #emptyCells = 0;
+  /** The first CSV cell that is a number in JSON, and was stored as a string to keep its spelling. */
+  #numberAsText: string | null = null;
   /** The lines above the header of a CSV file that are not blank. */
   #skippedLines: readonly string[] = [];
 
@@ -116,6 +118,10 @@ export class EntryReader {
       [
         this.#typedCells > 0,
         `CSV has no types: ${count(this.#typedCells, 'value')} looked like JSON (12, true, {…}) and got that type; --string stores strings`,
+      ],
+      [
+        this.#numberAsText !== null,
+        `numbers such as ${jsonStart(this.#numberAsText, 40)} were kept as text, because their spelling would change`,
       ],
       [this.#emptyCells > 0, `CSV has no null: ${count(this.#emptyCells, 'empty value')} became ""`],
     ];
@@ -324,7 +330,11 @@ export class EntryReader {
     if (cell === '') this.#emptyCells += 1;
     if (/^\s*[[{]/.test(cell)) requireRoomForJson(cell);
     const value = parseJson(cell);
-    if (value === undefined || value === null || typeof value === 'string' || jsonStart(value, cell.length) !== cell) return cell;
+    if (value === undefined || value === null || typeof value === 'string') return cell;
+    if (jsonStart(value, cell.length) !== cell) {
+      if (typeof value === 'number') this.#numberAsText ??= cell;
+      return cell;
+    }
     this.#typedCells += 1;
     return value;
   }

@@ -7,6 +7,7 @@
  */
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
@@ -23,8 +24,7 @@ const ANSWER_MS = 5_000;
  */
 export async function restartOlderNodes(name: string, signal: AbortSignal): Promise<readonly string[]> {
   const state = loadState(name);
-  // The process in front of a database has always loaded all that it needs.
-  if (state.target !== 'local' || traitsOf(state.spec.store).hasGateway) return [];
+  if (!mayLoseFiles(state)) return [];
   const older = await olderNodes(state);
   if (older.length === 0) return [];
   const { leader } = await findLeaderAmong(state.nodes, { timeoutMs: ANSWER_MS });
@@ -34,19 +34,31 @@ export async function restartOlderNodes(name: string, signal: AbortSignal): Prom
   return ids;
 }
 
+/** Throws `internal` if the node has lost its files. It is for a command that cannot be repeated once it has begun. */
+export async function requireProgramFiles(state: ClusterState, id: string): Promise<void> {
+  const node = state.nodes.find((each) => each.id === id);
+  if (node === undefined || !mayLoseFiles(state) || !(await hasLostFiles(state, node))) return;
+  throw new KvctlError('internal', `${id} cannot load its program, which was moved or upgraded: run ${suggest('restart all')}`);
+}
+
+/** The process in front of a database has always loaded all that it needs. */
+function mayLoseFiles({ target, spec }: ClusterState): boolean {
+  return target === 'local' && !traitsOf(spec.store).hasGateway;
+}
+
+async function hasLostFiles(state: ClusterState, { url }: NodeState): Promise<boolean> {
+  try {
+    // This changes nothing.
+    await new KvClient({ ...accessTo(state), timeoutMs: ANSWER_MS }).setNetwork(url, {});
+    return false;
+  } catch (error) {
+    return error instanceof KvctlError && error.code === 'internal';
+  }
+}
+
 async function olderNodes(state: ClusterState): Promise<string[]> {
-  const client = new KvClient({ ...accessTo(state), timeoutMs: ANSWER_MS });
-  const isOlder = async ({ url }: NodeState) => {
-    try {
-      // This changes nothing.
-      await client.setNetwork(url, {});
-      return false;
-    } catch (error) {
-      return error instanceof KvctlError && error.code === 'internal';
-    }
-  };
   const running = (await observeNodes(state)).filter((item) => item.state === 'running');
-  const answers = await Promise.all(running.map(({ node }) => isOlder(node)));
+  const answers = await Promise.all(running.map(({ node }) => hasLostFiles(state, node)));
   return running.filter((_, index) => answers[index]).map(({ node }) => node.id);
 }
 

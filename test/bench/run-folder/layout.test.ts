@@ -103,13 +103,15 @@ test('latest points at the run that finished last, and moves', async () => {
   expect((await readdir(root)).filter((name) => name.startsWith('.'))).toEqual([]);
 });
 
-test('a `latest` that is a directory of the user is refused before the run, and stays', async () => {
+test('a `latest` that is a directory of the user is renamed to a free name, and the link leads to the new run', async () => {
   await mkdir(join(root, 'latest'));
   await writeFile(join(root, 'latest', 'thesis.txt'), 'mine');
-  const error = await failureOf(open());
-  expect(error.code).toBe('io');
-  expect(error.message).toContain('not a symbolic link');
-  expect(await readdir(root)).toEqual(['latest']);
+  await writeFile(join(root, 'latest-old'), 'older');
+  const run = await open();
+  await run.write('new.txt', 'new');
+  await run.finish();
+  const files = ['latest-old', 'latest-old-2/thesis.txt', 'latest/new.txt'];
+  expect(await Promise.all(files.map((file) => readFile(join(root, file), 'utf8')))).toEqual(['older', 'mine', 'new']);
 });
 
 test('--out is taken as it is, and latest is left alone', async () => {

@@ -125,7 +125,7 @@ describe('steps', () => {
     expect(text).not.toMatch(/\u001b\[3\d/);
   });
 
-  test.for(['TERM=dumb', 'ACCESSIBLE=1'])('are plain lines on a terminal with %s', (variable, ctx) => {
+  test.for(['TERM=dumb', 'ACCESSIBLE=1', 'JPY_PARENT_PID=1'])('are plain lines on a terminal with %s', (variable, ctx) => {
     needs(ctx, 'a terminal of `script -c`');
     const text = onTerminal(`${variable} "${NODE}" "${program}"`);
     expect(text.replaceAll('\r', '')).toBe(

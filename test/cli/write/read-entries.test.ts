@@ -90,7 +90,7 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   [
     'key,value\na,12\nb,007\nc,1.10\nd,12345678901234567890\ne,null',
     [12, '007', '1.10', '12345678901234567890', 'null'],
-    [/^CSV has no types: 1 value /],
+    [/^CSV has no types: 1 value /, /"1.10" were kept as text/],
   ],
 ])('what is not stored of %j is named', async (content, values, remarks) => {
   const result = await read(content);
