@@ -5,15 +5,18 @@ import type { LogView } from '../cluster/drivers/driver.ts';
 import { driverOf } from '../cluster/drivers/select-driver.ts';
 import { runningIn } from '../cluster/inspect/compose-cluster.ts';
 import { resolveWithLastLeader } from '../cluster/inspect/resolve-nodes.ts';
-import { namesRole, selectNodes } from '../cluster/spec/selector.ts';
+import { namesGroup, namesRole, selectNodes } from '../cluster/spec/selector.ts';
 import type { ClusterState } from '../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
-import { loadState, readState } from '../cluster/state/state-file.ts';
+import { loadState, readableStates, readState } from '../cluster/state/state-file.ts';
+import { sleep } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { composeProjectsOf, noteUsedContainers } from './compose-target.ts';
 import type { Context } from './context.ts';
 import { usage } from './options/parsers.ts';
 import { clusterOf, isStopped } from './target.ts';
+
+const STATE_POLL_MS = 200;
 
 /** @param count the number of lines per node */
 export async function logsOf(context: Context, selector: string, count: number): Promise<LogView> {
@@ -21,11 +24,36 @@ export async function logsOf(context: Context, selector: string, count: number):
   if (project === undefined) {
     const state = stateOf(context.clusterName);
     const ids = await resolveWithLastLeader(state, selector);
-    return (await driverOf(state)).logs(state, ids, count);
+    const view = await (await driverOf(state)).logs(state, ids, count);
+    return namesGroup(selector) ? withAddedNodes(view, state) : view;
   }
   noteUsedContainers(context, project.name);
   const { viewProjectLogs } = await import('../cluster/drivers/compose/logs.ts');
   return viewProjectLogs(project, await selectContainers(context, project, selector), count);
+}
+
+/** Also follows the further nodes of a cluster that is created again with the same name. */
+function withAddedNodes(view: LogView, { name, nodes }: ClusterState): LogView {
+  const followAdded: LogView['follow'] = async (onLines, signal) => {
+    while (!signal.aborted) {
+      const state = readableStates().find((each) => each.name === name);
+      if (state !== undefined && state.nodes.length > nodes.length) {
+        const ids = state.nodes.slice(nodes.length).map(({ id }) => id);
+        const added = await (await driverOf(state)).logs(state, ids, Number.POSITIVE_INFINITY);
+        onLines(added.tails.flat());
+        return withAddedNodes(added, state).follow(onLines, signal);
+      }
+      await sleep(STATE_POLL_MS, signal);
+    }
+  };
+  return {
+    tails: view.tails,
+    follow: async (onLines, signal) => {
+      const failed = new AbortController();
+      const ended = AbortSignal.any([signal, failed.signal]);
+      await Promise.all([view.follow(onLines, ended), followAdded(onLines, ended)]).finally(() => failed.abort());
+    },
+  };
 }
 
 /** A cluster of `kvctl up` comes first, unless it is stopped and the containers of one project run. */

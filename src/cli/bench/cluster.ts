@@ -57,7 +57,7 @@ async function prepare(context: Context, given: BenchOptions): Promise<ClusterRe
 
 async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
   const { plan } = experiment;
-  if (plan.testbed.kind === 'temporary') warnOfIgnoredVariables(context.out, '--quorums');
+  if (plan.testbed.kind === 'temporary') warnOfIgnoredVariables(context.out, 'bench');
   for (const warning of [...unreachableWarnings(plan), ...requestLimitWarnings(plan)]) context.out.warn(warning);
   if (isForecast) {
     context.out.result(showForecast(context.out, plan, [...describePlan(plan, runs), ...afterwards(experiment)], runs));

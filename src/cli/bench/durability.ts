@@ -31,6 +31,6 @@ async function prepare(context: Context, given: BenchOptions): Promise<Experimen
   if (spec.target !== 'local')
     throw usage(`--target ${spec.target} cannot be used with --durability, because kvctl can crash only a local process during a write`);
   const plan = orUsage(planDurability({ spec, quorums, trials }));
-  warnOfIgnoredVariables(context.out, '--quorums');
+  warnOfIgnoredVariables(context.out, 'bench');
   return { plan, description: describeDurability(plan), waitTimeout: options.waitTimeout, out: options.out, openReport: options.open };
 }

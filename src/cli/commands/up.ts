@@ -56,7 +56,7 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   else if (!options.dryRun) await restore(context);
   const spec = resolveSpec({ ...specInputOf(options), name: context.clusterName });
   for (const warning of overriddenSettingWarnings(options)) context.out.warn(warning);
-  warnOfIgnoredVariables(context.out, '--quorum');
+  warnOfIgnoredVariables(context.out, 'up');
   if (options.dryRun) {
     const plan = await planUp(spec);
     return context.out.result({ table: () => renderPlan(plan), json: maskToken(plan), rows: maskToken(plan).nodes });

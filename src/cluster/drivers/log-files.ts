@@ -79,7 +79,11 @@ export async function followLogs(
 
 function readAppended(position: { source: LogSource; size: number; rest: Buffer }): LogLine[] {
   const file = openLog(position.source.log);
-  if (file === null) return [];
+  if (file === null) {
+    // A new file may be longer than the removed one by the next poll.
+    position.size = 0;
+    return [];
+  }
   try {
     const { size } = fstatSync(file);
     if (size < position.size) position.size = 0;

@@ -82,7 +82,15 @@ function renderValue(value: unknown): string {
   return typeof value === 'string' && !/[\s"=]/.test(value) && value !== '' ? value : JSON.stringify(value);
 }
 
-function timeOfDay(date: Date): string {
-  const part = (value: number, digits: number) => `${value}`.padStart(digits, '0');
+function part(value: number, digits: number): string {
+  return `${value}`.padStart(digits, '0');
+}
+
+/** Returns the local date, like `2025-01-31`. */
+export function dayOf(date: Date): string {
+  return `${date.getFullYear()}-${part(date.getMonth() + 1, 2)}-${part(date.getDate(), 2)}`;
+}
+
+export function timeOfDay(date: Date): string {
   return `${part(date.getHours(), 2)}:${part(date.getMinutes(), 2)}:${part(date.getSeconds(), 2)}.${part(date.getMilliseconds(), 3)}`;
 }

@@ -388,6 +388,7 @@ async function readStateAfter(
     readReplicas(context),
     unplannedChanges(),
   ]);
+  warnOfUnloggedWrites(context, step, before.status, status);
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   await load.actions;
   const final = await readWhenInSync(context, settings.delays);
@@ -424,6 +425,13 @@ function partitionedFollowers(
 
 function countAcknowledged(samples: readonly Sample[]): number {
   return samples.filter(({ op, ok }) => op === 'put' && ok).length;
+}
+
+function warnOfUnloggedWrites(context: StepContext, { label }: MeasureStep, before: NodeStatus, after: NodeStatus | null): void {
+  const unlogged = (after?.unlogged_writes ?? 0) - (before.unlogged_writes ?? 0);
+  if (unlogged <= 0) return;
+  const limit = 'a node logs about 1,000 writes after its start, including those of the warm-up';
+  context.warn(`${label}: the leader's log omits ${unlogged} of the measured writes, because ${limit}`);
 }
 
 function warnOfShortTrace(context: StepContext, { label }: MeasureStep, trace: readonly WriteTrace[], { samples }: TimedLoad): void {

@@ -75,10 +75,10 @@ async function tailOf(
 ): Promise<{ lines: readonly LogLine[]; last: string | null }> {
   if (containerId === undefined) return { lines: kept, last: null };
   // At least one line is needed to know its time.
-  const tail = `${Math.max(1, count)}`;
+  const tail = Number.isFinite(count) ? ['--tail', `${Math.max(1, count)}`] : [];
   const dated: Dated[] = [];
   const onLine = (text: string) => dated.push(...parseDated(node, text));
-  await docker(['logs', '--timestamps', '--tail', tail, containerId], { timeoutMs: LOGS_MS, onLine });
+  await docker(['logs', '--timestamps', ...tail, containerId], { timeoutMs: LOGS_MS, onLine });
   dated.sort((a, b) => Number(a.at > b.at) - Number(a.at < b.at));
   const lines = [...kept, ...dated.map(({ line }) => line)];
   return { lines: count === 0 ? [] : lines.slice(-count), last: dated.at(-1)?.at ?? null };

@@ -1,0 +1,105 @@
+/** What kvctl says after ordinary accidents, and where a log is incomplete. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { expect, onTestFinished, test } from 'vitest';
+import { endProcesses } from '../../src/cluster/drivers/process/spawn.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
+import { host } from '../../src/io/host/host.ts';
+import { finished, KVCTL, NODE } from '../cli/kvctl.ts';
+import { freePorts } from '../cluster/sandbox.ts';
+import { needs } from '../support/capabilities.ts';
+import { home, homePerTest } from './home-per-test.ts';
+
+homePerTest();
+
+const ROOT = join(import.meta.dirname, '../..');
+
+function kvctl(line: string, program = KVCTL): ReturnType<typeof finished> {
+  return finished(spawn(NODE, [program, ...line.split(' ')], { cwd: home.path, env: home.env() }));
+}
+
+async function up(options: string, program = KVCTL): Promise<void> {
+  expect(await kvctl(`up --delay 0 --port ${await freePorts(3)} ${options}`, program)).toMatchObject({ exitCode: 0 });
+}
+
+test('the nodes of a deleted state directory are named and keep running, also beside a new cluster', async (context) => {
+  needs(context, '/proc');
+  await up('--followers 1');
+  const pids = loadState('default', home.path).nodes.flatMap(({ pid }) => pid ?? []);
+  const orphans = host.findProcesses(pids);
+  onTestFinished(() => endProcesses(orphans, 0));
+  rmSync(join(home.path, 'clusters'), { recursive: true });
+  await up('--followers 1');
+  // A node that has lost only its log is not named.
+  rmSync(join(home.path, 'clusters/default/logs/n1.log'));
+  for (const command of ['doctor', 'down --all']) {
+    const { stdout, stderr } = await kvctl(command);
+    const named = /`kill ([\d ]+)`/.exec(stdout + stderr)?.[1]?.split(' ');
+    expect(new Set(named?.map(Number)), command).toEqual(new Set(pids));
+  }
+  expect(host.findProcesses(pids)).toHaveLength(2);
+});
+
+test('the table of runs calls a killed run unfinished', async () => {
+  await up('--followers 1');
+  const child = home.start(['bench', '--writes', '1000000']);
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await expect.poll(async () => (await kvctl('report --list -o csv')).stdout).toContain(',running,');
+  child.kill('SIGKILL');
+  expect((await kvctl('report --list')).stdout).toMatch(/-bench +unfinished /);
+});
+
+test('bench restarts the nodes of a checkout that was moved', async () => {
+  const checkout = join(home.path, 'checkout');
+  for (const name of ['bin', 'src', 'package.json']) cpSync(join(ROOT, name), join(checkout, name), { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'));
+  await up('--followers 1', join(checkout, 'bin/kvctl'));
+  renameSync(checkout, `${checkout}-moved`);
+  const { stdout, stderr } = await kvctl('bench --writes 10 --initial-warmup 0 --out run');
+  expect(stderr).toContain('started again');
+  expect(stdout).toContain('Latency');
+});
+
+test('bench says how many of the measured writes the log lacks', async () => {
+  await up('--followers 1 --store memory --set LOG_LEVEL=debug');
+  const { stderr } = await kvctl('bench --writes 3000 --initial-warmup 0 --warmup 0');
+  const { stdout } = await kvctl('logs n1 --lines all');
+  const logged = stdout.split('\n').filter((line) => line.includes(' accepted ') && !line.includes('delete=true'));
+  expect(stderr).toContain(`log omits ${3_000 - logged.length} of the measured writes`);
+});
+
+test('logs -f follows the further nodes of a cluster that is created again', async () => {
+  await up('--followers 1');
+  const child = home.start(['logs', '-f']);
+  onTestFinished(() => void child.kill());
+  let output = '';
+  child.stdout?.on('data', (chunk) => {
+    output += chunk;
+  });
+  await expect.poll(() => output).toContain(' n2 info');
+  await kvctl('down --purge');
+  await up('--followers 2');
+  await expect.poll(() => output).toContain(' n3 info');
+});
+
+test('a log counts the lines that a full pipe did not take, even if no further line follows', async () => {
+  // The first use of `process.stdout` makes the pipe non-blocking, as it is in a node.
+  const program = `
+    import { openLog } from './src/io/log.ts';
+    process.stdout.write('');
+    const log = openLog(() => 'n1', 'info');
+    for (let line = 0; line < 50_000; line++) log.info('a line');
+    process.stderr.write('done');
+    process.stdin.resume();`;
+  const child = spawn(NODE, ['--input-type=module', '--no-warnings', '--eval', program], { cwd: ROOT });
+  onTestFinished(() => void child.kill());
+  await once(child.stderr, 'data');
+  let total = 0;
+  createInterface(child.stdout).on('line', (line) => {
+    total += JSON.parse(line).lines ?? 1;
+  });
+  await expect.poll(() => total).toBe(50_000);
+});
