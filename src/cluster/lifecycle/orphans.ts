@@ -11,6 +11,7 @@ import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
+import { containerProgram } from '../drivers/compose/program.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterPaths, clusterPaths, realPath } from '../state/paths.ts';
 import { hasNodeData, hasState, readableStates } from '../state/state-file.ts';
@@ -76,6 +77,6 @@ async function findContainers(home: string): Promise<Orphans[]> {
     const paths = clusterPaths(name, home);
     if (paths.project !== project || hasState(paths)) return [];
     const finding = `cluster "${name}" still runs in ${count(members.length, 'container')}, although its state was deleted`;
-    return [{ finding, advice: `\`docker stop ${members.map(([id]) => id).join(' ')}\` ends it` }];
+    return [{ finding, advice: `\`${containerProgram()} stop ${members.map(([id]) => id).join(' ')}\` ends it` }];
   });
 }
