@@ -141,6 +141,13 @@ export interface EngineStatus {
   readonly origins?: Origins;
 }
 
+/** The position of a primary, as in `EngineStatus`. */
+export interface LogSample {
+  readonly position: number;
+  /** Equal in two samples only if no client wrote between them. An idle server moves its position, too, for example with pings. */
+  readonly writeMark?: string | undefined;
+}
+
 /** Which servers have made the transactions of a log. */
 export interface Origins {
   /** The id of the server that has this log. */
@@ -317,6 +324,8 @@ export interface Engine {
   stamps?(primary: number, keys: readonly string[]): Promise<readonly string[]>;
   /** Returns the replication progress of a node, and changes nothing. */
   status(node: number): Promise<EngineStatus>;
+  /** Costs less than `status`. Absent if the monitor observes the primary ten times a second anyway. */
+  sampleLog?(primary: number): Promise<LogSample>;
   /** Returns when the primary's position includes all commits so far. Absent if it always does. */
   flush?(primary: number): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */

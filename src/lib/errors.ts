@@ -157,6 +157,8 @@ type DecisiveDetail = {
   readonly may_apply_later?: boolean | undefined;
   /** `key_not_found`: the newest write of the key that waits for its quorum. */
   readonly pending_version?: string | null | undefined;
+  /** As in the response to a read. */
+  readonly leader_silent_ms?: number | null | undefined;
   /** `method_not_allowed`: the header Allow. */
   readonly allow?: string | undefined;
   /** `unreachable`: why no response arrived. */

@@ -13,6 +13,7 @@ import { jsonText } from '../../lib/deep-json.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
 import { listItems } from '../../lib/text.ts';
+import { formatMs } from '../../lib/units.ts';
 import type { ReadResponse } from '../../store/api/api.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
 import type { Context } from '../context.ts';
@@ -66,15 +67,16 @@ export async function run(context: Context, options: GetOptions, key: string): P
   const readFrom = (id: string): string => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`);
   const { client, node } = await targetNodeOf(context, { cluster, selector: ids[0] ?? selector, timeoutMs: timeout, readFrom });
   const response = await get(client, node.url).catch((error: unknown) => {
-    if (error instanceof KvctlError) warnOfPending(context, error.detail.pending_version);
+    if (error instanceof KvctlError) warnOfAge(context, node.id, error.detail);
     throw error;
   });
   printValue(context, response);
   return EXIT.ok;
 }
 
-function printValue(context: Context, { pending_version: pendingVersion, ...answer }: ReadResponse): void {
-  warnOfPending(context, pendingVersion);
+function printValue(context: Context, response: ReadResponse): void {
+  warnOfAge(context, response.node, response);
+  const { pending_version: _, ...answer } = response;
   const { value } = answer;
   const text = typeof value === 'string' ? value : jsonText(value);
   context.out.result({ table: () => text, json: answer, content: 'value' });
@@ -85,14 +87,21 @@ function printValue(context: Context, { pending_version: pendingVersion, ...answ
 function printCopies(context: Context, key: string, copies: readonly Copy[]): number {
   context.out.result(showCopies(context.out, key, copies));
   for (const copy of copies) {
-    if (copy.status === 'found') warnOfPending(context, copy.response.pending_version);
-    else if (copy.status === 'missing') warnOfPending(context, copy.error.detail.pending_version);
+    if (copy.status === 'found') warnOfAge(context, copy.node, copy.response);
+    else if (copy.status === 'missing') warnOfAge(context, copy.node, copy.error.detail);
     else if ('error' in copy) context.out.warn(`${copy.node}: ${copy.error.message}`);
   }
   return copies.some(({ status }) => status === 'found') ? EXIT.ok : EXIT.error;
 }
 
-function warnOfPending({ out }: Context, version: string | null | undefined): void {
+type Freshness = Pick<ReadResponse, 'pending_version' | 'leader_silent_ms'>;
+
+/** Says why a newer value may exist than the one that the node has returned. */
+function warnOfAge({ out }: Context, node: string, { pending_version: version, leader_silent_ms: silentMs }: Freshness): void {
+  if (silentMs !== undefined) {
+    const duration = silentMs === null ? 'since its start' : `for ${formatMs(silentMs)}`;
+    out.warn(`${node} has had no contact with a leader ${duration}, and may lack newer writes`);
+  }
   if (version !== undefined)
     out.once('warn', `a newer write${version === null ? '' : `, ${version},`} waits for its quorum and may still take effect`);
 }

@@ -68,13 +68,14 @@ stuck: a database's replica cannot catch up without a repair; \
 replaced: an old leader that was cut off and does not know the new one
 version  of the newest write that the node knows of. 2.17 is the 17th write of the cluster, made in epoch 2. \
 Each new leader, and each restart of a leader, starts an epoch
-lag      number of writes that the node has not stored yet
+lag      number of writes after the node's watermark, as of its last response. \
+Without a leader, it counts up to the newest version in the table
 
 With --wide also:
 phase/link  phase of the leader (it takes writes when it is open), or state of a follower's link (stream: it receives every write at once)
 epoch       the epoch of the leader that the node follows
 watermark   the version up to which the node has every write; later ones may be missing
-age         age of the oldest write that the node has not stored
+age         age of the oldest write that the node's readers do not see yet
 ${EXAMPLES}`,
     );
 }
@@ -124,6 +125,7 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
         is_blocked,
         is_connecting,
         connecting_ms,
+        silent_ms,
         is_empty,
         has_diverged,
         log_position,

@@ -9,6 +9,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
 import { MAX_PROMOTION_MS, type PromoteRequest } from '../../store/api/api.ts';
+import { isStreaming } from '../../store/api/lag.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
@@ -313,7 +314,7 @@ export class FaultInjector {
       // The leader may change between two attempts.
       const { leader } = this.#cluster;
       const replicas = (await this.#client.replicaStatus(leader.url).catch(() => null))?.replicas ?? [];
-      const isFollowing = (id: string) => replicas.some((replica) => replica.node === id && replica.link === 'stream' && replica.is_up);
+      const isFollowing = (id: string) => replicas.some((replica) => replica.node === id && isStreaming(replica));
       return ids.every((id) => id === leader.id || isFollowing(id));
     };
     const withinMs = this.#cluster.waitTimeoutMs ?? REJOIN_TIMEOUT_MS;

@@ -6,8 +6,11 @@ import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import type { DamageReport } from '../../store/api/damage.ts';
+import { knownLagMs } from '../../store/api/lag.ts';
 import { damageInOldMessage, findingInOldMessage } from '../../store/api/older-messages.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { writesBetween } from '../../store/core/progress.ts';
+import { maxVersion, parseVersion, ZERO } from '../../store/core/version.ts';
 import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
@@ -74,7 +77,7 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly epoch: number | null;
   readonly head: string | null;
   readonly watermark: string | null;
-  /** How many writes the node lacks, as the leader knows, also of nodes that are away; 0 for the leader itself. */
+  /** How many writes the node lacks, by its last known position; 0 for the leader. Without a leader, see `lagWithoutLeader`. */
   readonly lag_records: number | null;
   /** Present if a database lacks a part of the log, and `lag_records` is unknown. */
   readonly is_behind?: true;
@@ -93,6 +96,8 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   /** Present if earlier data of a database's node were set aside: the directory of the newest copy. */
   readonly replaced_data?: string;
   readonly lag_ms: number | null;
+  /** Present if the node does not respond, and its watermark and lag are from its last contact with the leader: the time since then. */
+  readonly silent_ms?: number;
   /** Nodes with which it does not exchange messages because of a partition; null if it does not tell. */
   readonly cut_from: readonly string[] | null;
   /** Why the node is not ready yet, has failed, or could not start. */
@@ -154,6 +159,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       const isConnecting = status !== null && leader !== null && row.state === 'running' && row.link === 'down' && !isCut;
       return {
         ...row,
+        ...(status !== null && !leader?.replicas.length && leader?.phase !== 'open' && lagWithoutLeader(status, statuses)),
         ...(isConnecting && { is_connecting: true as const, connecting_ms: connectingMsOf(status, leader) }),
         ...(replaced !== undefined && { replaced_data: replaced }),
         ...fromOthers,
@@ -163,6 +169,13 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       };
     }),
   };
+}
+
+/** Compares a node with the newest write that any responding node knows of. The last leader may have had later ones. */
+function lagWithoutLeader(status: NodeStatus, statuses: readonly NodeStatus[]): Pick<NodeRow, 'lag_records' | 'is_behind' | 'lag_ms'> {
+  const newest = statuses.map(({ head }) => parseVersion(head) ?? ZERO).reduce(maxVersion);
+  const writes = writesBetween(parseVersion(status.watermark) ?? ZERO, newest);
+  return writes === 0 && status.is_behind ? { lag_records: null, is_behind: true, lag_ms: null } : { lag_records: writes, lag_ms: null };
 }
 
 function connectingMsOf(follower: NodeStatus, leader: NodeStatus): number {
@@ -308,6 +321,8 @@ function rowOf(
   const link = leader?.replicas.find((replica) => replica.node === id);
   // The leader's response may be the later one.
   const stuck = status && !status.is_blocked && (status.stuck ?? link?.stuck);
+  const lagMs = link === undefined ? null : knownLagMs(link);
+  const lastKnown = status === null && lagMs !== null ? link : undefined;
   return {
     node: id,
     role: status?.role ?? null,
@@ -318,7 +333,7 @@ function rowOf(
     link: link?.is_up === false ? 'down' : (link?.link ?? null),
     epoch: status?.epoch ?? null,
     head: status?.head ?? null,
-    watermark: status?.watermark ?? null,
+    watermark: (status ?? lastKnown)?.watermark ?? null,
     lag_records: isLeader ? 0 : (link?.lag_records ?? null),
     ...(link?.is_behind && { is_behind: true }),
     ...(stuck && { stuck }),
@@ -326,7 +341,8 @@ function rowOf(
     ...(status?.has_diverged && { has_diverged: true }),
     ...(status?.log_position !== undefined && { log_position: status.log_position }),
     ...(status?.is_blocked && { is_blocked: true }),
-    lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
+    lag_ms: isLeader ? 0 : lagMs,
+    ...(lastKnown?.silent_ms != null && { silent_ms: lastKnown.silent_ms }),
     cut_from: cutFrom,
     waiting_for: isDisconnected ? disconnectedMessage() : (failure?.message ?? status?.waiting_for ?? null),
     ...(failure === null && status?.waiting_for && { waiting_finding: status.waiting_finding ?? findingInOldMessage(status.waiting_for) }),

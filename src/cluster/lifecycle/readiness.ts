@@ -10,6 +10,7 @@ import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { decodePlans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
+import { isStreaming } from '../../store/api/lag.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { DriverOptions, NodeExit, StartedNode } from '../drivers/driver.ts';
 import { renderLogLine } from '../drivers/log-lines.ts';
@@ -151,7 +152,7 @@ function describePhase({ phase, waiting_for: waitingFor }: NodeStatus): string {
 function describeStep(leader: NodeStatus | null, catchUps: CatchUpWatch): string {
   if (leader === null) return '';
   if (leader.phase !== 'open') return `${leader.node} ${describePhase(leader)}`;
-  const streaming = leader.replicas.filter(({ link, is_up }) => link === 'stream' && is_up).length;
+  const streaming = leader.replicas.filter(isStreaming).length;
   const summary = `leader ${leader.node} accepts writes, ${streaming} of ${leader.replicas.length} followers have caught up`;
   const [slowest] = leader.replicas
     .filter((replica) => catchUps.describe(replica) !== null)

@@ -30,6 +30,7 @@ import { Reconciler } from './reconciler.ts';
 import { RefillWatch } from './refill-watch.ts';
 import { requireLeader } from './refusals.ts';
 import { endHold } from './release.ts';
+import { replicaStatuses } from './replica-status.ts';
 import { Replicas } from './replicas.ts';
 import { Reporter } from './reporter.ts';
 import { RewindWatch } from './rewind-watch.ts';
@@ -37,6 +38,7 @@ import { Servers } from './servers.ts';
 import type { GatewayState } from './state.ts';
 import { TermStore } from './term-store.ts';
 import type { GatewayTrace } from './trace.ts';
+import { Tracker } from './tracker.ts';
 import { type GatewayAcceptedWrite, type GatewayWrite, Writer } from './write.ts';
 
 export class Gateway {
@@ -57,9 +59,11 @@ export class Gateway {
     const { engine, links, time, processes } = host;
     const ids = config.members.map(({ id }) => id);
     const leadership = new Leadership(new TermStore(records.term, halt), config.quorum, () => this.#onChange());
+    const tracker = new Tracker();
     const state: GatewayState = {
       leadership,
-      replicas: new Replicas(ids, engine.rollsBack, records.diverged),
+      replicas: new Replicas(ids, engine.rollsBack, records.diverged, tracker),
+      tracker,
       refills: new RefillWatch(records.refills),
       rewinds: new RewindWatch(leadership),
       quorums: new EarlierQuorums(records.quorums, leadership.quorum),
@@ -86,6 +90,11 @@ export class Gateway {
 
   get quorum(): number {
     return this.#context.leadership.quorum;
+  }
+
+  /** `quorum`, unless an administrator has weakened it. */
+  get effectiveQuorum(): number {
+    return this.#context.readings.effectiveQuorum(this.quorum);
   }
 
   /** Null while the primary is open. */
@@ -124,7 +133,15 @@ export class Gateway {
   }
 
   replicas(primary: EngineStatus): Promise<ReplicaStatus[]> {
-    return this.#reporter.replicas(primary);
+    return replicaStatuses(this.#context, primary);
+  }
+
+  /** Returns the time since a replica was last in contact with its primary; null if it never was, and 0 for the primary. */
+  leaderSilentMs(node: number): Ms | null {
+    const { tracker, time } = this.#context;
+    if (node === this.roles.primary) return 0;
+    const { linkedAt } = tracker.of(node);
+    return linkedAt === null ? null : time.now() - linkedAt;
   }
 
   logStatus(waitMs: Ms, signal: AbortSignal): Promise<FollowerLog[]> {

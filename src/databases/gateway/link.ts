@@ -32,7 +32,7 @@ interface Chance {
 /** What the gateway uses of a link. */
 export type Link = Pick<
   ProxyLink,
-  'delayMs' | 'loss' | 'isCut' | 'isDelaySkipped' | 'admits' | 'blocked' | 'busyWaitMs' | 'seed' | 'setHeld' | 'reset'
+  'delayMs' | 'loss' | 'isCut' | 'isDelaySkipped' | 'admits' | 'blocked' | 'chunks' | 'busyWaitMs' | 'seed' | 'setHeld' | 'reset'
 >;
 
 export class ProxyLink {
@@ -40,6 +40,8 @@ export class ProxyLink {
   delayMs: Ms = 0;
   /** Probability that a chunk is lost, 0 to 1. TCP repeats it after RETRANSMIT_MS, and whatever follows waits for it. */
   loss = 0;
+  /** How many chunks the primary has sent. */
+  chunks = 0;
   /** Decides about each new connection, which waits meanwhile. It must not reject. */
   admits: () => Promise<boolean> = async () => true;
   /** See `PrimaryControl.isLogRequest`. Null delays a connection from its first byte. */
@@ -182,6 +184,7 @@ export class ProxyLink {
 
   /** Called once for each chunk of the primary. Returns its delay, and counts it as blocked if the link is cut. */
   #admitChunk(): Ms {
+    this.chunks += 1;
     if (this.#isCut) this.#blockedChunks += 1;
     return this.#isDelaySkipped ? 0 : this.delayMs;
   }

@@ -10,7 +10,7 @@ import { currentCluster } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
-import { isRefused } from '../engine.ts';
+import { hasApplied, isRefused } from '../engine.ts';
 import type { Context } from './context.ts';
 import { whileReleased } from './release.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation, type Servers } from './servers.ts';
@@ -80,7 +80,7 @@ async function followerLogOf({ servers, replicas, hold }: Context, index: number
   if (seen instanceof Error) return { node, state: isRefused(seen.cause) ? 'stopped' : 'unknown', error: null };
   // A replica that still connects would not be held afterwards.
   const counts = seen.isComplete && !(hold.isOn && replicas.isConnecting(index));
-  if (counts && (await servers.isInSync(index, seen, goal))) return { node, state: 'applied', error: null };
+  if (counts && hasApplied(seen, goal) && (await servers.sharesLog(index, seen, goal))) return { node, state: 'applied', error: null };
   const stuck = await servers.whyReplicaIsStuck(index, goal.position - seen.position);
   return { node, state: stuck === null ? 'behind' : 'failed', error: stuck && formatAdvice(stuck, currentCluster()) };
 }

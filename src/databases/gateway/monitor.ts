@@ -13,6 +13,7 @@ import type { Opening } from './opening.ts';
 import { forgetReplicatedQuorums, recordQuorumInForce } from './quorum-change.ts';
 import { readBack } from './read-back.ts';
 import { ReplicaLog } from './replica-log.ts';
+import { Sampler } from './sampler.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 
 /** How often a restart is looked for. That needs no call while the connection to the server is open. */
@@ -45,6 +46,7 @@ export class Monitor {
   readonly #opening: Opening;
   readonly #onReplicaStart: () => void;
   readonly #replicaLog: ReplicaLog;
+  readonly #sampler: Sampler;
   readonly #watches: readonly Watch[];
   readonly #startedAt: Ms;
   /** When another member of etcd was first seen to lead, in a phase in which the primary is not open. */
@@ -56,6 +58,7 @@ export class Monitor {
     this.#opening = opening;
     this.#onReplicaStart = onReplicaStart;
     this.#replicaLog = new ReplicaLog(context, opening);
+    this.#sampler = new Sampler(context);
     this.#startedAt = context.time.now();
     this.#watches = context.servers.all.map(() => ({
       incarnation: null,
@@ -85,7 +88,9 @@ export class Monitor {
   async #run(node: number, watch: Watch): Promise<void> {
     const { time } = this.#context;
     while (!this.#isStopped) {
-      if (!(await this.#contact(node, watch))) watch.dueAt = time.now() + this.#retryMs(watch);
+      const isConnected = await this.#contact(node, watch);
+      if (isConnected) this.#sampler.tick(node);
+      if (!isConnected) watch.dueAt = time.now() + this.#retryMs(watch);
       else if (watch.dueAt <= time.now()) {
         watch.dueAt = Number.POSITIVE_INFINITY;
         // A request that needs this server reports its error.

@@ -4,7 +4,7 @@ import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 
 /** Returns false, and records nothing, if the gateway was changing the server meanwhile. Throws if the server does not respond. */
 export async function readBack(context: Context, node: number): Promise<boolean> {
-  const { engine, leadership, reconciler, readings, quorums, servers, log } = context;
+  const { engine, leadership, reconciler, readings, quorums, servers, tracker, time, log } = context;
   if (engine.readSettings === undefined) return true;
   const { phase, roles } = leadership;
   const role = reconciler.roleOf(node);
@@ -12,6 +12,7 @@ export async function readBack(context: Context, node: number): Promise<boolean>
   if (role === null || phase.name !== 'open' || !isUnchanged()) return false;
   const quorum = role.name === 'primary' ? role.quorum : null;
   const reading = await servers.awaitResponse(node, NODE_STATUS_TIMEOUT_MS, engine.readSettings(node, quorum));
+  tracker.contacted(node, time.now());
   const incarnation = await servers.incarnationOf(node);
   if (!isUnchanged() || (quorum !== null && incarnation !== phase.incarnation)) return false;
   const known = readings.of(node).drifts;

@@ -3,10 +3,12 @@
  *
  * Invariant: the record of a divergence ends only by a conclusive comparison, by new data, or by the promotion that chooses one log.
  */
+
 import type { Advice } from '../../lib/next-step.ts';
 import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
 import { byReseeding } from '../stuck-replica.ts';
+import type { Tracker } from './tracker.ts';
 
 export class Replicas {
   readonly #ids: readonly string[];
@@ -21,10 +23,10 @@ export class Replicas {
   /** By node: the last `Leadership.linkGeneration` in which the replica has streamed. */
   readonly #streamedIn = new Map<number, number>();
   readonly #connecting = new Set<number>();
-  /** By node: `EngineStatus.received` at its last observation. */
-  readonly #logEnds = new Map<number, number>();
+  readonly #tracker: Tracker;
 
-  constructor(ids: readonly string[], rollsBack: boolean, diverged: Stored<number[]>) {
+  constructor(ids: readonly string[], rollsBack: boolean, diverged: Stored<number[]>, tracker: Tracker) {
+    this.#tracker = tracker;
     this.#ids = ids;
     this.#rollsBack = rollsBack;
     this.#diverged = diverged;
@@ -78,12 +80,8 @@ export class Replicas {
 
   /** The promotion of a diverged replica gathers nothing, so it would give up what another one has beyond it. */
   #hasLongerRival(node: number): boolean {
-    const endOf = (replica: number): number => this.#logEnds.get(replica) ?? UNKNOWN_POSITION;
+    const endOf = (replica: number): number => this.#tracker.of(replica).stored ?? UNKNOWN_POSITION;
     return endOf(node) !== UNKNOWN_POSITION && this.#diverged.value.some((other) => endOf(other) > endOf(node));
-  }
-
-  sawLogEnd(node: number, received: number): void {
-    this.#logEnds.set(node, received);
   }
 
   /** @param hasPrimaryOpened true if the primary may have taken writes since its start */

@@ -1,15 +1,15 @@
-/** What a node reports about itself, its replicas and its links. It only reads the servers and the state of the gateway. */
+/** What a node reports about itself and its links. It only reads the servers and the state of the gateway. */
 
 import { until } from '../../io/wait.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
-import { type Advice, encodePlans } from '../../lib/next-step.ts';
 import { formatAdvice } from '../../lib/next-step-text.ts';
 import { currentCluster } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { NetworkResponse, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
-import { type EngineStatus, formatSeq, isRefused, versionOf } from '../engine.ts';
-import type { Context, Member } from './context.ts';
+import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import { formatSeq, isRefused } from '../engine.ts';
+import type { Context } from './context.ts';
 import { type Opening, whyOutdated } from './opening.ts';
+import { encodeAdvice, replicaStatuses } from './replica-status.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 
 /** How long a status waits for the comparisons after a rewind. Until they end, the primary would seem to need a successor. */
@@ -24,14 +24,10 @@ type Condition = Pick<
 export class Reporter {
   readonly #context: Context;
   readonly #opening: Opening;
-  /** When each replica last responded to a poll for a report, and when it was last seen caught up. No decision reads these. */
-  readonly #heardAt = new Map<number, Ms>();
-  readonly #caughtUpAt: Ms[];
 
   constructor(context: Context, opening: Opening) {
     this.#context = context;
     this.#opening = opening;
-    this.#caughtUpAt = context.servers.all.map(() => context.time.now());
   }
 
   async status(node: number): Promise<NodeStatus> {
@@ -53,6 +49,7 @@ export class Reporter {
       lineage: config.lineage,
       incarnation: servers.idOf(node),
       is_blank: false,
+      ...(node !== roles.primary && this.#context.tracker.isBehind(node) && { is_behind: true }),
       ...(seen?.isEmpty && { is_empty: true }),
       ...(this.#context.hold.isOn && { is_held: true }),
       ...(seen?.isFull && { is_full: true }),
@@ -78,12 +75,6 @@ export class Reporter {
       notices: [],
       replicas,
     };
-  }
-
-  /** Polls each follower, and compares it with a status of the primary that was read just before. */
-  replicas(primary: EngineStatus): Promise<ReplicaStatus[]> {
-    const { servers, leadership } = this.#context;
-    return Promise.all(servers.except(leadership.roles.primary).map((node) => this.#replicaStatus(node, primary)));
   }
 
   /** Returns the links of a node to all others. */
@@ -134,7 +125,7 @@ export class Reporter {
     if (name === 'outdated' && (seen === null || seen.incarnation === incarnation))
       return { role: 'leader', phase: 'looking', waiting_for: whyOutdated(this.#context), is_outdated: true, replicas: [] };
     const { obstacle } = this.#opening;
-    const replicas = seen === null ? [] : await this.replicas(seen);
+    const replicas = seen === null ? [] : await replicaStatuses(this.#context, seen);
     if (name === 'open' && seen?.isComplete) return { role: 'leader', phase: 'open', waiting_for: null, replicas };
     const waitingFor = `${servers.title} to take writes${obstacle === null ? '' : ` (${obstacle})`}`;
     return { role: 'leader', phase: 'installing', waiting_for: waitingFor, replicas };
@@ -147,49 +138,7 @@ export class Reporter {
     if (blocked !== null) return { ...following, is_blocked: true };
     const stuck = leadership.phase.name === 'outdated' ? null : await servers.whyReplicaIsStuck(node);
     if (stuck === null) return following;
-    return { ...following, waiting_for: formatAdvice(stuck, currentCluster()), waiting_finding: stuck.finding, stuck: encoded(stuck) };
-  }
-
-  async #replicaStatus(node: number, primary: EngineStatus): Promise<ReplicaStatus> {
-    const { servers, config, network, leadership, time } = this.#context;
-    const seen = await servers.tryObserve(node);
-    const now = time.now();
-    const stranded = servers.whyNeverOpens(node);
-    if (seen !== null || stranded !== null) this.#heardAt.set(node, now);
-    const isCaughtUp = seen !== null && (await servers.isInSync(node, seen, primary));
-    if (isCaughtUp) this.#caughtUpAt[node] = now;
-    const heardAt = this.#heardAt.get(node);
-    // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
-    const stuck = seen === null ? stranded : await servers.whyReplicaIsStuck(node, primary.position - seen.position);
-    const isStuck = stuck !== null;
-    const lag = seen && (isCaughtUp ? 0 : lagOf(seen, primary));
-    const { id, url } = config.members[node] as Member;
-    return {
-      node: id,
-      url,
-      link: !isStuck && (seen === null || (seen.isStreaming && seen.isComplete && this.#isSettled(node))) ? 'stream' : 'catch-up',
-      is_up: (seen?.isStreaming === true || isStuck) && !network.isCut(node, leadership.roles.primary),
-      silent_ms: heardAt === undefined ? null : now - heardAt,
-      ...(seen?.isStreaming === false && !isStuck && { connecting_ms: servers.connectingMs(node) }),
-      is_blank: false,
-      watermark: formatSeq(seen?.head ?? 0),
-      lag_records: lag,
-      ...(seen !== null && lag === null && { is_behind: true }),
-      ...(isStuck && { stuck: encoded(stuck) }),
-      lag_ms: isCaughtUp ? 0 : now - (this.#caughtUpAt[node] ?? now),
-      in_flight: 0,
-      queued: 0,
-    };
-  }
-
-  /** Returns true if the delay and the hold of a replica are in force, so that `up` and `restart` do not return before. */
-  #isSettled(node: number): boolean {
-    const { replicas, leadership, hold, reconciler } = this.#context;
-    const role = reconciler.roleOf(node);
-    return (
-      replicas.isStreaming(node, leadership.linkGeneration) &&
-      (!hold.isOn || hold.isReleased || (role?.name === 'replica' && role.isHeld === true))
-    );
+    return { ...following, waiting_for: formatAdvice(stuck, currentCluster()), waiting_finding: stuck.finding, stuck: encodeAdvice(stuck) };
   }
 
   /** The links turn the event loop without work to end their delays precisely (clock.ts). That time counts as idle. */
@@ -205,17 +154,4 @@ export class Reporter {
       rss_bytes: process.memoryUsage.rss(),
     };
   }
-}
-
-/**
- * Returns how many of kvctl's writes a follower that is behind lacks. Null if that is unknown: it lacks only writes of other clients,
- * or it is in another epoch, whose numbers begin after a gap.
- */
-function lagOf(follower: EngineStatus, primary: EngineStatus): number | null {
-  const isSameEpoch = versionOf(follower.head).epoch === versionOf(primary.head).epoch;
-  return isSameEpoch && primary.head > follower.head ? primary.head - follower.head : null;
-}
-
-function encoded({ finding, next }: Advice): NonNullable<NodeStatus['stuck']> {
-  return { finding, next: encodePlans(next) };
 }

@@ -10,6 +10,7 @@ import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { entityTag } from '../../store/api/conditions.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
+import { lostContactMs } from '../../store/core/contact-meter.ts';
 import { ZERO } from '../../store/core/version.ts';
 import { Prover } from '../../store/handshake/proof.ts';
 import { createApiApp } from '../../store/node/api-app.ts';
@@ -127,15 +128,18 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
     );
     // After the read, because the primary may have been fenced while it was under way.
     if (read === 'committed') await gateway.requireOpenLeader(node, timeoutMs);
+    const silentMs = lostContactMs(gateway.leaderSilentMs(node));
     if (row === null)
       throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${id}`, {
         key,
+        leader_silent_ms: silentMs,
         ...(isPending && { pending_version: null }),
       });
     if (!row.isForeign) context.set('etag', entityTag(formatSeq(row.seq)));
     const pending = isPending ? ',"pending_version":null' : '';
+    const silence = silentMs === undefined ? '' : `,"leader_silent_ms":${silentMs}`;
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
-    return `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"${pending}}`;
+    return `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"${silence}${pending}}`;
   }
 
   async function listKeys({ query }: Input<'listKeys'>, context: Koa.Context): Promise<string> {
@@ -165,7 +169,7 @@ function statusHandlers({ gateway, log, metrics, node, id, lacksToken }: RouteCo
       const status = node === primary ? await gateway.servers.tryObserve(node) : null;
       const replicas = status === null ? [] : await gateway.replicas(status);
       context.type = METRICS_TYPE;
-      return metrics.textOf({ epoch, quorum: node === primary ? gateway.quorum : null, replicas });
+      return metrics.textOf({ epoch, quorum: node === primary ? gateway.effectiveQuorum : null, replicas });
     },
 
     dump: async ({ query }, context) => {

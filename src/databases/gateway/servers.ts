@@ -6,7 +6,7 @@ import type { Advice } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { asKvctlError } from '../../store/node/response.ts';
-import { type Engine, type EngineStatus, hasApplied, hasErrantTransaction } from '../engine.ts';
+import { type Engine, type EngineStatus, hasErrantTransaction } from '../engine.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { ConnectWatch } from './connect-watch.ts';
 import type { Processes } from './owners.ts';
@@ -68,14 +68,14 @@ export class Servers {
 
   /** Throws `storage_failed` after a timeout or an error of the database. */
   observe(node: number, timeoutMs = POLL_TIMEOUT_MS): Promise<Observation> {
-    return this.awaitResponse(node, timeoutMs, this.#observe(node));
+    return this.awaitResponse(node, timeoutMs, this.observeWithoutLimit(node));
   }
 
   tryObserve(node: number, timeoutMs = POLL_TIMEOUT_MS): Promise<Observation | null> {
-    return tryWithin(timeoutMs, this.#observe(node), this.#options.time);
+    return tryWithin(timeoutMs, this.observeWithoutLimit(node), this.#options.time);
   }
 
-  async #observe(node: number): Promise<Observation> {
+  async observeWithoutLimit(node: number): Promise<Observation> {
     const { engine, state, time } = this.#options;
     const incarnation = await this.incarnationOf(node);
     const isComplete = (): boolean => {
@@ -91,15 +91,28 @@ export class Servers {
     const { phase, roles } = state.leadership;
     if (node === roles.primary && log?.incarnation === incarnation) {
       state.rewinds.sawPrimary(log, status.position);
-      if (state.rewinds.isUnrecorded) return this.#observe(node);
+      if (state.rewinds.isUnrecorded) return this.observeWithoutLimit(node);
     }
     const isFollowing =
       node !== roles.primary && phase.name === 'open' && wasComplete && status.isStreaming && state.replicas.mayFollow(node);
     if (isFollowing && log?.incarnation === phase.incarnation) state.rewinds.reached(log, status.position);
-    state.replicas.sawLogEnd(node, status.received);
+    state.tracker.observed(node, status, time.now());
+    if (node === roles.primary && engine.sampleLog === undefined)
+      state.tracker.history.record(`${node} ${incarnation}`, status, time.now());
+    if (node !== roles.primary && !state.network.isCut(node, roles.primary)) state.tracker.linked(node, roles.primary);
     if (status.isStreaming || state.network.isCut(node, roles.primary)) this.#connects.forget(node);
     else this.#connects.waits(node, { phase, incarnation, position: status.position }, time.now());
     return { ...status, incarnation, isComplete: engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites) };
+  }
+
+  /** Adds the primary's position to its history. Waits for a frozen primary without limit. */
+  async samplePrimary(): Promise<void> {
+    const { engine, state, time } = this.#options;
+    const { phase, roles } = state.leadership;
+    const sample = await engine.sampleLog?.(roles.primary);
+    if (sample === undefined || phase !== state.leadership.phase) return;
+    state.tracker.history.record(`${roles.primary} ${phase.incarnation}`, sample, time.now());
+    state.tracker.contacted(roles.primary, time.now());
   }
 
   /** Returns how long a replica has been observed without a connection, a partition or progress. */
@@ -116,10 +129,10 @@ export class Servers {
     if ((await this.incarnationOf(primary)) === log.incarnation) state.rewinds.sawPrimary(log, position);
   }
 
-  /** Returns true if a replica has applied what the primary had just before, in a log that the primary continues. */
-  async isInSync(node: number, seen: EngineStatus, primary: EngineStatus): Promise<boolean> {
+  /** Returns true if a replica's position counts, because the primary, which was observed just before, continues its log. */
+  async sharesLog(node: number, seen: EngineStatus, primary: EngineStatus): Promise<boolean> {
     const { state, time } = this.#options;
-    if (!hasApplied(seen, primary) || hasErrantTransaction(seen.origins, primary.origins)) return false;
+    if (seen.log !== primary.log || hasErrantTransaction(seen.origins, primary.origins)) return false;
     // The primary has either written on, or gone backwards.
     if (seen.position > primary.position) await tryWithin(POLL_TIMEOUT_MS, this.watchPrimary(), time);
     return state.replicas.mayFollow(node) && !state.rewinds.isUnrecorded;

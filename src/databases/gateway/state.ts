@@ -8,10 +8,12 @@ import type { Readings } from './readings.ts';
 import type { RefillWatch } from './refill-watch.ts';
 import type { Replicas } from './replicas.ts';
 import type { RewindWatch } from './rewind-watch.ts';
+import type { Tracker } from './tracker.ts';
 
 export interface GatewayState {
   readonly leadership: Leadership;
   readonly replicas: Replicas;
+  readonly tracker: Tracker;
   readonly refills: RefillWatch;
   readonly rewinds: RewindWatch;
   readonly quorums: EarlierQuorums;

@@ -25,6 +25,7 @@ import {
   hasErrantTransaction,
   type LeadOrder,
   type LogRelation,
+  type LogSample,
   type MaintenanceHooks,
   type Origins,
   type PrimaryControl,
@@ -53,6 +54,7 @@ import {
   headOf,
   isEmpty,
   LOG_FILES,
+  lastLoggedBy,
   originsOf,
   type Role,
   resumeReplication,
@@ -270,6 +272,10 @@ export class MariadbEngine implements Engine {
       const progress = { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites, hasReplayFailed };
       return { ...progress, origins: await originsOf(server), isEmpty: received === 0 && (await isEmpty(server)) };
     });
+  }
+
+  async sampleLog(primary: number): Promise<LogSample> {
+    return { position: await this.#connections.withControl(primary, lastLoggedBy) };
   }
 
   isServerError(error: unknown): boolean {

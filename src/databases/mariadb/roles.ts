@@ -149,7 +149,7 @@ export async function originsOf(server: Connection): Promise<Origins> {
   return { self: Number(row?.id), last };
 }
 
-async function lastLoggedBy(server: Connection): Promise<number> {
+export async function lastLoggedBy(server: Connection): Promise<number> {
   const [row] = await server.query<{ logged: string }>('select @@gtid_binlog_pos as logged');
   return numberOf(row?.logged ?? '');
 }

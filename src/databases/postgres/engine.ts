@@ -28,6 +28,7 @@ import {
   EPOCH_SIZE,
   type LeadOrder,
   type LogRelation,
+  type LogSample,
   type MaintenanceHooks,
   type PrimaryControl,
   type ReadOptions,
@@ -97,6 +98,12 @@ const MIN_KEPT_BYTES = 1024 * 1024;
 const FLUSH = `
 select set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'kvctl', '')
 where case when not pg_is_in_recovery() then pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn() end`;
+
+/** The mark is the next transaction id. It counts only while no transaction that has written is open, and the log is flushed. */
+const SAMPLE = `
+select (select last_value / ${EPOCH_SIZE} from kv_seq)::float8 as epoch, pg_wal_lsn_diff(flushed, '0/0')::float8 as lsn,
+  case when pg_current_wal_insert_lsn() <= flushed and age(oldest::xid) = 0 then oldest::text end as mark
+from pg_current_wal_flush_lsn() flushed, pg_snapshot_xmin(pg_current_snapshot()) oldest`;
 
 /** An immediate shutdown by SQL. COPY runs the program in the data directory, where postmaster.pid is. */
 const SHUT_DOWN = `copy (select 1) to program 'kill -QUIT $(head -n 1 postmaster.pid)'`;
@@ -370,6 +377,12 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
     // After a restart, the receive LSN is null until the standby has replayed its local WAL. Until then, `received` is too low.
     const mayHaveLostWrites = row.isReplica && row.received === null;
     return { head: row.head, position, received, isStreaming: row.isStreaming, mayHaveLostWrites };
+  }
+
+  async sampleLog(primary: number): Promise<LogSample> {
+    type SampleRow = { epoch: number; lsn: number; mark: string | null };
+    const [{ epoch, lsn, mark }] = (await this.#query<SampleRow>(primary, SAMPLE)) as [SampleRow];
+    return { position: epoch * POSITIONS_PER_EPOCH + lsn, writeMark: mark ?? undefined };
   }
 
   /** An asynchronous commit is visible before it is in the flushed log. A local commit flushes all that precedes it. */

@@ -25,6 +25,7 @@ import {
   hasApplied,
   type LeadOrder,
   type LogRelation,
+  type LogSample,
   type MaintenanceHooks,
   type PrimaryControl,
   type ReadOptions,
@@ -79,6 +80,8 @@ interface Report {
   readonly session: string;
   /** True while its files lack a part of what it has in memory, or the other way round. */
   readonly isWriting: boolean;
+  /** See `LogSample`. */
+  readonly writeMark: string;
 }
 
 /** Begins the error of a script that has changed its key already. Redis does not roll a script back. */
@@ -317,6 +320,11 @@ export class RedisEngine implements Engine {
     return { head, position, received: position, log, isStreaming, isEmpty: await this.#isEmpty(node, report) };
   }
 
+  async sampleLog(primary: number): Promise<LogSample> {
+    const report = await this.#report(primary);
+    return { position: this.#logs.positionOf(this.#knownLogOf(primary, report), report.offset), writeMark: report.writeMark };
+  }
+
   /** A server whose keys were deleted is not empty, because its log has that write. */
   async #isEmpty(node: number, { log, offset, isWriting }: Report): Promise<boolean> {
     if (isWriting || this.#logs.positionOf(log, offset) !== UNKNOWN_POSITION) return false;
@@ -471,6 +479,7 @@ async function reportOf(client: Client): Promise<Report> {
     offset: Number(field('master_repl_offset')),
     previous: { log: field('master_replid2'), offset: Number(field('second_repl_offset')) - 1 },
     session: isMaster ? field('run_id') : `${field('run_id')} ${field('master_replid')}`,
+    writeMark: ['rdb_saves', 'rdb_bgsave_in_progress', 'rdb_changes_since_last_save'].map(field).join(),
     isWriting: ['loading', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled', 'aof_buffer_length'].some((name) => Number(field(name)) > 0),
   };
 }

@@ -48,6 +48,8 @@ export const readResponse = z.object({
   node: z.string(),
   /** How many writes this node lacks, as far as it knows; only with `read=local`. */
   lag_records: z.optional(z.nullable(z.int())),
+  /** Present if this follower has lost contact with its leader: for how long, or null if it has had none since its start. */
+  leader_silent_ms: z.nullish(z.number()),
   /** A newer write of the key that waits for its quorum, and that this read does not show; null if its version is unknown. */
   pending_version: z.nullish(versionText),
 });
@@ -112,7 +114,7 @@ export const replicaStatus = z.object({
   /** Present for a database that lacks a part of the log with an unknown number of writes, for example those of other clients. */
   is_behind: z.optional(z.literal(true)),
   stuck: z.optional(stuckReport),
-  /** The age of the oldest write that the follower lacks. */
+  /** The age of the oldest write beyond the follower's last known position. It means nothing without `lag_records` or `is_behind`. */
   lag_ms: z.number(),
   /** Number of requests without a response yet. */
   in_flight: z.int(),
@@ -176,6 +178,8 @@ export const nodeStatus = z.object({
   /** Present if a session on a database's replica blocks its replay. `waiting_for` names the session. */
   is_blocked: z.optional(z.literal(true)),
   stuck: z.optional(stuckReport),
+  /** Present if a database's replica lacks a write that the primary was last seen with. */
+  is_behind: z.optional(z.literal(true)),
   /** Present if a database has used up its space quota, and takes only deletes. */
   is_full: z.optional(z.literal(true)),
   /** Present if the followers of a database apply writes only during `POST /catch-up`. */

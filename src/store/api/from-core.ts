@@ -6,6 +6,7 @@ import type { Status } from '../core/status.ts';
 import type { TraceRow } from '../core/trace.ts';
 import { formatVersion } from '../core/version.ts';
 import type { NetworkResponse, ReplicaStatus, TraceItem } from './api.ts';
+import { lagMembers } from './lag.ts';
 
 /** Returns one entry for each follower, or none if this node is not the leader. */
 export function replicasOf({ leading, members }: Status): ReplicaStatus[] {
@@ -13,12 +14,9 @@ export function replicasOf({ leading, members }: Status): ReplicaStatus[] {
     node: follower.node,
     url: members.find(({ id }) => id === follower.node)?.url ?? '',
     link: follower.state,
-    is_up: follower.isUp,
-    silent_ms: follower.silentMs,
     is_blank: follower.isBlank,
     watermark: formatVersion(follower.watermark),
-    lag_records: follower.lagRecords,
-    lag_ms: follower.lagMs,
+    ...lagMembers(follower),
     in_flight: follower.inFlight,
     queued: follower.queued,
   }));

@@ -11,6 +11,15 @@ import { isNewer, type Version } from './version.ts';
 /** A leader sends a request at least twice a second. After this time without one, it does not reach the follower. */
 export const LEADER_SILENCE_MS: Ms = 2_000;
 
+/**
+ * Returns what a read at a follower says about its leader: undefined while they are in contact, and otherwise the time without one.
+ * @param silentMs null if they have had no contact
+ */
+export function lostContactMs(silentMs: Ms | null): Ms | null | undefined {
+  if (silentMs === null) return null;
+  return silentMs < LEADER_SILENCE_MS ? undefined : Math.round(silentMs);
+}
+
 export interface ContactStatus {
   /** Time since the last request of the leader. */
   readonly silentMs: Ms;

@@ -16,7 +16,7 @@ import type { Ms } from '../../lib/units.ts';
 import { AckTracker } from './ack-tracker.ts';
 import { Confirmations } from './confirmations.ts';
 import type { Follower } from './follower.ts';
-import { Link, type LinkContext, type LinkLimits, type LinkOwner } from './link.ts';
+import { Link, type LinkContext, type LinkLimits, type LinkOwner, type LinkPosition } from './link.ts';
 import type {
   Host,
   InstallResponse,
@@ -32,6 +32,7 @@ import type {
 } from './message.ts';
 import type { Network } from './network.ts';
 import { type PendingWrite, PendingWrites } from './pending-writes.ts';
+import { type LeaderLog, lagOf, writesBetween } from './progress.ts';
 import { AckSet, ClusterQuorum, minLatencyMs, type QuorumRequest, refuseQuorum } from './quorum.ts';
 import { Reads } from './reads.ts';
 import type { KvRecord, Member, OpenedEpochs, QuorumSetting } from './record.ts';
@@ -161,35 +162,22 @@ export class Leader implements LinkOwner {
   }
 
   status(now: Ms): NonNullable<Status['leading']> {
-    const followers = this.links.map((link) => {
-      const { node, state, isUp, isBlank, watermark, inFlight, queued, respondedAt } = link;
-      const silentMs = respondedAt === null ? null : now - respondedAt;
-      const lagRecords = this.lagRecords(link);
-      const lagMs = this.lagMs(link, now);
-      return { node, state, isUp, isBlank, watermark, inFlight, queued, silentMs, lagRecords, lagMs };
+    const log: LeaderLog<LinkPosition> = {
+      knownSince: this.#openedAt,
+      firstWriteAfter: ({ watermark }) => this.#firstWriteAfter(watermark),
+      writesAfter: ({ copiedThrough }) => Math.max(1, writesBetween(copiedThrough, this.#head)),
+    };
+    const followers = this.links.map(({ node, state, isBlank, watermark, inFlight, queued, progress }) => {
+      return { node, state, isBlank, watermark, inFlight, queued, ...lagOf(progress, log, now) };
     });
     return { quorum: this.quorum, waitingWrites: this.pendingWrites.waiting, followers };
   }
 
-  /**
-   * Returns how many writes the follower lacks, or null until it has reported its position. Seqs continue across epochs, but a follower
-   * in an older epoch may have used the same seqs for writes that it must roll back. Then the result is an estimate, and at least 1.
-   */
-  lagRecords({ incarnation, watermark, copiedThrough }: Link): number | null {
-    if (incarnation === null) return null;
-    const hasAll = watermark.epoch === this.epoch && watermark.seq >= this.#head.seq;
-    return hasAll ? 0 : Math.max(1, this.#head.seq - copiedThrough.seq);
-  }
-
-  /**
-   * Returns the age of the oldest write that the follower lacks. If the trace does not go back that far, it is the age of the oldest
-   * write in it; before the follower has reached the epoch, it is the age of the epoch.
-   */
-  lagMs(link: Link, now: Ms): Ms {
-    if (link.watermark.epoch !== this.epoch) return now - this.#openedAt;
-    if (link.watermark.seq >= this.#head.seq) return 0;
-    const admittedAt = this.trace.admittedAt(Math.max(link.watermark.seq, this.#epochStart.seq) + 1);
-    return admittedAt === null ? now - this.#openedAt : now - admittedAt;
+  /** The oldest write of the trace stands for earlier ones, and the start of the epoch for those of earlier epochs. */
+  #firstWriteAfter({ epoch, seq }: Version): Ms | null {
+    if (epoch !== this.epoch) return this.#openedAt;
+    if (seq >= this.#head.seq) return null;
+    return this.trace.admittedAt(Math.max(seq, this.#epochStart.seq) + 1) ?? this.#openedAt;
   }
 
   put(input: PutInput, now: Ms): void {

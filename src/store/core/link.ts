@@ -16,6 +16,7 @@ import { Numbered } from '../../lib/numbered.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Host, InstallResponse, NodeId, PageHeader, RecordPage, ReplicateResponse, Rows } from './message.ts';
 import type { Network } from './network.ts';
+import type { Progress } from './progress.ts';
 import type { KvRecord, OpenedEpochs } from './record.ts';
 import { Install, isWithinHistory } from './rollback.ts';
 import { type QueueLimits, SendQueue } from './send-queue.ts';
@@ -54,6 +55,12 @@ export interface LinkContext {
   readonly limits: LinkLimits;
   readonly network: Network;
   readonly host: Host;
+}
+
+export interface LinkPosition {
+  readonly watermark: Version;
+  /** The follower has every row up to this version. During a catch-up it grows with each page, and the watermark only with the last. */
+  readonly copiedThrough: Version;
 }
 
 export class Link {
@@ -126,9 +133,11 @@ export class Link {
     return this.#queue.size;
   }
 
-  /** The follower has every row up to this version. During a catch-up it grows with each page, and the watermark only with the last. */
-  get copiedThrough(): Version {
-    return maxVersion(this.watermark, this.#cursor);
+  /** A follower of this store shows a write as soon as it has stored it. */
+  get progress(): Progress<LinkPosition> {
+    const { watermark } = this;
+    const position = this.incarnation === null ? null : { watermark, copiedThrough: maxVersion(watermark, this.#cursor) };
+    return { stored: position, applied: position, contactAt: this.respondedAt, isConnected: this.isUp };
   }
 
   /** Takes an accepted record. It is sent when `dueAt` has come. */

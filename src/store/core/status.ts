@@ -1,9 +1,10 @@
 /** What a node tells of itself, and of its followers while it leads. The numbers and times are those of one moment. */
-import type { Ms } from '../../lib/units.ts';
+
 import type { ContactStatus } from './contact-meter.ts';
 import type { FailoverStatus } from './election-timer.ts';
 import type { Link } from './link.ts';
 import type { NodeId, WriteFailure } from './message.ts';
+import type { Lag } from './progress.ts';
 import type { Member } from './record.ts';
 import type { Version } from './version.ts';
 
@@ -47,9 +48,4 @@ export interface Status {
   readonly leading: { readonly quorum: number; readonly waitingWrites: number; readonly followers: readonly FollowerStatus[] } | null;
 }
 
-export interface FollowerStatus extends Pick<Link, 'node' | 'state' | 'isUp' | 'isBlank' | 'watermark' | 'inFlight' | 'queued'> {
-  /** Time since its last response; null if it never responded. */
-  readonly silentMs: Ms | null;
-  readonly lagRecords: number | null;
-  readonly lagMs: Ms;
-}
+export type FollowerStatus = Lag & Pick<Link, 'node' | 'state' | 'isBlank' | 'watermark' | 'inFlight' | 'queued'>;

@@ -1,10 +1,12 @@
 /** Prometheus metrics of a node. Their names, units and labels must not change, because users' dashboards depend on them. */
+
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Clock } from '../../io/clock.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { ReplicaStatus } from '../api/api.ts';
 import { replicasOf } from '../api/from-core.ts';
+import { knownLagMs } from '../api/lag.ts';
 import type { WriteFailure, WriteSuccess } from '../core/message.ts';
 import type { Replica } from '../core/replica.ts';
 
@@ -97,9 +99,10 @@ export class CommonMetrics {
     this.#epoch.set(epoch);
     this.#quorum.set(quorum ?? Number.NaN);
     for (const gauge of [this.#lagRecords, this.#lagSeconds, this.#links]) gauge.reset();
-    for (const { node: follower, link, lag_records: records, lag_ms: ms } of replicas) {
+    for (const replica of replicas) {
+      const { node: follower, link, lag_records: records } = replica;
       this.#lagRecords.set({ follower }, records ?? Number.NaN);
-      this.#lagSeconds.set({ follower }, ms / 1000);
+      this.#lagSeconds.set({ follower }, (knownLagMs(replica) ?? Number.NaN) / 1000);
       for (const state of LINK_STATES) this.#links.set({ follower, state }, state === link ? 1 : 0);
     }
     return this.registry.metrics();

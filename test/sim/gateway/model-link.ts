@@ -25,6 +25,7 @@ export class ModelLink implements Link {
   isCut = false;
   isDelaySkipped = false;
   readonly blocked = 0;
+  readonly chunks = 0;
   readonly busyWaitMs = 0;
   admits = async (): Promise<boolean> => true;
   readonly #ends: Ends;

@@ -26,7 +26,7 @@ test('a new leader does not know the lag of the old one until that has said what
   cluster.crash(n1);
   cluster.drive(n2, { ...PROMOTION, id: 6 });
   cluster.settle();
-  const lags = () => n2.replica.leader?.links.map((link) => n2.replica.leader?.lagRecords(link));
+  const lags = () => n2.replica.leader?.status(0).followers.map(({ lagRecords }) => lagRecords);
   expect(lags()).toEqual([null, 0]);
   cluster.start(n1);
   cluster.advanceTo(cluster.now + 1_000);
@@ -46,7 +46,7 @@ test('the lag of a follower falls with each page of its catch-up', () => {
   const lags = new Set<number | null | undefined>();
   for (let message = cluster.pool[0]; message !== undefined; message = cluster.pool[0]) {
     cluster.deliver(message);
-    lags.add(n1.replica.leader?.links.map((link) => n1.replica.leader?.lagRecords(link)).at(-1));
+    lags.add(n1.replica.leader?.status(0).followers.at(-1)?.lagRecords);
   }
   expect([...lags].slice(-3)).toEqual([600 - 256, 600 - 512, 0]);
 });

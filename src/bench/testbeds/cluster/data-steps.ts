@@ -2,12 +2,15 @@
  * The steps of a scenario that ask the cluster something and compare the response with what the scenario expects: `put`, `get` and `del`,
  * `wait`, and `parity`. The results of the comparisons go to the recorder.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { pollFor, sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
+import type { NodeStatus } from '../../../store/api/api.ts';
+import { isStreaming, knownLagMs } from '../../../store/api/lag.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { lookupOf } from '../../analysis/metrics/metric.ts';
 import { WAIT_METRICS, type WaitMetrics } from '../../analysis/metrics/step-metrics.ts';
@@ -102,16 +105,26 @@ async function look({ cluster, control }: StepContext, client: KvClient, selecto
   await control.leadership.refresh();
   const status = await client.status(cluster.leader.url).catch(() => null);
   if (status === null) return NOTHING;
-  const ids = idsOf(cluster, selector);
+  return waitMetricsOf(status, idsOf(cluster, selector));
+}
+
+/** @param ids the followers that the step names */
+export function waitMetricsOf(status: NodeStatus, ids: readonly string[]): WaitMetrics {
   const replicas = status.replicas.filter(({ node }) => ids.includes(node));
   return {
-    lag_records: replicas.length === 0 ? null : Math.max(...replicas.map((replica) => replica.lag_records ?? Number.NaN)),
-    lag_ms: replicas.length === 0 ? null : Math.max(...replicas.map((replica) => replica.lag_ms)),
+    lag_records: greatest(replicas.map((replica) => replica.lag_records)),
+    lag_ms: greatest(replicas.map(knownLagMs)),
     up: replicas.filter((replica) => replica.is_up).length,
-    streaming: replicas.filter((replica) => replica.is_up && replica.link === 'stream').length,
+    streaming: replicas.filter(isStreaming).length,
     waiting_writes: status.waiting_writes,
     leader: status.role === 'leader' ? status.phase : 'none',
   };
+}
+
+/** One unknown value makes the greatest unknown. */
+function greatest(values: readonly (number | null)[]): number | null {
+  const known = values.filter((value) => value !== null);
+  return known.length > 0 && known.length === values.length ? Math.max(...known) : null;
 }
 
 /** Compares all replicas with the leader, once or until they are equal. */

@@ -20,6 +20,7 @@ import { delaysOf } from '../../../lib/delay-plan.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { NodeStatus, PromoteResponse, WriteResponse } from '../../../store/api/api.ts';
+import { isStreaming } from '../../../store/api/lag.ts';
 import type { DurabilityTrial } from '../../analysis/durability.ts';
 import type { DurabilityStep, PlannedTrial } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
@@ -216,8 +217,8 @@ class Trial {
 }
 
 function isReady({ role, phase, write_quorum: current, replicas }: NodeStatus, quorum: number): boolean {
-  const isStreaming = replicas.every(({ link, is_up: isUp }) => link === 'stream' && isUp);
-  return role === 'leader' && phase === 'open' && current === quorum && isStreaming;
+  const areStreaming = replicas.every(isStreaming);
+  return role === 'leader' && phase === 'open' && current === quorum && areStreaming;
 }
 
 function unexpected(expected: string, got: string): KvctlError {

@@ -1,8 +1,8 @@
 /** Sends the initial warm-up of a cluster, as plan/warm-up.ts has planned it. */
 
+import { isResponding } from '../../../cluster/inspect/leader-rules.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { assert } from '../../../lib/assert.ts';
-import type { ReplicaStatus } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
 import { LAB_LOAD } from '../../plan/load.ts';
@@ -30,8 +30,6 @@ const ROUNDS = [
 const CONNECTIONS = 10;
 /** With the delays of the cluster each write takes longer, so more of them are in flight. */
 const CONNECTIONS_WITH_DELAYS = 32;
-/** A follower that has been silent for this long is not waited for. Heartbeats come twice a second. */
-const SILENT_MS = 1_200;
 
 type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
 
@@ -82,8 +80,4 @@ async function sendRounds({ client, leader }: ExperimentCluster, { writes, quoru
     // No write may wait for a follower that is silent.
     await send({ writes: share, connections: CONNECTIONS, requestQuorum: waitsForAll || responding < quorum ? responding : null });
   }
-}
-
-function isResponding({ is_up: isUp, silent_ms: silentMs }: ReplicaStatus): boolean {
-  return isUp && (silentMs ?? SILENT_MS) < SILENT_MS;
 }

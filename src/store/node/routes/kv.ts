@@ -1,13 +1,15 @@
 /** Reads, writes, deletes and lists keys. Most writes take node/fast-path.ts instead. */
+
 import type { ServerResponse } from 'node:http';
 import type Koa from 'koa';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import { entityTag, type NewestVersion, requirePreconditions } from '../../api/conditions.ts';
 import { MAX_KEY_BYTES } from '../../api/key.ts';
+import { lostContactMs } from '../../core/contact-meter.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
+import { writesBetween } from '../../core/progress.ts';
 import type { KvRecord } from '../../core/record.ts';
-import type { Replica } from '../../core/replica.ts';
 import { formatVersion, isNewer, type Version } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { Handlers, Input } from '../operation-routes.ts';
@@ -136,16 +138,12 @@ function isLeading(runtime: Runtime): boolean {
   return runtime.replica.role === 'leader';
 }
 
-/** Returns how many writes this node lacks, as far as it knows; 0 if it leads. */
-function lagInRecords({ leader: leaderPart, head, watermark }: Replica): number {
+function localFreshness({ replica, clock }: Runtime, record: KvRecord | null): Freshness {
+  const isCommitted = record !== null && replica.isCommitted(record.version);
   // Only a node that has won its election has this part. `isLeading` is true for a candidate, too.
-  if (leaderPart !== null) return 0;
-  // Sequence numbers of different epochs cannot be compared, but the node lacks at least one write then.
-  return Math.max(head.epoch === watermark.epoch ? 0 : 1, head.seq - watermark.seq);
-}
-
-function localFreshness({ replica }: Runtime, record: KvRecord | null): Freshness {
-  return { isCommitted: record !== null && replica.isCommitted(record.version), lagRecords: lagInRecords(replica) };
+  if (replica.leader !== null) return { isCommitted, lagRecords: 0 };
+  const silentMs = replica.follower.contact.status(clock.now())?.silentMs ?? null;
+  return { isCommitted, lagRecords: writesBetween(replica.watermark, replica.head), leaderSilentMs: lostContactMs(silentMs) };
 }
 
 function committedFreshness({ replica }: Runtime, key: string, record: KvRecord | null): Freshness {
@@ -160,22 +158,34 @@ interface Freshness {
   readonly isCommitted: boolean;
   /** How many writes the node lacks; 0 at the leader. Only a local read has it. */
   readonly lagRecords?: number;
+  /** See `lostContactMs`. */
+  readonly leaderSilentMs?: number | null | undefined;
   /** A newer write of the key that waits for its quorum. */
   readonly pendingVersion?: string;
 }
 
-function notFoundError(key: string, node: string, { pendingVersion }: Freshness): KvctlError {
-  return new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, { key, pending_version: pendingVersion });
+function notFoundError(key: string, node: string, { pendingVersion, leaderSilentMs }: Freshness): KvctlError {
+  return new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, {
+    key,
+    pending_version: pendingVersion,
+    leader_silent_ms: leaderSilentMs,
+  });
 }
 
 /** Returns the JSON body of a read. The value is JSON text already, so the body is built as a string. */
-function readResponseJson(record: KvRecord, key: string, node: string, { isCommitted, lagRecords, pendingVersion }: Freshness): string {
+function readResponseJson(
+  record: KvRecord,
+  key: string,
+  node: string,
+  { isCommitted, lagRecords, leaderSilentMs, pendingVersion }: Freshness,
+): string {
   const version = formatVersion(record.version);
   // null means unknown: the record may be committed although this node has not learned that yet.
   const committed = isCommitted ? 'true' : 'null';
   const lag = lagRecords === undefined ? '' : `,"lag_records":${lagRecords}`;
+  const silence = leaderSilentMs === undefined ? '' : `,"leader_silent_ms":${leaderSilentMs}`;
   const pending = pendingVersion === undefined ? '' : `,"pending_version":"${pendingVersion}"`;
-  return `{"key":${JSON.stringify(key)},"value":${record.value},"version":"${version}","committed":${committed},"node":"${node}"${lag}${pending}}`;
+  return `{"key":${JSON.stringify(key)},"value":${record.value},"version":"${version}","committed":${committed},"node":"${node}"${lag}${silence}${pending}}`;
 }
 
 interface KeyPage {

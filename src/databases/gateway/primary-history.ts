@@ -1,0 +1,71 @@
+/**
+ * The positions of the primary over time, from which the age of a replica's oldest missing write follows.
+ *
+ * Invariants: the positions ascend, and there are at most `CAPACITY` of them. The time of an entry is that of the first sample in which
+ * the primary was beyond the entry before.
+ */
+import type { Ms } from '../../lib/units.ts';
+import { type LogSample, UNKNOWN_POSITION } from '../engine.ts';
+
+/** Ten minutes of samples. Beyond that, the older half loses resolution. */
+export const CAPACITY = 6_000;
+
+interface Entry {
+  readonly at: Ms;
+  position: number;
+}
+
+export class PrimaryHistory {
+  #entries: Entry[] = [];
+  #source = '';
+  #writeMark: string | undefined;
+  readonly #pinned: () => readonly number[];
+
+  /** @param pinned returns the positions whose ages must stay exact: those of the replicas */
+  constructor(pinned: () => readonly number[]) {
+    this.#pinned = pinned;
+  }
+
+  get size(): number {
+    return this.#entries.length;
+  }
+
+  /** When the primary was last seen to have taken a write. */
+  get lastWriteAt(): Ms {
+    return this.#entries.at(-1)?.at ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** @param source identifies the primary's process and log. Another one may have less than the one before. */
+  record(source: string, { position, writeMark }: LogSample, at: Ms): void {
+    if (position === UNKNOWN_POSITION) return;
+    if (source !== this.#source) {
+      this.#entries = this.#entries.filter((entry) => entry.position <= position);
+      this.#source = source;
+      this.#writeMark = undefined;
+    }
+    if (writeMark !== undefined && writeMark === this.#writeMark) return;
+    this.#writeMark = writeMark ?? this.#writeMark;
+    if (position > (this.#entries.at(-1)?.position ?? UNKNOWN_POSITION)) this.#entries.push({ at, position });
+    if (this.#entries.length > CAPACITY) this.#thin();
+  }
+
+  /** Returns null if the primary was not seen with a write beyond the position. */
+  firstWriteAfter(position: number): Ms | null {
+    return this.#entries[this.#indexAfter(position)]?.at ?? null;
+  }
+
+  #indexAfter(position: number): number {
+    return this.#entries.findLastIndex((entry) => entry.position <= position) + 1;
+  }
+
+  /** Merges each second entry of the older half into the one before, so an age can only become too high. */
+  #thin(): void {
+    const pinned = new Set(this.#pinned().map((position) => this.#indexAfter(position)));
+    const kept: Entry[] = [];
+    for (const [index, entry] of this.#entries.entries()) {
+      if (index % 2 === 0 || index >= CAPACITY / 2 || pinned.has(index)) kept.push(entry);
+      else (kept.at(-1) as Entry).position = entry.position;
+    }
+    this.#entries = kept;
+  }
+}

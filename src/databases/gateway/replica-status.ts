@@ -1,0 +1,82 @@
+/** What the primary reports about its replicas: it observes each once more, and derives the lag from its record (tracker.ts). */
+import { tryWithin } from '../../io/wait.ts';
+import { type Advice, encodePlans } from '../../lib/next-step.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { ReplicaStatus } from '../../store/api/api.ts';
+import { lagMembers } from '../../store/api/lag.ts';
+import { type LeaderLog, lagOf, writesBetween } from '../../store/core/progress.ts';
+import { type EngineStatus, formatSeq, UNKNOWN_POSITION, versionOf } from '../engine.ts';
+import type { Context, Member } from './context.ts';
+import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
+
+/** @param primary its status, which was read just before */
+export async function replicaStatuses(context: Context, primary: EngineStatus): Promise<ReplicaStatus[]> {
+  const { servers, leadership, time } = context;
+  const isSampled = (await tryWithin(POLL_TIMEOUT_MS, servers.samplePrimary(), time)) !== null;
+  return Promise.all(servers.except(leadership.roles.primary).map((node) => replicaStatus(context, node, { ...primary, isSampled })));
+}
+
+interface Primary extends EngineStatus {
+  /** True if its history has every write up to this status. */
+  readonly isSampled: boolean;
+}
+
+async function replicaStatus(context: Context, node: number, primary: Primary): Promise<ReplicaStatus> {
+  const { servers, config, network, leadership, tracker, replicas, time } = context;
+  const seen = await servers.tryObserve(node);
+  const stranded = servers.whyNeverOpens(node);
+  if (stranded !== null) tracker.contacted(node, time.now());
+  const record = tracker.of(node);
+  const now = time.now();
+  const sharesLog = seen === null ? !replicas.mayHaveDiverged(node) : await servers.sharesLog(node, seen, primary);
+  const stuck = seen === null ? stranded : await servers.whyReplicaIsStuck(node, primary.position - seen.position);
+  const isReached = (seen !== null || stuck !== null) && !network.isCut(node, leadership.roles.primary);
+  // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
+  const isConnected = isReached && (record.isConnected || stuck !== null);
+  const log = logOf(context, primary, { head: record.head, sharesLog }, now);
+  const whileReached = stuck === null && isSettled(context, node, seen) ? 'stream' : 'catch-up';
+  const { id, url } = config.members[node] as Member;
+  return {
+    node: id,
+    url,
+    link: isReached ? whileReached : 'probe',
+    ...(seen?.isStreaming === false && stuck === null && { connecting_ms: servers.connectingMs(node) }),
+    is_blank: false,
+    watermark: record.head === null ? '0.0' : formatSeq(record.head),
+    ...lagMembers(lagOf({ ...record, isConnected }, log, now)),
+    ...(stuck !== null && { stuck: encodeAdvice(stuck) }),
+    in_flight: 0,
+    queued: 0,
+  };
+}
+
+function logOf({ tracker }: Context, primary: Primary, replica: { head: number | null; sharesLog: boolean }, now: Ms): LeaderLog<number> {
+  const { history } = tracker;
+  const knownSince = Math.min(now, history.firstWriteAfter(UNKNOWN_POSITION) ?? now);
+  const firstWriteAfter = (position: number): Ms | null => {
+    const sampledAt = history.firstWriteAfter(position);
+    // A position in another log does not show that the replica has any write.
+    if (!replica.sharesLog || primary.position === UNKNOWN_POSITION) return Math.min(now, sampledAt ?? knownSince);
+    if (position >= primary.position || (sampledAt === null && primary.isSampled)) return null;
+    return Math.min(now, sampledAt ?? now);
+  };
+  return { knownSince, firstWriteAfter, writesAfter: () => countWrites(replica.head ?? 0, primary.head) };
+}
+
+/** Only kvctl's writes have numbers, and those of another epoch begin after a gap. */
+function countWrites(head: number, primaryHead: number): number | null {
+  const from = versionOf(head);
+  const to = versionOf(primaryHead);
+  return from.epoch === to.epoch ? writesBetween(from, to) || null : null;
+}
+
+/** Returns true if a replica has caught up, and its delay and hold are in force, so that `up` and `restart` do not return before. */
+function isSettled({ replicas, leadership, hold, reconciler }: Context, node: number, seen: Observation | null): boolean {
+  if (!seen?.isStreaming || !seen.isComplete || !replicas.isStreaming(node, leadership.linkGeneration)) return false;
+  const role = reconciler.roleOf(node);
+  return !hold.isOn || hold.isReleased || (role?.name === 'replica' && role.isHeld === true);
+}
+
+export function encodeAdvice({ finding, next }: Advice): NonNullable<ReplicaStatus['stuck']> {
+  return { finding, next: encodePlans(next) };
+}

@@ -1,0 +1,71 @@
+/**
+ * Keeps the tracker (tracker.ts) current between requests. The primary is sampled ten times a second while it takes writes, and a replica
+ * is observed only while it lacks some. In an idle cluster that leaves one sample a second, and one after traffic on a link.
+ */
+import type { Ms } from '../../lib/units.ts';
+import type { Context } from './context.ts';
+
+const SAMPLE_MS: Ms = 100;
+const IDLE_MS: Ms = 1_000;
+const REPLICA_MS: Ms = 500;
+/** The pause after an observation is this many times as long as it took, up to a limit, because it may read a whole table. */
+const PAUSE_PER_RESPONSE_TIME = 20;
+const LONGEST_PAUSE_MS: Ms = 5_000;
+
+export class Sampler {
+  readonly #context: Context;
+  /** By node; Infinity while a call is under way, so that none pile up at a frozen server. */
+  readonly #dueAt = new Map<number, Ms>();
+  #traffic = 0;
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Call it about every 100 ms for each node that accepts connections. */
+  tick(node: number): void {
+    const { leadership, tracker, network, time } = this.#context;
+    const { phase, roles } = leadership;
+    const dueAt = this.#dueAt.get(node) ?? 0;
+    if (node !== roles.primary && !network.isCut(node, roles.primary)) tracker.linked(node, roles.primary);
+    if (phase.name !== 'open' || dueAt === Number.POSITIVE_INFINITY) return;
+    if (node === roles.primary) {
+      if (this.#hasNewTraffic() || time.now() >= dueAt) void this.#run(node, this.#followPrimary());
+    } else if (time.now() >= dueAt && (tracker.isBehind(node) || !tracker.of(node).isConnected)) {
+      void this.#run(node, this.#observeReplica(node));
+    }
+  }
+
+  /** @param work returns the pause after it */
+  async #run(node: number, work: Promise<Ms>): Promise<void> {
+    this.#dueAt.set(node, Number.POSITIVE_INFINITY);
+    const pauseMs = await work.catch(() => IDLE_MS);
+    this.#dueAt.set(node, this.#context.time.now() + pauseMs);
+  }
+
+  #hasNewTraffic(): boolean {
+    const { links, network } = this.#context;
+    const before = this.#traffic;
+    this.#traffic = links.reduce((sum, { chunks }) => sum + chunks, network.seeding.writes);
+    return this.#traffic !== before;
+  }
+
+  async #followPrimary(): Promise<Ms> {
+    const { servers, tracker, leadership, engine, time } = this.#context;
+    const { phase } = leadership;
+    // Without a cheaper sample, the observations of the monitor fill the history.
+    while (engine.sampleLog !== undefined && phase === leadership.phase) {
+      await servers.samplePrimary();
+      if (time.now() - tracker.history.lastWriteAt >= IDLE_MS) break;
+      await time.delay(SAMPLE_MS);
+    }
+    return IDLE_MS - SAMPLE_MS;
+  }
+
+  async #observeReplica(node: number): Promise<Ms> {
+    const { servers, time } = this.#context;
+    const beganAt = time.now();
+    await servers.observeWithoutLimit(node);
+    return Math.min(LONGEST_PAUSE_MS, Math.max(REPLICA_MS, PAUSE_PER_RESPONSE_TIME * (time.now() - beganAt)));
+  }
+}

@@ -1,0 +1,47 @@
+/** The record of each node (store/core/progress.ts), which every observation updates, and the history of the primary. */
+import type { Ms } from '../../lib/units.ts';
+import type { Progress } from '../../store/core/progress.ts';
+import type { EngineStatus } from '../engine.ts';
+import { PrimaryHistory } from './primary-history.ts';
+
+export interface NodeRecord extends Progress<number> {
+  /** `EngineStatus.head` at the applied position. */
+  readonly head: number | null;
+  /** When a replica was last connected to a primary that responded. */
+  readonly linkedAt: Ms | null;
+}
+
+const UNOBSERVED: NodeRecord = { stored: null, applied: null, head: null, contactAt: null, linkedAt: null, isConnected: false };
+
+export class Tracker {
+  readonly #records = new Map<number, NodeRecord>();
+  readonly history = new PrimaryHistory(() => [...this.#records.values()].flatMap(({ applied }) => applied ?? []));
+
+  of(node: number): NodeRecord {
+    return this.#records.get(node) ?? UNOBSERVED;
+  }
+
+  /** True if the primary was seen with a write that the node was not. */
+  isBehind(node: number): boolean {
+    const { applied } = this.of(node);
+    return applied !== null && this.history.firstWriteAfter(applied) !== null;
+  }
+
+  observed(node: number, { received, position, head, isStreaming }: EngineStatus, at: Ms): void {
+    this.#update(node, { stored: received, applied: position, head, contactAt: at, isConnected: isStreaming });
+  }
+
+  /** The node has responded to a call that does not report its positions. */
+  contacted(node: number, at: Ms): void {
+    this.#update(node, { contactAt: at });
+  }
+
+  /** The link between the two is not cut. */
+  linked(replica: number, primary: number): void {
+    if (this.of(replica).isConnected) this.#update(replica, { linkedAt: this.of(primary).contactAt });
+  }
+
+  #update(node: number, change: Partial<NodeRecord>): void {
+    this.#records.set(node, { ...this.of(node), ...change });
+  }
+}
