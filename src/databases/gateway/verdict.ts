@@ -42,11 +42,18 @@ export async function whyCannotCatchUp(context: Context, candidate: number, { so
     return isReady ? null : whyNotReplaying(context, candidate);
   }
   if (network.lossOf(candidate) === 1) return `the simulated network loses every message to ${servers.idOf(candidate)}`;
-  const comparison = engine.rollsBack ? undefined : engine.control?.compareLog(candidate, source);
-  const relation = comparison && (await tryWithin(POLL_TIMEOUT_MS, comparison, time));
-  if (relation === 'replaced') return `it has writes that an earlier promotion gave up, and cannot follow ${servers.idOf(source)}`;
+  if (await hasOtherLog(context, candidate, source)) return `it has writes that ${servers.idOf(source)} lacks, and cannot follow that node`;
+  const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(candidate, goal.received - own.position, source), time);
+  if (stuck !== null) return stuck.finding;
   const hasSourceApplied = source === leadership.roles.primary || goal.position >= goal.received;
   return (await whyNotReplaying(context, candidate)) ?? (hasSourceApplied ? null : whyNotReplaying(context, source));
+}
+
+/** An engine with `keepData` replaces any log by that of the source, and one that rolls back replaces a log of an earlier epoch. */
+async function hasOtherLog({ engine: { control, rollsBack }, time }: Context, node: number, source: number): Promise<boolean> {
+  if (control === null || control.keepData !== undefined) return false;
+  const relation = await tryWithin(POLL_TIMEOUT_MS, control.compareLog(node, source), time);
+  return relation === 'ahead' || (relation === 'replaced' && !rollsBack);
 }
 
 /** Returns true if the node has applied what it has received, or will when it is promoted. */
