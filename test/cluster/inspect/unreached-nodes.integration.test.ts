@@ -44,7 +44,7 @@ test('status and put name the leader that a follower reports, and advise no rest
     .toBe(`cluster "URL": leader n1, write quorum 1
 node role state version lag url
 n1 leader running 1.0 0 URL
-n2 follower running 1.0 - URL
+n2 follower running 1.0 0 URL
 n3 - unknown - - URL
 n1: running, as n2 reports, but unreachable from here; say where it is reached from here by --node-url n1=URL
 exit 0`);
