@@ -33,7 +33,7 @@ const OF_SUBMISSION: readonly RegExp[] = [
   // The command, the user or a mount of a container does not fit its image.
   /container process.{0,60}exec: "|crun: executable file|no command specified|unable to find (user|group)|mount a directory onto a file|mount path must be absolute|needs to be an absolute path/i,
   // A service on which others depend has failed.
-  /dependency failed to start|is unhealthy|didn't complete successfully|has no healthcheck configured/,
+  /dependency failed to start|is unhealthy|didn't complete successfully|has no healthcheck configured|is missing a healthcheck/,
 ];
 /** A compiler names the file and the line. What follows is the submission's own text, unless Go downloads a module there. */
 const SOURCE_LINE = /\w\.(?:go|java|kt|rs|cs|c|cc|cpp|h|ts|js|py)[:(]\[?\d(?!.{0,500}\b(?:dial tcp|https:))/;

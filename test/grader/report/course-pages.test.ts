@@ -93,6 +93,7 @@ test.each([
   'runc create failed: unable to start container process: exec: "pyton": executable file not found in $PATH: unknown',
   "Error response from daemon: the working directory 'app' is invalid, it needs to be an absolute path",
   'dependency failed to start: container lab-f1-1 has no healthcheck configured',
+  'Service "f1" is missing a healthcheck configuration',
 ])('what Docker finds in the files is the fault of the submission: %j', (output) => {
   const error = new KvctlError('node_failed', '', { output });
   expect([blameOf(error), isTemporary(error)]).toEqual(['the submission', false]);
