@@ -24,8 +24,10 @@ export async function runUndoStep(context: StepContext, wanted: Condition): Prom
       }
     }
   };
+  const previousLeader = context.cluster.leader.id;
   await run(REPAIR_STAGES);
   await control.leadership.ensureLeader();
+  performed.push(...control.leadership.describeChange(previousLeader));
   await control.settings.sendToLeader();
   await run(LEADER_STAGES);
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
