@@ -35,7 +35,7 @@ test('a leader that lost the end of its log does not lead, and the advised promo
     exitCode: 4,
     stderr: expect.stringMatching(/there is no leader, because n1 lost stored writes: .*`kvctl promote n2`/),
   });
-  expect((await kvctl('status')).stdout).toMatch(/^cluster "default": no leader\n.*\nn1 +candidate +outdated /);
+  expect((await kvctl('status')).stdout).toMatch(/^cluster "default": no leader\n(.*\n)+n1 +candidate +outdated /);
   expect(await kvctl('parity')).toMatchObject({
     exitCode: 1,
     stdout: '',

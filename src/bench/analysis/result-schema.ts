@@ -6,8 +6,10 @@
  * NaN. Names ending in `_ms` are in ms; `at_ms`, `began_ms` and `ended_ms` count from the beginning of the first step. Percentile
  * p of n values is the ceil(p n / 100)-th smallest.
  */
+
 import { z } from 'zod';
 import { parityRowSchema } from '../../cluster/model/parity-schema.ts';
+import { settingsInForceSchema } from '../../cluster/model/settings-in-force.ts';
 import type { Document } from '../../lib/document.ts';
 import { chaosSchema, databaseSchema, durabilitySchema, labSchema, staleReadsSchema } from './kind-schemas.ts';
 import { sweepSchema, type tradeoffsSchema } from './sweep-schema.ts';
@@ -43,6 +45,8 @@ export const runSchema = z.object({
   /** What the verdict follows from, the worst first. Absent in runs of older versions. */
   findings: z.array(findingSchema).optional(),
   target: z.string(),
+  /** The settings of a running cluster before the run changed any. Absent in runs of older versions. */
+  cluster_settings: z.optional(settingsInForceSchema),
   seed: number,
   /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs. */
   initial_warmup_writes: number.optional(),

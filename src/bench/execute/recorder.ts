@@ -227,6 +227,7 @@ export class Recorder {
       ...(shows === undefined ? {} : { shows }),
       ...(this.#plan.comparesEngines && { compares_engines: true }),
       target: testbed.kind === 'temporary' ? testbed.spec.target : 'running',
+      ...(testbed.kind === 'running' && { cluster_settings: testbed.view.settings }),
       seed,
       ...(this.#warmUpWrites === null ? {} : { initial_warmup_writes: this.#warmUpWrites }),
       sweeps: this.#sweeps.map((_, index) => this.#sweepResult(index)),

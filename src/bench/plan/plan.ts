@@ -5,6 +5,7 @@
  */
 
 import type { Action, NetworkChange } from '../../cluster/model/action.ts';
+import { describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import type { ClusterSpec } from '../../cluster/spec/spec.ts';
 import { type DelayPlan, formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
@@ -30,8 +31,7 @@ export interface ClusterView {
   readonly leader: string;
   /** The simulated delays of replication by follower id, as the leader has them. */
   readonly delays: ReadonlyMap<string, Distribution>;
-  /** The largest probability with which any link loses a message, from 0 to 1. */
-  readonly loss: number;
+  readonly settings: SettingsInForce;
   /** The followers that the leader does not reach. */
   readonly unreachable: readonly string[];
 }
@@ -309,7 +309,8 @@ export function describeCluster({ testbed: cluster, seed, delay: changed }: Clus
   const { view } = cluster;
   const what = changed === null ? 'quorum and seed' : 'quorum, delays and seed';
   const delay = changed === null ? formatDelayMap(view.delays) : formatDelays(changed);
-  const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, delay ${delay} ms, seed ${seed}`;
+  const settings = [`delay ${delay} ms`, ...describeDeviations(view.settings)].join(', ');
+  const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, ${settings}, seed ${seed}`;
   return `"${view.name}", running: ${facts}. Afterwards its ${what} are restored, and the keys of the run are deleted`;
 }
 

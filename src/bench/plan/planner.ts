@@ -6,7 +6,7 @@
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
-import { applyAction, linksFrom, type Settings, settingsWith } from '../../cluster/spec/runtime-settings.ts';
+import { applyAction, linksFrom, type Settings, settingsWith, withLinks } from '../../cluster/spec/runtime-settings.ts';
 import { selectNodes } from '../../cluster/spec/selector.ts';
 import { nodeIds, specDelays, specFailoverMs } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
@@ -92,7 +92,7 @@ export class Planner {
       const ids = nodes.map(({ id }) => id);
       this.#leader = leader;
       for (const id of cluster.view.unreachable) this.#unavailable.set(id, 'down');
-      this.#settings = settingsWith(0, delaysByNode(this.#initialDelays, ids));
+      this.#settings = withLinks(settingsWith(0, delaysByNode(this.#initialDelays, ids)), cluster.view.settings.links);
     }
     if (delay !== null) this.#apply({ kind: 'network', change: { nodes: 'followers', delay, loss: null } });
     this.#setupMs = this.settlingMs() + (cluster.kind === 'temporary' ? CLUSTER_SETUP_MS : 0);
@@ -347,9 +347,8 @@ export class Planner {
     return selected.ok ? selected.value : [];
   }
 
-  /** A running cluster does not report its quorum timeout, so the default is assumed. */
   #timeout(): NonNullable<MeasureStep['timeout']> {
-    const settings = this.#cluster.kind === 'temporary' ? this.#cluster.spec.settings : {};
+    const settings = this.#cluster.kind === 'temporary' ? this.#cluster.spec.settings : this.#cluster.view.settings.changed;
     const afterMs = Number(settings['QUORUM_TIMEOUT_MS'] ?? NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default);
     return { afterMs, share: 1 - cdfKth(this.#delays(), this.quorum, afterMs) };
   }

@@ -1,9 +1,11 @@
 /** Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has. */
+
 import { capitalised } from '../../lib/text.ts';
 import { type Run, withLoads } from '../analysis/loads.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
+import { describeUnrepeated } from '../plan/repeat.ts';
 import { classify } from './classify.ts';
-import { type Headline, type ReportDocument, type Section, titledBlocks } from './document.ts';
+import { type Headline, type ReportDocument, type Section, textBlocks, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
 import { benchReport } from './kinds/bench.ts';
@@ -34,6 +36,7 @@ export function documentOf(input: ReportInput): ReportDocument {
       blocks: [
         { kind: 'terms', terms: environment },
         { kind: 'command', label: 'Repeat this run with the same delays', command },
+        ...textBlocks(unrepeatedOf(result)),
       ],
     },
   ];
@@ -48,6 +51,10 @@ export function documentOf(input: ReportInput): ReportDocument {
     circumstances: [...circumstances, startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC')],
     sections: [...details.filter(({ blocks }) => blocks.length > 0), ...common],
   };
+}
+
+function unrepeatedOf({ cluster_settings: settings, sweeps: [first] }: RunResult): string | null {
+  return settings === undefined || first === undefined || first.results.length === 0 ? null : describeUnrepeated(settings, first.cluster);
 }
 
 export function headlineOf(result: RunResult): Headline {

@@ -4,12 +4,15 @@ import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
 import { adviceFor, commandsFor, memberWarnings, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { readSettings } from '../../cluster/inspect/read-settings.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
 import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
 import { bringBack, type DiagnosisText } from '../../cluster/model/diagnosis.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
+import { delayInForce, describeTuning, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
+import { DEFAULT_DELAY } from '../../cluster/spec/spec.ts';
 import { quorumCaveat } from '../../databases/traits.ts';
 import { sleep } from '../../io/wait.ts';
 import { decodePlans, encodePlans } from '../../lib/next-step.ts';
@@ -95,7 +98,11 @@ export async function run(context: Context, { wide = false, watch = false }: Sta
 async function fetchStatus(context: Context, isWide: boolean): Promise<CommandResult> {
   const cluster = (await stoppedClusterOf(context)) ?? (await clusterOf(context));
   const status = await clusterStatus(cluster);
-  const [diagnosis, leftovers] = await Promise.all([diagnoseStatus(cluster, status), killedRunLeftovers(cluster)]);
+  const [diagnosis, leftovers, settings] = await Promise.all([
+    diagnoseStatus(cluster, status),
+    killedRunLeftovers(cluster),
+    readSettings(cluster, status),
+  ]);
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
     unseen ? context.out.paint('red', formatRollbacks(cluster, node, unseen)) : [],
   );
@@ -107,13 +114,14 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   const warnings = [...memberWarnings(cluster), ...tablespaceWarnings(cluster), ...drifts];
   const warningLines = warnings.map((warning) => context.out.paint('red', `warning: ${warning}`));
   const caveat = status.is_unreplicated ? null : quorumCaveat(storeOf(cluster), status.write_quorum ?? 0);
-  const view = { isWide, caveat, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
+  const view = { isWide, caveat, settings, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
   return {
     table: () =>
       [renderStatus(context, status, diagnosis, view), ...rollbacks, ...formatCopies(copies), ...leftoverLines, ...warningLines].join('\n'),
     json: {
       ...status,
       trouble: diagnosis && { ...diagnosis, advice: adviceLine(diagnosis, view), next: encodePlans(diagnosis.next) },
+      settings,
       left_by_run: leftovers,
       ...(copies.length > 0 && { copies }),
       ...(warnings.length > 0 && { warnings }),
@@ -121,6 +129,8 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
     // Only some nodes have these members. They are left out, so that all rows have the same columns.
     rows: status.nodes.map(
       ({
+        changed_settings,
+        disk_delay,
         is_behind,
         is_blocked,
         is_connecting,
@@ -143,6 +153,7 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
 interface StatusView {
   /** Says which writes of applications succeed without the quorum; null if none do. */
   readonly caveat: string | null;
+  readonly settings: SettingsInForce;
   readonly isWide: boolean;
   readonly isStarting: boolean;
   readonly commands: CommandsFor;
@@ -182,12 +193,21 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
       );
   return [
     `cluster "${name}": ${leaderText}`,
+    ...settingsLines(view.settings),
     table,
     ...(diagnosis === null ? [] : [out.paint('red', diagnosis.finding), adviceLine(diagnosis, view)]),
     ...(diagnosis !== null && hasLeader && view.caveat !== null ? [view.caveat] : []),
     ...silentLeaderLines(status),
     ...remarks(status, diagnosis, view),
   ].join('\n');
+}
+
+/** Partitions, a hold and nodes that are down have their own lines, with the remedy. */
+function settingsLines(settings: SettingsInForce): string[] {
+  const delay = delayInForce(settings);
+  const tuning = describeTuning(settings);
+  if ((delay ?? DEFAULT_DELAY) === DEFAULT_DELAY && tuning.length === 0) return [];
+  return [`settings: ${[...(delay === null ? [] : [`delay ${delay} ms`]), ...tuning].join(', ')}`];
 }
 
 /** Where only waiting helps, the diagnosis refers to this command. */
@@ -245,9 +265,9 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
     return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
   };
   const waiting = waitingReasons(status, diagnosis !== null, commands);
-  const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
-  if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} restores these links`);
-  if (status.is_held) waiting.push(`held: the followers apply writes only during POST /catch-up; ${suggest('heal --hold')} ends the hold`);
+  const { cuts, is_held: isHeld } = view.settings;
+  if (cuts.length > 0) waiting.push(`cut: ${cuts.join(', ')}; ${suggest('heal')} restores these links`);
+  if (isHeld) waiting.push(`held: the followers apply writes only during POST /catch-up; ${suggest('heal --hold')} ends the hold`);
   const connecting = view.isStarting ? '' : nodesInState('connecting').join(',');
   const logs = target === 'remote' ? `the log of ${connecting}` : suggest(`logs ${connecting}`);
   if (connecting !== '') waiting.push(`connecting: if that lasts, see ${suggest('network')} and ${logs}`);

@@ -11,6 +11,7 @@ import { adopt } from '../../cluster/lifecycle/adopt.ts';
 import { makeWritable, type WritableOutcome } from '../../cluster/lifecycle/make-writable.ts';
 import { planUp, resolveSpec } from '../../cluster/lifecycle/prepare.ts';
 import { type UpOutcome, up } from '../../cluster/lifecycle/up.ts';
+import { delayInForce, describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, specFailoverMs } from '../../cluster/spec/spec.ts';
@@ -19,6 +20,7 @@ import { hasState, isStateLost, readState } from '../../cluster/state/state-file
 import { quorumCaveat, quorumLimit } from '../../databases/traits.ts';
 import { encodePlans } from '../../lib/next-step.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
+import { count } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
@@ -71,7 +73,8 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
     const launch = { onLoss, waitTimeoutMs: options.waitTimeout, signal: context.signal, onStep: progress.detail };
     return makeWritable(await up(spec, { ...launch, isQuorumExplicit: options.quorum !== undefined }), launch);
   });
-  const { state, restarted, trouble } = outcome;
+  const tookMs = performance.now() - startMs;
+  const { state, restarted, trouble, settings } = outcome;
   const nodes = state.nodes.map(({ id, role, url, pid, data_dir, log }) => ({ node: id, role, url, pid, data_dir, log }));
   const json = {
     name: state.name,
@@ -81,10 +84,10 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
     paused: outcome.paused,
     restarted,
     trouble: trouble && { ...trouble, next: encodePlans(trouble.next) },
+    settings,
     data_root: state.data_root,
     nodes,
   };
-  const tookMs = performance.now() - startMs;
   context.out.result({ table: () => describeOutcome(context, spec, outcome, tookMs), json, rows: nodes });
   const temporary = describeTemporary(state, 'running');
   if (temporary !== null) context.out.warn(temporary);
@@ -121,14 +124,13 @@ async function prepare({ out, signal }: Context, spec: ClusterSpec): Promise<voi
 function describeOutcome(
   context: Context,
   spec: ClusterSpec,
-  { state, isAlreadyRunning, stopped, paused, restarted, trouble }: WritableOutcome,
+  { state, isAlreadyRunning, stopped, paused, restarted, trouble, settings }: WritableOutcome,
   tookMs: number,
 ): string {
   const { paint } = context.out;
   const name = nameOption(state.name);
   const client = accessOf(spec.store)?.client;
-  // Quorum and delays may have changed since a running cluster was started.
-  const head = isAlreadyRunning ? 'is already running' : `is ready after ${formatMs(tookMs)}: ${describeSpec(state.spec)}`;
+  const head = `${isAlreadyRunning ? 'is already running' : `is ready after ${formatMs(tookMs)}`}: ${describeCluster(state.spec, settings)}`;
   const caveat = client === undefined || isAlreadyRunning ? null : quorumCaveat(spec.store, state.spec.quorum);
   const faults = [
     ...(stopped.length === 0 ? [] : [`but ${stopped.join(', ')} stopped: start with ${suggest(`restart ${stopped.join(',')}`, name)}`]),
@@ -161,11 +163,16 @@ function suggestedQuorums({ store, followers }: ClusterSpec): string {
   return followers > 1 ? `1-${followers}` : `${followers}`;
 }
 
-function describeSpec(spec: ClusterSpec): string {
-  const followers = spec.followers === 1 ? '1 follower' : `${spec.followers} followers`;
-  const failoverMs = specFailoverMs(spec);
-  const failover = failoverMs === 0 ? '' : `, failover after ${failoverMs / 1000} s`;
-  return `1 leader, ${followers}, write quorum ${spec.quorum}, delay ${spec.delay} ms, ${spec.store} store${failover}`;
+function describeCluster({ followers, store }: ClusterSpec, settings: SettingsInForce): string {
+  const delay = delayInForce(settings);
+  return [
+    '1 leader',
+    count(followers, 'follower'),
+    ...(settings.quorum === null ? [] : [`write quorum ${settings.quorum}`]),
+    ...(delay === null ? [] : [`delay ${delay} ms`]),
+    `${store} store`,
+    ...describeDeviations(settings),
+  ].join(', ');
 }
 
 function describeData({ store, target }: ClusterSpec, { data_root, nodes }: UpOutcome['state']): string {

@@ -1,7 +1,7 @@
 import type { ExperimentPlan } from '../../bench/plan/plan.ts';
+import { portableDelay } from '../../bench/plan/repeat.ts';
 import type { RunContext } from '../../bench/run-experiment.ts';
 import { withoutPassword } from '../../databases/address.ts';
-import { formatDelayMap } from '../../lib/delay-plan.ts';
 import { programName } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import { isEngine } from '../../store/api/store.ts';
@@ -19,7 +19,7 @@ export function createRunContext(
 
 function reproducingCommand(args: readonly string[], plan: ExperimentPlan): string {
   // The directory of --out has this run in it, and is refused the next time. Of several runs each has a seed of its own.
-  const others = without(args, '--out', '--runs', '--seed', '--database');
+  const others = without(args, '--out', '--runs', '--seed', '--database', ...(plan.testbed.kind === 'running' ? ['--delay'] : []));
   // An address may have a password.
   const database = lastValueOf(args, '--database');
   const address = database === undefined ? [] : ['--database', withoutPassword(database)];
@@ -27,14 +27,15 @@ function reproducingCommand(args: readonly string[], plan: ExperimentPlan): stri
 }
 
 /** Returns the options that a running cluster made unnecessary, and that a reader without this cluster needs. */
-function settingsOfCluster(args: readonly string[], { testbed }: ExperimentPlan): string[] {
+function settingsOfCluster(args: readonly string[], { testbed, delay: changed }: ExperimentPlan): string[] {
   if (testbed.kind !== 'running') return [];
   const { nodes, delays, store } = testbed.view;
+  const delay = portableDelay(changed ?? { all: null, perNode: delays }, [...delays.keys()]) ?? lastValueOf(args, '--delay');
   const unless = (names: readonly string[], ...words: readonly string[]): readonly string[] =>
     names.some((name) => lastValueOf(args, name) !== undefined) ? [] : words;
   return [
     ...unless(['--followers'], '--followers', `${nodes.length - 1}`),
-    ...(delays.size === 0 ? [] : unless(['--delay', '--ping'], '--delay', formatDelayMap(delays))),
+    ...(delays.size === 0 || delay === undefined ? [] : unless(['--ping'], '--delay', delay)),
     ...unless(['--store', '--engine'], isEngine(store) ? '--engine' : '--store', store),
   ];
 }

@@ -47,7 +47,12 @@ export function showForecast(out: Output, plan: ClusterExperiment, description: 
         out.table(['row', '>delays alone', '>writes/s at most'], cells),
         ...timeoutNotes(rowsOf(plan)),
       ].join('\n'),
-    json: { forecast: rows, ...(first === undefined ? {} : { answer: first }), expected_ms: runs * plan.expectedMs },
+    json: {
+      forecast: rows,
+      ...(first === undefined ? {} : { answer: first }),
+      expected_ms: runs * plan.expectedMs,
+      ...(plan.testbed.kind === 'running' && { cluster_settings: plan.testbed.view.settings }),
+    },
     rows,
   };
 }

@@ -58,7 +58,9 @@ export interface ClusterStatus extends Pick<NodeStatus, 'drifts' | 'effective_qu
   readonly nodes: readonly NodeRow[];
 }
 
-export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' | 'log'> {
+export interface NodeRow
+  extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' | 'log'>,
+    Pick<NodeStatus, 'changed_settings' | 'disk_delay'> {
   readonly node: string;
   readonly role: 'leader' | 'follower' | null;
   /**
@@ -344,6 +346,8 @@ function rowOf(
     lag_ms: isLeader ? 0 : lagMs,
     ...(lastKnown?.silent_ms != null && { silent_ms: lastKnown.silent_ms }),
     cut_from: cutFrom,
+    ...(status?.changed_settings && { changed_settings: status.changed_settings }),
+    ...(status?.disk_delay && { disk_delay: status.disk_delay }),
     waiting_for: isDisconnected ? disconnectedMessage() : (failure?.message ?? status?.waiting_for ?? null),
     ...(failure === null && status?.waiting_for && { waiting_finding: status.waiting_finding ?? findingInOldMessage(status.waiting_for) }),
     ...(failure?.damage && { damage: failure.damage }),

@@ -1,12 +1,15 @@
 /** Gets a cluster that `up` found running to accept writes, if starting its stopped nodes is enough. Pauses and partitions stay. */
+
 import { traitsOf } from '../../databases/traits.ts';
 import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { conditionsOf, diagnoseStatus } from '../inspect/advice.ts';
 import { commandsFor } from '../inspect/cluster-ref.ts';
+import { readSettings } from '../inspect/read-settings.ts';
 import { type ClusterStatus, clusterStatus } from '../inspect/status.ts';
 import { type DiagnosisText, isAvailable } from '../model/diagnosis.ts';
+import type { SettingsInForce } from '../model/settings-in-force.ts';
 import { type ClusterState, withLeader } from '../state/cluster-state.ts';
 import { loadState } from '../state/state-file.ts';
 import { DEFAULT_WAIT_MS, type LaunchOptions } from './options.ts';
@@ -15,6 +18,7 @@ import type { UpOutcome } from './up.ts';
 
 export interface WritableOutcome extends UpOutcome {
   readonly restarted: readonly string[];
+  readonly settings: SettingsInForce;
   /** Null unless a pause, a partition, a full or reconfigured database or the loss of a leader's memory prevents writes. */
   readonly trouble: DiagnosisText | null;
 }
@@ -33,7 +37,9 @@ const RECONNECT_MS = 5_000;
 export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): Promise<WritableOutcome> {
   const { name, cut } = outcome.state;
   const isFresh = !outcome.isAlreadyRunning && cut === undefined;
-  if (isFresh && !(await isFull(outcome.state))) return { ...outcome, restarted: [], trouble: null };
+  const fresh = isFresh ? await clusterStatus(outcome.state) : null;
+  if (fresh !== null && !fresh.is_full)
+    return { ...outcome, restarted: [], trouble: null, settings: await readSettings(outcome.state, fresh) };
   const before = await examine(name, options);
   const restarted = before.trouble === null ? [] : nodesToStart(before);
   if (restarted.length > 0) await restart(name, restarted, options);
@@ -41,7 +47,8 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   if (trouble !== null && !needsAdministrator(status, trouble) && !hasPauseOrCut(state, status) && !hasEmptiedLeader(state, status))
     throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
   const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
-  return { ...outcome, state: status.leader === null ? state : withLeader(state, status.leader), stopped, restarted, trouble };
+  const settings = await readSettings(state, status);
+  return { ...outcome, settings, state: status.leader === null ? state : withLeader(state, status.leader), stopped, restarted, trouble };
 }
 
 /** Waits while the cluster repairs itself: by a failover, because followers connect, or because all nodes run. */
@@ -65,11 +72,6 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
     );
   };
   return pollFor(look, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });
-}
-
-/** Only etcd has a space quota. */
-async function isFull(state: ClusterState): Promise<boolean> {
-  return state.spec.store === 'etcd' && (await clusterStatus(state)).is_full === true;
 }
 
 /** True for a database that is only full, or has a weakened quorum. Any other trouble is diagnosed first, and has next steps. */

@@ -248,6 +248,10 @@ export const nodeStatus = z.object({
   damage: z.optional(z.nullable(damageReport)),
   /** The nodes from which a simulated partition separates it, in one direction or both. Optional like `failure`. */
   cut_from: z.optional(z.array(z.string())),
+  /** Present if variables that `--set` can change differ from their defaults. */
+  changed_settings: z.optional(z.record(z.string(), z.string())),
+  /** Present while its disk is slowed down, as in `GET /admin/faults`. */
+  disk_delay: z.optional(z.string()),
   /** Number of writes whose clients wait for the quorum. */
   waiting_writes: z.int(),
   /** Number of rows in the store, including tombstones. */

@@ -60,6 +60,15 @@ export const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', '
 
 const DIALECT_NAMES = [NATIVE, ...DIALECTS.keys()];
 
+const TEXT_DEFAULTS = { LOG_LEVEL: 'info', ALLOWED_HOSTS: '', DIALECT: NATIVE, FAULT_INJECTION: 'off' } as const;
+
+/** Returns the simple settings that differ from their defaults. An empty variable counts as unset. */
+export function changedSettings(environment: Readonly<Record<string, string | undefined>>): Record<string, string> {
+  const numbers = Object.entries(NUMBER_SETTINGS).filter(([name, setting]) => Number(environment[name]) !== setting.default);
+  const texts = Object.entries(TEXT_DEFAULTS).filter(([name, fallback]) => environment[name] !== fallback);
+  return Object.fromEntries([...numbers, ...texts].flatMap(([name]) => (environment[name] ? [[name, environment[name]]] : [])));
+}
+
 const HOSTS = /^ *[\w.-]+ *(, *[\w.-]+ *)*$/;
 
 const SHAPES = { integer: /^\d{1,16}$/, number: /^\d+(\.\d+)?(e[+-]?\d+)?$/i } as const;

@@ -15,6 +15,7 @@ import type { Dialect } from '../api/labs/dialect.ts';
 import { translateEnvironment } from '../api/labs/environment.ts';
 import type { Environment } from '../api/labs/recognise.ts';
 import {
+  changedSettings,
   describeNumberSetting,
   expectedOfSetting,
   LOG_LEVELS,
@@ -87,6 +88,7 @@ export interface NodeConfig {
   readonly failoverMs: Ms;
   readonly maxValueBytes: number;
   readonly limits: LeaderLimits;
+  readonly changedSettings: Readonly<Record<string, string>>;
 }
 
 /** The placeholder name of a follower until its leader has contacted it. */
@@ -155,6 +157,7 @@ export function parseEnvironment(given: Environment, storedFollowers = 0): Parse
     maxValueBytes: reader.setting('MAX_VALUE_BYTES'),
     limits: reader.limits(),
     failoverMs: reader.setting('FAILOVER_MS'),
+    changedSettings: changedSettings(translated.environment),
   };
   return reader.errors.length === 0 ? { config } : { errors: reader.errors, dataDir };
 }

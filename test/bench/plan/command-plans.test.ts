@@ -50,7 +50,8 @@ const DATABASE: FoundDatabase = {
 function view(delays: Readonly<Record<string, string>>): ClusterView {
   const nodes = ['n1', ...Object.keys(delays)].map((id, index) => ({ id, url: `http://127.0.0.1:${8000 + index}` }));
   const all = Object.entries(delays).map(([id, text]) => [id, { kind: 'constant', value: Number(text) }] as const);
-  return { name: 'default', store: 'sqlite', seed: 7, nodes, leader: 'n1', delays: new Map(all), loss: 0, unreachable: [] };
+  const settings = { quorum: 1, links: {}, cuts: [], slow_disks: {}, is_held: false, down: [], changed: {} };
+  return { name: 'default', store: 'sqlite', seed: 7, nodes, leader: 'n1', delays: new Map(all), settings, unreachable: [] };
 }
 
 function planText(kind: string, { quorums: text, running, load, faults = null, found, ...wish }: Wish): string {

@@ -29,6 +29,7 @@ test('status shows the followers as the leader reports them', async () => {
   await expect
     .poll(() => kvctl(cluster.leader, 'status'), POLL)
     .toBe(`cluster "URL": leader n1, write quorum 1
+settings: delay 0 ms
 node role state version lag url
 n1 leader running 1.0 0 URL
 n2 follower running - 0 URL

@@ -93,7 +93,12 @@ export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
   { names: ['lag_records'], meaning: 'number of writes that the slowest follower lacks', value: (seen) => seen.lag_records },
   { names: ['lag_ms'], meaning: 'age of the oldest write that a follower lacks', value: (seen) => seen.lag_ms },
   { names: ['up'], meaning: 'number of followers that respond to the leader', better: 'more', value: (seen) => seen.up },
-  { names: ['streaming'], meaning: 'number of followers that have caught up', better: 'more', value: (seen) => seen.streaming },
+  {
+    names: ['streaming'],
+    meaning: 'number of followers that receive each new write at once',
+    better: 'more',
+    value: (seen) => seen.streaming,
+  },
   { names: ['waiting_writes'], meaning: 'number of writes that wait for their quorum', value: (seen) => seen.waiting_writes },
   { names: ['leader'], meaning: 'the phase of the leader', words: LEADER_PHASES, value: (seen) => seen.leader },
 ];

@@ -35,7 +35,7 @@ import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, thrott
 import type { ExperimentCluster } from './open-cluster.ts';
 import { ownTrace } from './other-clients.ts';
 import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
-import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
+import { changesSince, type RowSettings, readRowSettings, settingsFor } from './row-settings.ts';
 import { detectSlowDisk } from './slow-disk.ts';
 import { forcesQuorum, hasFault, isBeyondModel, type StepContext } from './step-context.ts';
 import { type ChangedSettings, runTimedLoad, type TimedLoad, warmUp } from './timed-load.ts';

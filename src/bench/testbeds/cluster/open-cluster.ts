@@ -15,6 +15,8 @@ import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import type { LeaderQuery } from '../../../cluster/inspect/leader.ts';
 import { recoveryHints } from '../../../cluster/inspect/liveness.ts';
+import { settingsOf } from '../../../cluster/inspect/read-settings.ts';
+import { clusterStatus } from '../../../cluster/inspect/status.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
 import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
@@ -172,7 +174,11 @@ export async function viewRunningCluster(cluster: Cluster, query?: LeaderQuery):
 }
 
 async function readView({ cluster, client, leader }: ClusterWithLeader): Promise<ClusterView> {
-  const [network, { replicas }] = await Promise.all([client.network(leader.url), client.replicaStatus(leader.url)]);
+  const [network, { replicas }, status] = await Promise.all([
+    client.network(leader.url),
+    client.replicaStatus(leader.url),
+    clusterStatus(cluster),
+  ]);
   const nodes = cluster.nodes.map(({ id, url }) => ({ id, url }));
   const links = decodeLinks(network.nodes);
   const followers = nodes.filter(({ id }) => id !== leader.id).map(({ id }) => ({ id, link: links.get(id) }));
@@ -183,7 +189,7 @@ async function readView({ cluster, client, leader }: ClusterWithLeader): Promise
     nodes,
     leader: leader.id,
     delays: new Map(followers.map(({ id, link }) => [id, link?.delay ?? { kind: 'constant', value: 0 }])),
-    loss: Math.max(0, ...followers.map(({ link }) => link?.loss ?? 0)),
+    settings: settingsOf(status, network),
     unreachable: replicas.filter(({ is_up: isUp }) => !isUp).map(({ node }) => node),
   };
 }

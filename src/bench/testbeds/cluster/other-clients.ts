@@ -13,7 +13,7 @@ import type { PlanRun } from '../../execute/execute-plan.ts';
 import { type MeasureStep, rowsOf } from '../../plan/plan.ts';
 import { quorums as quorumsText } from '../../report/format.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
-import type { RowSettings } from './settings-in-force.ts';
+import type { RowSettings } from './row-settings.ts';
 
 /** Long enough to see a dashboard write. A slower client is detected during the warm-up. */
 const WATCH_MS: Ms = 250;

@@ -17,7 +17,7 @@ import { staleFindings } from '../../analysis/verdict/stale-findings.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { traceSince } from './measure-step.ts';
 import { settleTimeoutMs } from './row-parity.ts';
-import { readRowSettings } from './settings-in-force.ts';
+import { readRowSettings } from './row-settings.ts';
 import { isBeyondModel, type StepContext } from './step-context.ts';
 
 /** Number of writers. More of them would put so much load on the cluster that it changes the results. */

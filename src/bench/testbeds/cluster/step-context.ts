@@ -16,7 +16,7 @@ import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
 import type { ActStep } from '../../plan/plan.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import type { OtherClients } from './other-clients.ts';
-import type { RowSettings } from './settings-in-force.ts';
+import type { RowSettings } from './row-settings.ts';
 
 export interface StepContext extends PlanRun {
   readonly cluster: ExperimentCluster;

@@ -17,7 +17,7 @@ import { runDurabilityStep } from './durability-step.ts';
 import { applySettings, measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
-import { readRowSettings } from './settings-in-force.ts';
+import { readRowSettings } from './row-settings.ts';
 import { runStaleStep } from './stale-reads-step.ts';
 import { noteBadNetwork, runActStep, type StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
@@ -84,7 +84,9 @@ export class ClusterTestbed implements Testbed {
       writtenKeys: this.#writtenKeys,
       noteWrites: (samples) => this.#noteWrites(samples),
     };
+    const previousLeader = context.cluster.leader.id;
     await control.leadership.refresh();
+    const change = control.leadership.describeChange(previousLeader);
     const { leader } = context.cluster;
     const isLeaderDown = control.faults.unavailable.has(leader.id);
     const outcome = await this.#runStep(step, context).catch((error: unknown) => {
@@ -93,7 +95,7 @@ export class ClusterTestbed implements Testbed {
       throw new KvctlError(error.code, message, error.detail, error);
     });
     noteBadNetwork(context);
-    return outcome;
+    return outcome && { ...outcome, detail: [outcome.detail, ...change].filter(Boolean).join('; ') };
   }
 
   async #runStep(step: Exclude<Step, RebuildStep>, context: StepContext): Promise<StepOutcome | null> {

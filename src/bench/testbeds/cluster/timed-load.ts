@@ -10,7 +10,7 @@ import { requestLimitOf } from '../../plan/request-limit.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import type { Connect } from '../../workload/connect.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
-import { type RowSettings, readRowSettings } from './settings-in-force.ts';
+import { type RowSettings, readRowSettings } from './row-settings.ts';
 import { perform, type StepContext } from './step-context.ts';
 
 /** Estimated time that a request takes in addition to the delays, from which the number of connections follows. */

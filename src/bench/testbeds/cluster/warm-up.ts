@@ -12,7 +12,7 @@ import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 import { settleTimeoutMs } from './row-parity.ts';
-import { readRowSettings } from './settings-in-force.ts';
+import { readRowSettings } from './row-settings.ts';
 
 /**
  * V8 discards optimised code when it meets a new case. So the warm-up has all cases of a row: new connections, new settings, writes with

@@ -3,6 +3,7 @@
 import { performance } from 'node:perf_hooks';
 import type * as z from 'zod/mini';
 import { totalSpunMs } from '../../../io/clock.ts';
+import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { DumpHeader, healthResponse, NodeStatus } from '../../api/api.ts';
 import { replicasOf } from '../../api/from-core.ts';
@@ -153,6 +154,8 @@ function statusOf({ runtime, config, nodeName, incarnation, notices, memberChang
     failure: status.storageFailure === null ? null : status.waitingFor,
     damage: runtime.damage,
     cut_from: [...replica.network.settings].flatMap(([id, { cut }]) => (cut === null ? [] : [id])),
+    ...(Object.keys(config.changedSettings).length > 0 && { changed_settings: config.changedSettings }),
+    ...(runtime.disk.delay !== null && { disk_delay: formatDistribution(runtime.disk.delay) }),
     waiting_writes: status.leading?.waitingWrites ?? 0,
     keys: store.count(),
     store: config.store,

@@ -1,0 +1,27 @@
+/** What the command that repeats a run can say about a running cluster, and what it cannot. */
+import { describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
+import { nodeIds } from '../../cluster/spec/spec.ts';
+import { type DelayPlan, delaysByNode, formatDelayMap, formatDelays, recordedDelays } from '../../lib/delay-plan.ts';
+import type { BenchCluster } from '../analysis/result-schema.ts';
+
+/**
+ * Returns a value of `--delay` that fits both this cluster and a new one, in which n1 leads: the present leader takes the delay of n1.
+ * Returns null if the delays differ between followers whose names a new cluster does not have.
+ */
+export function portableDelay(plan: DelayPlan, followers: readonly string[]): string | null {
+  const delays = delaysByNode(plan, followers);
+  const text = formatDelayMap(delays);
+  if (!text.includes('=')) return text;
+  if (followers.some((id) => !nodeIds(followers.length).includes(id))) return null;
+  return formatDelays({ all: delays.get('n1') ?? null, perNode: new Map([...delays].filter(([id]) => id !== 'n1')) });
+}
+
+/** Returns the remark beside the command; null if the command expresses everything. */
+export function describeUnrepeated(settings: SettingsInForce, { leader, delay }: BenchCluster): string | null {
+  const lacking = [
+    ...(leader === 'n1' ? [] : [`${leader} as the leader`]),
+    ...(portableDelay(recordedDelays(delay), Object.keys(settings.links)) === null ? [`delay ${delay} ms`] : []),
+    ...describeDeviations(settings),
+  ];
+  return lacking.length === 0 ? null : `On a new cluster, the command does not repeat these conditions: ${lacking.join(', ')}.`;
+}
