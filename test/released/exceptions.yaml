@@ -1,6 +1,6 @@
 # The intended differences between today's build and the releases. README.md says when an entry is allowed.
 #
-# steps  FILE CASE: STEP, as the replay prints it; * stands for any text
+# steps  FILE CASE: STEP, as the replay prints it; or FILE CASE: COMMENT, with the comment above the case
 # facts  what these releases showed in these steps, and today's build does not; * stands for any text
 # today  a fact that today's build must show instead. Give it unless a later release has today's result
 
@@ -76,12 +76,12 @@
         - stdout begins with *
     - releases: 9ffc147..73e7965
       steps:
-        - 'quick/runs db3d98c4: kvctl bench -n 4711 --followers 1 --quorums 0-1 --delay 20 --writes 10 --port $PORT --wait-timeout 120s*'
+        - 'quick/runs db3d98c4: kvctl bench -n 4711 --followers 1 --quorums 0-1 --delay 20 --writes 10 --port $PORT --wait-timeout 120s -o json'
       facts:
         - runs/TIME-bench/summary.csv begins with *
     - releases: '73e7965'
       steps:
-        - 'long/runs b8bf8e6c: kvctl bench --followers 1 --quorums 1 --delay 20 --rate 20 --duration 1s --read-share 0.5 --runs 2 --out*'
+        - 'long/runs b8bf8e6c: kvctl bench --followers 1 --quorums 1 --delay 20 --rate 20 --duration 1s --read-share 0.5 --runs 2 --out run --port $PORT --wait-timeout 120s -o csv'
       facts:
         - run/1/summary.csv begins with *
         - run/2/summary.csv begins with *
@@ -182,7 +182,7 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'quick/runs c5e70fa0: strict kvctl run failover --set ''cluster={followers: 2, quorum: 1, network: {delay: 1}}'' --set ''expect={*'
+        - 'quick/runs c5e70fa0: A delay of 1 ms makes the mean unreliable, but this scenario expects no latency.'
       facts:
         - exit 5
       today: exit 0
@@ -247,7 +247,7 @@
   differences:
     - releases: e8ae87c..b4417dc
       steps:
-        - 'quick/import ac66142e: STDIN="{\"key\":\"a\",\"value\":\"eA==\",\"base64\":true}\n{\"key\":\"b\",\"value\":\"é\",\"base64\":f*'
+        - 'quick/import ac66142e: STDIN="{\"key\":\"a\",\"value\":\"eA==\",\"base64\":true}\n{\"key\":\"b\",\"value\":\"é\",\"base64\":false}" kvctl put --from - -o json'
       facts:
         - stored = [["a","eA=="],["b","é"]]
     - releases: e8ae87c..b4417dc
@@ -358,7 +358,7 @@
       steps:
         - 'quick/scenario-files 207565af: kvctl run my.yaml --dry-run -o json'
         - 'quick/scenario-files 16074b49: kvctl run my.yaml --dry-run -o json'
-        - 'quick/scenario-files bf96f509: *'
+        - 'quick/scenario-files bf96f509: The paths and values of --set.'
       facts:
         - latencies = *
 
@@ -502,7 +502,7 @@
   differences:
     - releases: de57c11
       steps:
-        - 'quick/runs 0d3b19f9: strict kvctl run long-tail --set cluster.followers=1 --set cluster.quorum=1 --set ''expect={all: [mean<0.*'
+        - 'quick/runs 0d3b19f9: A threshold of the user fails on any machine.'
       facts:
         - exit 5
 
@@ -562,6 +562,64 @@
         - body has deleted keys = false
 
 - kind: releases disagree
+  reason: The interval of compare covers the overhead of an unreliable row. Earlier releases covered only chance.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'quick/compare-limits d36521df: kvctl compare base large -o json'
+      facts:
+        - figures .changes[].ci95_low = *
+        - stdout .changes[*].verdict = "inconclusive"
+    - releases: 9ffc147..eb9cb45
+      steps:
+        - 'quick/saved-runs 8daa0121: kvctl compare run run -o json'
+        - 'quick/saved-runs bd121056: kvctl compare before after -o csv'
+        - 'quick/saved-runs bd121056: kvctl compare before after --fail-on "mean{quorum=1}>20ms" -o json'
+        - 'quick/saved-runs bd121056: kvctl compare before after --fail-on "mean>90%" --fail-on "p(95){quorum=1}>7%" -o json'
+        - 'quick/saved-runs bd121056: kvctl compare before after --min-change 5 -o json'
+      facts:
+        - figures .changes[].ci95_high = *
+        - figures .changes[].ci95_low = *
+        - figures [].ci95_high = *
+        - figures [].ci95_low = *
+    - releases: 43dcb5b..eb9cb45
+      steps:
+        - 'quick/saved-runs 1fbfa1a7: kvctl compare 20251121T014501Z-bench latest -o json'
+      facts:
+        - figures .changes[].ci95_high = *
+        - figures .changes[].ci95_low = *
+    - releases: 108c129..eb9cb45
+      steps:
+        - 'quick/saved-runs bd121056: kvctl compare before after --expect "p(95) < 10%" -o json'
+        - 'quick/saved-runs bd121056: kvctl compare before after --expect "mean<90%" --expect "p95<200ms" -o json'
+      facts:
+        - figures .changes[].ci95_high = *
+        - figures .changes[].ci95_low = *
+
+- kind: releases disagree
+  reason: The increase over the previous quorum is the measured one. One release computed it from the delays alone.
+  differences:
+    - releases: 86ef929
+      steps:
+        - 'quick/saved-runs 8daa0121: kvctl report run -o json'
+        - 'quick/saved-runs 68719507: kvctl report run -o json'
+      facts:
+        - figures .answer.quorums[].more.ms = *
+        - figures .sweeps[].answer.quorums[].more.ms = *
+
+- kind: releases disagree
+  reason: A phase of an older run begins when its action was due. One release began it when the action had finished.
+  differences:
+    - releases: eb9cb45
+      steps:
+        - 'quick/saved-runs 68719507: kvctl report run -o json'
+      facts:
+        - figures .timelines[].phases[].from_ms = *
+        - figures .timelines[].phases[].mean_ms = *
+        - figures .timelines[].phases[].p95_ms = *
+        - figures .timelines[].phases[].writes = *
+
+- kind: releases disagree
   reason: Earlier releases found the run "latest" only through a link, which a copied directory lacks.
   differences:
     - releases: 9ffc147..7dde95c
@@ -576,8 +634,8 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'long/verdicts 22f87683: *'
-        - 'long/verdicts 6103407a: *'
+        - 'long/verdicts 22f87683: All nodes lose their data, and later writes use the same keys.'
+        - 'long/verdicts 6103407a: Quorum 0 comes after the loss.'
       facts:
         - exit 0
       today: exit 3
@@ -587,8 +645,8 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'long/verdicts 3e4e2219: *'
-        - 'long/verdicts 28f0ce54: *'
+        - 'long/verdicts 3e4e2219: A threshold on the failures of another row.'
+        - 'long/verdicts 28f0ce54: Every write fails, beside an unrelated threshold.'
       facts:
         - exit 0
       today: exit 5
@@ -598,24 +656,24 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'quick/conditions 05e2dbe6: *'
-        - 'quick/conditions 05a23ae2: *'
+        - 'quick/conditions 05e2dbe6: PUT n1 /kv/a if-none-match:*'
+        - 'quick/conditions 05a23ae2: PUT n1 /kv/a ''if-match:"9.9"'''
       facts:
         - status 200
       today: status 412
     - releases: eb9cb45
       steps:
-        - 'quick/conditions 66220b3c: *'
-        - 'quick/conditions 134bb101: *'
-        - 'quick/conditions cf11efad: *'
-        - 'quick/conditions 7a011e36: *'
-        - 'quick/conditions c5758b74: *'
-        - 'quick/conditions 81a7e0b9: *'
-        - 'quick/conditions 364b405a: *'
-        - 'quick/conditions e68f601f: *'
-        - 'quick/conditions aad71bcf: *'
-        - 'quick/lab-conditions 46ad2ac3: *'
-        - 'long/gateway-conditions 793c16d1: *'
+        - 'quick/conditions 66220b3c: PUT n1 /kv/a if-match:9.9'
+        - 'quick/conditions 134bb101: PUT n1 /kv/b?if_version=none if-match:*'
+        - 'quick/conditions cf11efad: PUT n1 /kv/a x-dry-run:true'
+        - 'quick/conditions 7a011e36: A PUT with a condition in its body.'
+        - 'quick/conditions c5758b74: A PUT with a nested dry run in its body.'
+        - 'quick/conditions 81a7e0b9: A DELETE with a condition in its body.'
+        - 'quick/conditions 364b405a: A DELETE with a nested condition in its body.'
+        - 'quick/conditions e68f601f: DELETE n1 /kv/a content-type:application/x-www-form-urlencoded'
+        - 'quick/conditions aad71bcf: The body is {"if_version":"9.9"}.'
+        - 'quick/lab-conditions 46ad2ac3: PUT n1 /kv/a if-match:*'
+        - 'long/gateway-conditions 793c16d1: PUT n1 /kv/a if-none-match:*'
       facts:
         - status 200
       today: refused with status 400
@@ -625,14 +683,16 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'quick/dry-promotions 5c995a00: POST *'
-        - 'quick/dry-promotions 7e0084fe: POST *'
+        - 'quick/dry-promotions 5c995a00: POST n2 /admin/promote?dry_run=true token'
+        - 'quick/dry-promotions 7e0084fe: POST n2 /admin/promote token'
       facts:
         - status 200
       today: refused with status 400
     - releases: eb9cb45
       steps:
-        - 'quick/dry-promotions *: GET n2 *'
+        - 'quick/dry-promotions 2cd5051b: GET n2 /admin/quorum token'
+        - 'quick/dry-promotions 5c995a00: GET n2 /admin/quorum token'
+        - 'quick/dry-promotions 7e0084fe: GET n2 /admin/quorum token'
       facts:
         - status 200
       today: status 403
@@ -642,7 +702,7 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'long/gateway-conditions 32b360c5: PUT *'
+        - 'long/gateway-conditions 32b360c5: PUT n1 /kv/a?quorum=1&timeout_ms=10000'
       facts:
         - status 503
       today: status 200
@@ -652,10 +712,10 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'long/verdicts 0d75430b: *'
-        - 'long/verdicts 99b7eeba: *'
-        - 'long/verdicts 59b1deb0: *'
-        - 'long/verdicts 4cbee63e: *'
+        - 'long/verdicts 0d75430b: Only reads fail.'
+        - 'long/verdicts 99b7eeba: Every write of stale-reads fails.'
+        - 'long/verdicts 59b1deb0: Requests are dropped.'
+        - 'long/verdicts 4cbee63e: The schedule has no room for all kinds.'
       facts:
         - exit 0
       today: exit 5
@@ -665,7 +725,7 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'long/verdicts 934936f1: *'
+        - 'long/verdicts 934936f1: No follower can be compared.'
       facts:
         - exit 0
       today: exit 99
@@ -675,19 +735,19 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'long/verdicts 96419f71: *'
+        - 'long/verdicts 96419f71: A threshold on the acknowledged writes.'
       facts:
         - exit 5
       today: exit 0
     - releases: eb9cb45
       steps:
-        - 'long/verdicts 4b064d43: *'
+        - 'long/verdicts 4b064d43: A limit allows the failures.'
       facts:
         - exit 1
       today: exit 0
     - releases: eb9cb45
       steps:
-        - 'long/verdicts f132f082: *'
+        - 'long/verdicts f132f082: A healthy run.'
       facts:
         - exit 99
       today: exit 0
@@ -697,7 +757,7 @@
   differences:
     - releases: eb9cb45
       steps:
-        - 'long/verdicts cac162d5: *'
+        - 'long/verdicts cac162d5: A row in which every write failed has no reliable mean.'
       facts:
         - exit 0
       today: exit 99

@@ -14,6 +14,7 @@ export interface Case {
   readonly id: string;
   /** The file and the line. */
   readonly source: string;
+  readonly comment?: string | undefined;
   readonly steps: readonly Line[];
 }
 
@@ -47,8 +48,8 @@ function readCaseFile(name: string): CaseFile {
   const cluster = wordsAfter('cluster');
   const beforeEach = linesAfter('before-each');
   const included = linesAfter('include').flatMap(({ text }) => readCaseFile(text).cases);
-  const own = paragraphs.map(({ start, lines }) => ({ source: `${name}.txt:${start}`, steps: lines }));
-  const cases = [...included, ...own].map(({ source, steps }) => ({ id: idOf([cluster, beforeEach, steps]), source, steps }));
+  const own = paragraphs.map(({ start, comment, lines }) => ({ source: `${name}.txt:${start}`, comment, steps: lines }));
+  const cases = [...included, ...own].map((each) => ({ ...each, id: idOf([cluster, beforeEach, each.steps]) }));
   const repeated = cases.find(({ id }, index) => cases.findIndex((other) => other.id === id) < index);
   if (repeated !== undefined) throw new Error(`${repeated.source} repeats an earlier case`);
   const releases = wordsAfter('only') ?? wordsAfter('since')?.flatMap(releasedSince) ?? RELEASED;

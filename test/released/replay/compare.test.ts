@@ -26,7 +26,8 @@ test.each<[string, Result, Result]>([
   ['kvctl list -o csv', 'a,b', 'a,b,c'],
   ['kvctl list', 2, 0],
   ['kvctl bench', 0, 5],
-  ['kvctl bench -o json', '{"gap":{"ms":1}}', '{"gap":null}'],
+  ['kvctl bench -o json', '{"ci95_ms":[1,2]}', '{"ci95_ms":null}'],
+  ['kvctl logs -o json', '{"lines":[{"msg":"a","port":1}]}', '{"lines":[{"msg":"b"}]}'],
 ])('%s may change from %s to %s', (step, released, today) => {
   expect(problemsOf(compare(step, released, today), [])).toEqual([]);
 });
@@ -45,16 +46,22 @@ test.each<[string, Result, Result]>([
   ['strict kvctl bench', 0, 5],
   ['kvctl bench -o json', '{"gap":{"ms":1}}', '{"gap":{"s":1}}'],
   ['kvctl bench -o json', '{"gap":1}', '{}'],
+  ['kvctl bench -o json', '{"results":[{"quorum":1}]}', '{"results":[]}'],
+  ['kvctl bench -o json', '{"replication_ms":{"mean":1}}', '{"replication_ms":null}'],
+  ['kvctl status -o json', '{"nodes":[{"id":"n1"}]}', '{"nodes":[]}'],
+  ['kvctl logs -o json', '{"lines":[{"msg":"a"}]}', '{"lines":[]}'],
+  ['kvctl report run -o json', '{"results":[{"avg_latency_ms":1.5}]}', '{"results":[{"avg_latency_ms":1.6}]}'],
+  ['kvctl compare a b -o csv', 'row,change\nx,1', 'row,change\nx,-1'],
 ])('%s must not change from %s to %s', (step, released, today) => {
   expect(problemsOf(compare(step, released, today), [])).toHaveLength(1);
 });
 
 test('an exception allows only its difference, and only as long as there is one', () => {
-  const difference = { releases: NEWEST, steps: ['*: kvctl list', '*: kvctl get'], facts: ['exit 0'], today: 'exit 3' };
+  const difference = { releases: NEWEST, steps: ['quick/a id: kvctl list', 'quick/a id: kvctl get'], facts: ['exit 0'], today: 'exit 3' };
   const exceptions = readExceptions(JSON.stringify([{ kind: 'corrected result', reason: 'why', differences: [difference] }]));
   expect(problemsOf(compare('kvctl list', 0, 3), exceptions)).toEqual([]);
   expect(problemsOf(compare('kvctl list', 0, 1), exceptions)).toEqual([`${NEWEST}: exit 0; today: exit 1`]);
   expect(problemsOf(compare('kvctl ls', 0, 3), exceptions)).toEqual([`${NEWEST}: exit 0; today: exit 3`]);
   expect(problemsOf(compare('kvctl list', 0, 0), exceptions)).toEqual([expect.stringContaining('remove it from the exception')]);
-  expect(exceptions.flatMap((each) => unusedPartsOf(each, compare('kvctl list', 0, 3)))).toEqual(['*: kvctl get']);
+  expect(exceptions.flatMap((each) => unusedPartsOf(each, compare('kvctl list', 0, 3)))).toEqual(['quick/a id: kvctl get']);
 });

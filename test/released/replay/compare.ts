@@ -7,6 +7,8 @@ import type { Recording } from './recordings.ts';
 export interface RecordedFact {
   /** `FILE CASE: STEP` */
   readonly place: string;
+  /** `FILE CASE: COMMENT`, with the comment above the case; null without one. */
+  readonly caseName: string | null;
   /** The index of the step in its case. */
   readonly step: number;
   readonly release: string;
@@ -22,10 +24,11 @@ export interface ComparedFact extends RecordedFact {
   readonly today: readonly string[];
 }
 
-export function recordedFacts(file: CaseFile, { id, steps }: Case, recording: Recording): RecordedFact[] {
+export function recordedFacts(file: CaseFile, { id, comment, steps }: Case, recording: Recording): RecordedFact[] {
+  const caseName = comment === undefined ? null : `${file.name} ${id}: ${comment}`;
   return steps.flatMap(({ text }, step) => {
     const place = `${file.name} ${id}: ${text}`;
-    return [...recording].flatMap(([release, facts]) => (facts[step] ?? []).map((fact) => ({ place, step, release, fact })));
+    return [...recording].flatMap(([release, facts]) => (facts[step] ?? []).map((fact) => ({ place, caseName, step, release, fact })));
   });
 }
 
@@ -69,8 +72,24 @@ function holds(fact: string, today: readonly string[]): boolean {
   return starts.some((start) => today.some((each) => each.startsWith(start)));
 }
 
+/** The members of a measurement or a status that have content in one run, and are null or empty in the next. All others keep theirs. */
+const MAY_BE_EMPTY = [
+  // Only a follower that lags, or a row that is not reliable, has these.
+  ...['keys', 'reasons', 'replica', 'thin', 'overlaps', 'remarks', 'waiting_for'],
+  // These depend on the spread of the latencies, and on the other programs of the machine.
+  ...['ci95_ms', 'waited_for', 'waits_for', 'others_busy'],
+  // A message may still be on its way.
+  ...['sentMs', 'ackedMs', 'sent_ms', 'acked_ms'],
+];
+/** The timing of a fault decides whether requests fail, and whether the leader and its trace are there in the end. */
+const MAY_BE_EMPTY_AFTER_FAULT = [
+  ...['error', 'outages', 'events', 'ended_in', 'mean_ms'],
+  ...['replication_ms', 'leader_busy', 'settle_ms', 'read_after_ms', 'acknowledgedMs'],
+];
+
 function isBelowEmpty(fact: string, today: readonly string[]): boolean {
-  // The whole output is no member.
-  const members = today.filter((each) => !/^(?:stdout|body) : /.test(each));
+  const hadFault = today.some((each) => each.endsWith('.marks[].until_ms: number'));
+  const names = hadFault ? [...MAY_BE_EMPTY, ...MAY_BE_EMPTY_AFTER_FAULT] : MAY_BE_EMPTY;
+  const members = today.filter((each) => names.some((name) => each.includes(`.${name}: `)));
   return members.flatMap(startsWhenFilled).some((start) => fact.startsWith(start));
 }

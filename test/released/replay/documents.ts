@@ -33,6 +33,18 @@ export function valuesOf(value: unknown, path: string, selected: RegExp): string
   return isObject(value) ? Object.entries(value).flatMap(([name, member]) => valuesOf(member, `${path}.${name}`, selected)) : [];
 }
 
+/** Returns `PATH = NUMBERS` for each member with numbers, to nine digits. All elements of a list share one path. */
+export function figuresOf(document: unknown, source: string): string[] {
+  const byPath = new Map<string, number[]>();
+  const visit = (value: unknown, path: string): void => {
+    if (typeof value === 'number') byPath.set(path, [...(byPath.get(path) ?? []), Number(value.toPrecision(9))]);
+    else if (Array.isArray(value)) for (const element of value) visit(element, `${path}[]`);
+    else if (isObject(value)) for (const [name, member] of Object.entries(value)) visit(member, `${path}.${name}`);
+  };
+  visit(document, source);
+  return [...byPath].map(([path, numbers]) => `${path} = ${show(numbers)}`);
+}
+
 export function columnsOf(csv: string, source: string): string[] {
   const [header = ''] = csv.split(/\r?\n/, 1);
   return header === '' ? [] : [`${source} begins with ${header}`];

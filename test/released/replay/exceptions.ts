@@ -13,7 +13,7 @@ const pattern = z.string().transform((text) => {
 
 const difference = z.strictObject({
   releases: z.string().transform(parseReleases),
-  steps: z.array(pattern).nonempty(),
+  steps: z.array(z.string()).nonempty(),
   facts: z.array(pattern).nonempty(),
   today: z.string().optional(),
 });
@@ -31,8 +31,10 @@ export function readExceptions(text: string = readFileSync(new URL('../exception
   return entries.flatMap(({ reason, differences }) => differences.map((each) => ({ reason, ...each })));
 }
 
-export function covers({ releases, steps, facts }: Exception, { release, place, fact }: RecordedFact): boolean {
-  return releases.includes(release) && facts.some(({ matches }) => matches(fact)) && steps.some(({ matches }) => matches(place));
+export function covers({ releases, steps, facts }: Exception, { release, place, caseName, fact }: RecordedFact): boolean {
+  return (
+    releases.includes(release) && facts.some(({ matches }) => matches(fact)) && steps.some((name) => name === place || name === caseName)
+  );
 }
 
 /** Returns the releases and patterns of an exception that cover no recorded fact. */
@@ -40,7 +42,7 @@ export function unusedPartsOf(exception: Exception, recorded: readonly RecordedF
   const covered = recorded.filter((fact) => covers(exception, fact));
   return [
     ...exception.releases.filter((each) => !covered.some(({ release }) => release === each)),
-    ...exception.steps.filter(({ matches }) => !covered.some(({ place }) => matches(place))).map(({ text }) => text),
+    ...exception.steps.filter((name) => !covered.some(({ place, caseName }) => name === place || name === caseName)),
     ...exception.facts.filter(({ matches }) => !covered.some(({ fact }) => matches(fact))).map(({ text }) => text),
   ];
 }

@@ -2,11 +2,12 @@
  * Reduces what a step did to facts: lines of text on which a program may rely. No fact depends on wording, on chance or on the speed
  * of the machine, except where `isMeasured` says so.
  */
+import { parse } from 'csv-parse/sync';
 import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { parseJson } from '../../../src/lib/text.ts';
 import type { Answer } from '../../support/raw-http.ts';
 import { type Case, type ParsedStep, parseStep } from './cases.ts';
-import { columnsOf, documentsIn, isObject, shapeOf, show, valuesOf } from './documents.ts';
+import { columnsOf, documentsIn, figuresOf, isObject, shapeOf, show, valuesOf } from './documents.ts';
 import { factsOfPlan, factsOfSteps, isOfUser } from './plans.ts';
 import type { Outcome } from './program.ts';
 import type { Observation } from './session.ts';
@@ -25,6 +26,9 @@ const OF_OCCASIONAL = new RegExp(`\\.(?:${OCCASIONAL.join('|')})\\b`);
 /** In the APIs of the lab assignments, an error is a sentence instead of a code. */
 const WORDED_ERROR = /\.error = "\S* /;
 
+/** The other members of a log follow from the lines that happen to be in it. */
+const OF_EVERY_LOG_LINE = /\[\]\.(?:level|time|node|msg): /;
+
 const MET_ON_ANY_MACHINE = ['lost==0', 'parity==match', 'failed==0'];
 const OF_SLOW_MACHINES = ['unreliable_mean', 'slow_machine', 'missed_threshold', 'unchecked'];
 const OF_SPEED = /\b(?:p|mean|avg|med|min|max|floor|rate|gap|settle|share|distance|level|failed_max|(?:overhead|replication)\w*)\b/;
@@ -34,7 +38,7 @@ const INVALID_STATUSES = [400, 405, 413, 415, 431];
 
 const isRun = ({ words }: ParsedStep): boolean => RUNS.includes(words[0] ?? '') && !words.includes('--dry-run');
 
-/** Returns true if the step shows measurements or a passing state. Any of its members may be null or empty in one run, and not in the next. */
+/** Returns true if the step shows measurements or a passing state. compare.ts names the members that may then be null or empty. */
 export function isMeasured(step: ParsedStep): boolean {
   const [command = '', path = ''] = step.words;
   if (step.verb !== 'kvctl') return /^\/(?:status|admin\/trace|admin\/replica-status)\b/.test(path);
@@ -58,9 +62,17 @@ function factsOfStep(step: ParsedStep, { outcome, responses, files = {}, scenari
   if (outcome === undefined) return factsOfSteps(scenario?.steps ?? []);
   if (!step.isGuard && INVALID_EXIT_CODES.includes(outcome.exitCode ?? 0)) return [`refused with exit ${outcome.exitCode}`];
   const ofFiles = Object.entries(files).flatMap(([path, text]) => namesOf(step, path).flatMap((name) => factsOfFile(name, text)));
-  const facts = [exitOf(step, outcome), ...factsOfOutput(step, outcome.stdout), ...ofFiles, ...ofKeys];
+  const ofOutput = factsOfOutput(step, outcome.stdout).filter((fact) => step.words[0] !== 'logs' || OF_EVERY_LOG_LINE.test(fact));
+  const facts = [exitOf(step, outcome), ...ofOutput, ...figuresOfSavedRun(step, outcome.stdout), ...ofFiles, ...ofKeys];
   // Only the last leader of a load has a trace, and it may have taken over after the last write.
   return hasNewLeader(outcome.stdout) ? facts.filter((fact) => !/trace\.ndjson|\.waited_for/.test(fact)) : facts;
+}
+
+/** `report` and `compare` compute from saved data, so every number is a fact. */
+function figuresOfSavedRun({ words }: ParsedStep, stdout: string): string[] {
+  if (words[0] !== 'report' && words[0] !== 'compare') return [];
+  const document: unknown = words.includes('csv') ? parse(stdout, { columns: true, cast: true }) : parseJson(stdout);
+  return figuresOf(document, 'figures ');
 }
 
 function hasNewLeader(stdout: string): boolean {
@@ -114,8 +126,6 @@ function factsOfOutput(step: ParsedStep, stdout: string): string[] {
   const { words } = step;
   const [command, argument = ''] = words;
   const format = words.includes('-o') ? words[words.indexOf('-o') + 1] : undefined;
-  // The members of a log follow from the lines that happen to be in it.
-  if (command === 'logs') return [];
   if (format === 'csv') return columnsOf(stdout, 'stdout');
   if (format === 'ndjson') return factsOfJson(step, documentsIn(stdout), 'stdout ');
   if (format === undefined && command === 'get') return [`stdout = ${show(stdout)}`];
