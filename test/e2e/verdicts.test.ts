@@ -109,7 +109,9 @@ expect: { l from=0s: [failed>0], l from=500ms: [failed==0] }`,
   );
   const [before, after] = result.sweeps[0]?.results ?? [];
   expect([before?.requests, after?.requests]).toEqual([50, 550]);
-  expect(result.findings?.filter(({ kind }) => kind === 'failed_writes').map(({ row }) => row)).toEqual(['l from=0s']);
+  expect(
+    result.findings?.filter(({ kind, continues }) => kind === 'failed_writes' && continues === undefined).map(({ row }) => row),
+  ).toEqual(['l from=0s']);
   expect(result.findings?.some(({ kind }) => kind === 'unchecked')).toBe(after?.fails !== 0);
 });
 

@@ -205,3 +205,17 @@ test('the quorum axis is linear with 31 followers, and has room for its labels',
   expect(scale).not.toHaveProperty('type');
   expect(axis).toHaveProperty('values', [1, 4, 7, 10, 13, 16, 19, 22, 25, 28, 31]);
 });
+
+test('an unreplicated write is drawn as a triangle, and another failed write as a cross', () => {
+  const { result, input } = makeRun();
+  const failed = { ...input.requests[0]!, ok: false };
+  const { spec, alt } = timeChart(withLoads(result), [
+    { ...failed, at_ms: 1000 },
+    { ...failed, at_ms: 2000, isUnreplicated: true },
+  ])!;
+  const layerOf = (shape: string, s: number) =>
+    expect.objectContaining({ mark: expect.objectContaining({ shape }), data: { values: [{ s, ms: expect.any(Number) }] } });
+  const views = spec['vconcat'] as { layer: unknown[] }[];
+  expect(views.at(-1)?.layer).toEqual(expect.arrayContaining([layerOf('cross', 1), layerOf('triangle-up', 2)]));
+  expect(alt).toContain('All 2 writes failed, 1 of them unreplicated');
+});

@@ -2,6 +2,7 @@
  * What the report of a scenario says about loads with actions. In the body of `run`, a row of a sweep is a line of characters, one for
  * each write of an open loop with ten writes per second: `.` succeeds after 10 ms, `x` fails after 10 ms, and `w` waits for the next `.`.
  * `s` succeeds after a simulated delay of 1.5 s, and `o` after 10 ms that are mostly overhead. `t` times out after 5 s.
+ * `u` fails as unreplicated.
  * The indented lines below it are its events, each with its time in ms.
  */
 import { z } from 'zod';
@@ -25,8 +26,9 @@ function samplesOf(writes: string, template: Sample): Sample[] {
   return [...writes].map((sign, index) => {
     const endMs = 100 * (sign === 'w' ? writes.indexOf('.', index) : index) + ({ s: 1500, t: 5000 }[sign] ?? 10);
     const floorMs = { s: 1499, o: 1 }[sign] ?? 9;
-    const outcome = 'xt'.includes(sign) ? { ok: false, error: 'unreachable', version: null } : {};
-    return { ...template, index, intendedMs: 100 * index, startMs: 100 * index, endMs, floorMs, ...outcome };
+    const outcome = 'xtu'.includes(sign) ? { ok: false, error: 'unreachable', version: null } : {};
+    const kind = sign === 'u' ? ({ error: 'quorum_not_met', isUnreplicated: true } as const) : {};
+    return { ...template, index, intendedMs: 100 * index, startMs: 100 * index, endMs, floorMs, ...outcome, ...kind };
   });
 }
 
@@ -76,6 +78,7 @@ const run = command({
         caveats,
         reasons: caveats.map(String),
         verdict: 'ok',
+        unreplicated: own.filter(({ isUnreplicated }) => isUnreplicated).length,
         leaders,
         load: loadFacts(row.row, leaders),
         lost: lost[i] ?? 0,

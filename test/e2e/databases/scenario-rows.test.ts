@@ -44,3 +44,17 @@ steps:
   expect(changed?.fails).toBe(changed?.fails_before_change ?? 0);
   expect(changed?.successes).toBeGreaterThan(0);
 });
+
+test.for([
+  ['mariadb', true],
+  ['postgres', false],
+] as const)('without its replica, %s has unreplicated writes: %s', { timeout: 300_000 }, async ([store, goesOn], context) => {
+  requireEngine(context, store);
+  // Each write times out after 5 s. MariaDB stops waiting for replicas after 10 s.
+  const { sweeps } = await run(`cluster: { store: ${store}, followers: 1, quorum: 1, delay: 5 }
+steps: [{ kill: n2 }, { load: { writes: 4, concurrency: 1, keys: 1000 } }]
+`);
+  const row = sweeps[0]?.results[0];
+  expect(row).toMatchObject({ fails: 4, errors: { quorum_not_met: 4 } });
+  expect(row?.unreplicated !== 0).toBe(goesOn);
+});

@@ -75,7 +75,7 @@ function holds(fact: string, today: readonly string[]): boolean {
 /** The members of a measurement or a status that have content in one run, and are null or empty in the next. All others keep theirs. */
 const MAY_BE_EMPTY = [
   // Only a follower that lags, or a row that is not reliable, has these.
-  ...['keys', 'reasons', 'replica', 'thin', 'overlaps', 'remarks', 'waiting_for'],
+  ...['keys', 'reasons', 'replica', 'thin', 'overlaps'],
   // These depend on the spread of the latencies, and on the other programs of the machine.
   ...['ci95_ms', 'waited_for', 'waits_for', 'others_busy'],
   // A message may still be on its way.
@@ -85,6 +85,8 @@ const MAY_BE_EMPTY = [
 const MAY_BE_EMPTY_AFTER_FAULT = [
   ...['error', 'outages', 'events', 'ended_in', 'mean_ms'],
   ...['replication_ms', 'leader_busy', 'settle_ms', 'read_after_ms', 'acknowledgedMs'],
+  // Of the history of chaos.
+  ...['value', 'orders'],
 ];
 
 function isBelowEmpty(fact: string, today: readonly string[]): boolean {

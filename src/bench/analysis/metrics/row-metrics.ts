@@ -267,7 +267,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['unreplicated'],
-    meaning: 'number of failed writes that a database committed without their copies',
+    meaning: 'number of failed writes that a database reported as committed without their copies',
     column: 'unreplicated',
     isMeasured: hasWrites,
     value: ({ row }) => row.unreplicated ?? null,

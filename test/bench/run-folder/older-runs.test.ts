@@ -1,0 +1,39 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { packageRoot } from '#entry';
+import { withLoads } from '../../../src/bench/analysis/loads.ts';
+import { storedRunSchema, upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
+import { readRun } from '../../../src/bench/run-folder/reader.ts';
+import { lookOf, makeRun, makeStale, quorumSweep, singleLoad } from '../report/run-fixture.ts';
+
+test('a phase of a run of the first release begins at the time in its scenario, and not when its action had finished', async () => {
+  const { result } = await readRun(join(packageRoot, 'test/released/testdata/runs/scenario'));
+  expect(result.timelines?.[0]?.phases.map((phase) => phase.from_ms)).toEqual([0, 200]);
+});
+
+test('an older run gets the facts of its loads from names, leaders, comparisons and its plan', () => {
+  const { result } = makeRun({
+    sweeps: [
+      quorumSweep({ name: 'ramp', parameter: 'from', values: ['0s', '2s'], each: () => ({}) }),
+      singleLoad('moved', { override: () => ({ leaders: ['n1', 'n2'] }) }),
+      singleLoad('dead'),
+    ],
+    parity: [lookOf('dead quorum=3', 'last ack', 0, [{ node: 'n1', status: 'unreachable' }])],
+    staleReads: [makeStale({ name: 'reads quorum=1' }).stale],
+  });
+  const older = storedRunSchema.parse({
+    ...result,
+    sweeps: result.sweeps.map(({ step, is_split, ...sweep }) => ({
+      ...sweep,
+      results: sweep.results.map(({ value, load, ...row }) => row),
+    })),
+    stale_reads: result.stale_reads.map(({ step, ...reads }) => reads),
+  });
+  const run = withLoads(upgradeRun(older, { steps: [{ step: 'ramp', during: [{ atMs: 2000, action: { kind: 'quorum' } }] }] }));
+  expect(run.loads).toMatchObject([
+    { name: 'ramp', rows: [{ value: '0s' }, { value: '2s' }], has_actions: true, has_new_leader: false, ended_without_leader: false },
+    { name: 'moved quorum=3', rows: [{ value: '3' }], has_actions: true, has_new_leader: true, ended_without_leader: false },
+    { name: 'dead quorum=3', has_actions: false, has_new_leader: false, ended_without_leader: true },
+  ]);
+  expect(run.stale_reads).toMatchObject([{ step: 'reads' }]);
+});
