@@ -8,9 +8,11 @@ import { requireDocker } from '../../support/require.ts';
 import { WHOLE } from '../grade.ts';
 import { correct, keepTwoFollowers, replaceIn, SAMPLE } from '../sample.ts';
 
+const DELAY = 'MIN_DELAY_MS + Math.random() * (MAX_DELAY_MS - MIN_DELAY_MS)';
+
 test.for([
   ['one counter for all writes', 'at-quorum', 'shared counter', 'let acks = 0', 'globalThis.acks = 0'],
-  ['a minimum that stays text', 'delay-range', 'added minimum', 'Number(process.env.MIN_DELAY_MS)', 'process.env.MIN_DELAY_MS'],
+  ['a minimum that stays text', 'delay-range', 'added minimum', DELAY, `Number(process.env.${DELAY})`],
   ['a minimum that is added to the maximum', 'delay-range', 'added minimum', '(MAX_DELAY_MS - MIN_DELAY_MS)', 'MAX_DELAY_MS'],
   ['no minimum', 'delay-range', 'no minimum', 'Number(process.env.MIN_DELAY_MS)', '0'],
 ] as const)('a store with %s fails %s', { timeout: 600_000 }, async ([, id, cause, right, wrong], context) => {
