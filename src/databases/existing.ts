@@ -103,7 +103,9 @@ export interface ExternalDatabase {
    */
   lags?(signal: AbortSignal, count?: number): Promise<Lags>;
   /** Like `lags`, for what a commit waits for at the present level; undefined if that is the same. */
-  levelLags?(signal: AbortSignal): Promise<Lags | undefined>;
+  levelLags?(signal: AbortSignal, count?: number): Promise<Lags | undefined>;
+  /** Like `lags`, until the readers of these replicas see the last write. Absent where a replica applies a write as it stores it. */
+  applyLags?(signal: AbortSignal, ids: readonly string[]): Promise<Lags>;
   /** Returns why a commit would not wait for this replica as long as its `lags` say, as a clause. */
   doubtAbout?(id: string, shortestLagMs: Ms, isConcurrent: boolean): string | undefined;
   /** The ways to commit with the present settings of the server, like the levels of `synchronous_commit`; may be empty. */

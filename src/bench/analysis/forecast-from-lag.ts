@@ -17,12 +17,19 @@ export interface ObservedWrite {
   readonly lags: ReadonlyMap<string, Ms | null>;
   /** The same for what a commit waits for at the present level of PostgreSQL, if that is not the flush. */
   readonly levelLags?: ReadonlyMap<string, Ms | null> | undefined;
+  /** The same until each replica had applied it. Empty except for the last write; absent where storing a write applies it. */
+  readonly applyLags?: ReadonlyMap<string, Ms | null> | undefined;
+}
+
+/** Returns the times after which the replicas would acknowledge a commit. */
+export function ackLags({ lags, levelLags }: Omit<ObservedWrite, 'sample'>): ObservedWrite['lags'] {
+  return levelLags ?? lags;
 }
 
 /** Returns how long the write would have waited for k replicas; null if fewer got it. */
-export function waitFor({ lags }: Pick<ObservedWrite, 'lags'>, k: number): Ms | null {
+export function waitFor(write: Omit<ObservedWrite, 'sample'>, k: number): Ms | null {
   if (k === 0) return 0;
-  const known = [...lags.values()].filter((ms) => ms !== null).sort((a, b) => a - b);
+  const known = [...ackLags(write).values()].filter((ms) => ms !== null).sort((a, b) => a - b);
   return known[k - 1] ?? null;
 }
 
@@ -43,18 +50,24 @@ type Answered = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'inte
 /** Returns the writes as one client would have seen them at quorum k, each sent when the one before was acknowledged. */
 export function forecast(writes: readonly ObservedWrite[], k: number): readonly Sample[] {
   let nowMs = 0;
-  return writes.map(({ sample, lags }) => {
+  return writes.map(({ sample, ...times }) => {
     const endMs = nowMs + sample.endMs - sample.startMs;
-    const made = atQuorum({ ...sample, quorum: k, intendedMs: nowMs, startMs: nowMs, endMs }, lags, k);
+    const made = atQuorum({ ...sample, quorum: k, intendedMs: nowMs, startMs: nowMs, endMs }, ackLags(times), k);
     nowMs = made.endMs;
     return made;
   });
 }
 
+/** Returns when k replicas had both stored and acknowledged the write; null if fewer did. */
+export function storedAndAckedAt(write: Omit<ObservedWrite, 'sample'>, k: number): Ms | null {
+  const ackMs = waitFor(write, k);
+  return ackMs === null ? null : Math.max(ackMs, waitFor({ lags: write.lags }, k) ?? 0);
+}
+
 /** Returns, for each replica by its id, the share of the writes that it had stored when quorum k acknowledged them. */
 export function heldAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap<string, number> {
-  const acknowledged = writes.flatMap(({ sample, lags }) => {
-    const waitMs = sample.ok ? waitFor({ lags }, k) : null;
+  const acknowledged = writes.flatMap(({ sample, lags, levelLags }) => {
+    const waitMs = sample.ok ? storedAndAckedAt({ lags, levelLags }, k) : null;
     return waitMs === null ? [] : [{ lags, waitMs }];
   });
   const ids = [...(writes[0]?.lags.keys() ?? [])];
@@ -63,12 +76,17 @@ export function heldAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap
 }
 
 export function traceFromLag(writes: readonly ObservedWrite[]): readonly WriteTrace[] {
-  return writes.flatMap(({ sample, lags }) => {
+  return writes.flatMap(({ sample, ...lags }) => {
     if (!sample.ok || sample.version === null) return [];
     const storedMs = sample.endMs - sample.startMs;
     const times = (ms: Ms | null) => ({ delayMs: ms ?? 0, sentMs: null, ackedMs: ms === null ? null : storedMs + ms });
     return [
-      { version: sample.version, need: 0, storedMs, followers: Object.fromEntries([...lags].map(([id, ms]) => [id, times(ms)] as const)) },
+      {
+        version: sample.version,
+        need: 0,
+        storedMs,
+        followers: Object.fromEntries([...ackLags(lags)].map(([id, ms]) => [id, times(ms)] as const)),
+      },
     ];
   });
 }

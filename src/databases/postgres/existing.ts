@@ -214,14 +214,26 @@ export class PostgresDatabase implements ExternalDatabase {
     return this.#follow('flush', signal, count);
   }
 
-  async levelLags(signal: AbortSignal): Promise<Lags | undefined> {
-    const stage = STAGES[this.found.topology?.present?.level ?? ''];
-    return stage === undefined ? undefined : this.#follow(stage, signal);
+  async levelLags(signal: AbortSignal, count?: number): Promise<Lags | undefined> {
+    return this.#awaitedStage === 'flush' ? undefined : this.#follow(this.#awaitedStage, signal, count);
   }
 
-  /** Polls until `count` standbys have reached the primary's current LSN at this stage. */
-  async #follow(stage: Stage, signal: AbortSignal, count = this.#standbys.length): Promise<Lags> {
-    if (this.#standbys.length === 0) return new Map();
+  applyLags(signal: AbortSignal, ids: readonly string[]): Promise<Lags> {
+    return this.#follow('replay', signal, ids.length, ids);
+  }
+
+  get #awaitedStage(): Stage {
+    return STAGES[this.found.topology?.present?.level ?? ''] ?? 'flush';
+  }
+
+  /** Polls until `count` of these standbys have reached the primary's current LSN at this stage. */
+  async #follow(
+    stage: Stage,
+    signal: AbortSignal,
+    count?: number,
+    ids: readonly string[] = this.#standbys.map(({ id }) => id),
+  ): Promise<Lags> {
+    if (ids.length === 0) return new Map();
     if (this.#hasDisconnectedStandbys) await this.#refreshSenderPids();
     let senders = await this.#progress.ask();
     const targetLsn = senders[0]?.primaryFlushLsn ?? 0;
@@ -240,18 +252,20 @@ export class PostgresDatabase implements ExternalDatabase {
     const poll = async () => {
       senders = await this.#progress.ask();
     };
-    const ids = this.#standbys.map(({ id }) => id);
     const lags = await this.#watches[stage].follow(ids, arrivalAt, poll, signal, count);
-    this.#hasDisconnectedStandbys = ids.some((id) => arrivalAt(id) === 'gone');
+    this.#hasDisconnectedStandbys = this.#standbys.some(({ id }) => arrivalAt(id) === 'gone');
     // A standby that lacks the write still shows the times of an earlier one.
-    for (const id of ids) if (stage === 'flush' && lags.get(id) !== null) this.#recordStageLags(id, senderOf(id));
+    for (const [id, lagMs] of lags) if (lagMs !== null) this.#recordStageLags(id, stage, lagMs, senderOf(id));
     return lags;
   }
 
-  #recordStageLags(id: string, sender: StandbyProgress | undefined): void {
+  #recordStageLags(id: string, stage: Stage, lagMs: number, sender: StandbyProgress | undefined): void {
     const stages = this.stages.get(id) ?? { written: [], replayed: [] };
     this.stages.set(id, stages);
+    if (stage === 'replay') stages.replayed.push(lagMs);
+    if (stage !== 'flush') return;
     if (sender?.writeLagMs != null) stages.written.push(sender.writeLagMs);
+    if (this.#awaitedStage === 'replay') return;
     // Until a standby has replayed a write of this run, `replay_lag` is only the time that it has been waiting so far.
     const hasReplayed = (sender?.replayLsn ?? 0) >= (this.#trackedLsns?.first ?? 0);
     if (sender?.replayLagMs != null && hasReplayed) stages.replayed.push(sender.replayLagMs);

@@ -2,11 +2,12 @@
  * Estimates the latency of a setting from single writes, or says why that is not possible. It never corrects a figure: where the method
  * does not hold, there is none. `npm run bench existing` compares the estimates with real clients.
  */
+
 import type { Setting, SettingLatency } from '../../../databases/advice/topology.ts';
 import type { ExternalDatabase, FoundDatabase } from '../../../databases/existing.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf } from '../../../store/client/sample.ts';
-import { type ObservedWrite, waitFor } from '../../analysis/forecast-from-lag.ts';
+import { ackLags, type ObservedWrite, waitFor } from '../../analysis/forecast-from-lag.ts';
 import type { RowFigures } from '../../analysis/result-schema.ts';
 import { mean } from '../../stats/statistics.ts';
 
@@ -25,8 +26,8 @@ const SAME = 1.1;
 export function estimate({ database, writes: all, isConcurrent }: Observation, { quorum, replicas }: Setting): SettingLatency {
   const { untimed, alwaysWaits, topology } = database.found;
   const unknown = (reason: string): SettingLatency => ({ ms: null, unknown_because: reason });
-  const waitAmong = (ids: readonly string[], { lags }: ObservedWrite): Ms =>
-    waitFor({ lags: new Map(ids.map((id) => [id, lags.get(id) ?? null])) }, quorum) ?? Number.POSITIVE_INFINITY;
+  const waitAmong = (ids: readonly string[], write: ObservedWrite): Ms =>
+    waitFor({ lags: new Map(ids.map((id) => [id, ackLags(write).get(id) ?? null])) }, quorum) ?? Number.POSITIVE_INFINITY;
   const writes = all.filter((write) => write.sample.ok && Number.isFinite(waitAmong(replicas, write)));
   const meanAmong = (ids: readonly string[]): Ms => mean(writes.map((write) => latencyOf(write.sample) + waitAmong(ids, write)));
 
@@ -37,10 +38,10 @@ export function estimate({ database, writes: all, isConcurrent }: Observation, {
       times_out: true,
     };
   if (untimed !== undefined && (quorum > 0 || alwaysWaits)) return unknown(untimed);
-  if (writes.length === 0) return unknown('too few of these replicas stored the writes');
+  if (writes.length === 0) return unknown('too few of these replicas acknowledged the writes');
 
   const doubts = replicas.map((id) => {
-    const lags = writes.flatMap((write) => write.lags.get(id) ?? []);
+    const lags = writes.flatMap((write) => ackLags(write).get(id) ?? []);
     if (lags.length === 0) return undefined;
     const shortestMs = lags.reduce((a, b) => Math.min(a, b));
     const stalls = lags.filter((ms) => ms > shortestMs + STALL.ms).length;

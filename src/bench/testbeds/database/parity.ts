@@ -1,13 +1,16 @@
 /**
  * The parity of a row on an existing database. kvctl does not read the data of its replicas, so all it has are the replication
  * positions that the server reports. Replication is an ordered stream: a replica that has a write has all earlier ones.
+ *
+ * The parity at the last acknowledgement is about stored writes, which survive a failover. The settled one is about applied writes,
+ * which readers see.
  */
 
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
-import type { ExistingReplica, Lags } from '../../../databases/existing.ts';
+import { type ExistingReplica, type Lags, WRITE_MS } from '../../../databases/existing.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { type ObservedWrite, waitFor } from '../../analysis/forecast-from-lag.ts';
+import { type ObservedWrite, storedAndAckedAt, waitFor } from '../../analysis/forecast-from-lag.ts';
 import type { QuorumResult } from '../../analysis/result-schema.ts';
 
 export interface DatabaseParity {
@@ -18,48 +21,51 @@ export interface DatabaseParity {
   readonly method: QuorumResult['parity_method'];
 }
 
-/** Returns the parity after single writes, from the time that each replica took to store the last one. */
+/** Returns the parity after single writes, from the time that each replica took for the last one. */
 export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: readonly ObservedWrite[], quorum: number): DatabaseParity {
   const last = writes.findLast((write) => write.sample.ok && waitFor(write, quorum) !== null);
-  const ackMs = last === undefined ? null : waitFor(last, quorum);
-  const lags = replicas.map(({ id }) => last?.lags.get(id) ?? null);
-  const rowsAt = (atMs: Ms | null): ParityRow[] =>
-    replicas.map((replica, index) => {
-      const lagMs = lags[index] ?? null;
-      if (atMs === null || lagMs === null) return positionRow(replica, 'unknown');
-      return positionRow(replica, lagMs <= atMs ? 'match' : 'lag');
-    });
-  const known = lags.filter((lagMs) => lagMs !== null);
-  const slowestMs = Math.max(ackMs ?? 0, ...known);
-  const atLastAck = rowsAt(ackMs);
+  const ackMs = last === undefined ? null : storedAndAckedAt(last, quorum);
+  const atLastAck = replicas.map((replica) => {
+    const lagMs = last?.lags.get(replica.id) ?? null;
+    if (ackMs === null || lagMs === null) return positionRow(replica, 'unknown');
+    return positionRow(replica, lagMs <= ackMs ? 'match' : 'lag');
+  });
+  const { lags, levelLags, applyLags } = writes.findLast(({ sample }) => sample.ok) ?? {};
+  const settled = replicas.map((replica) => settledRow(replica, ackMs !== null && lags?.get(replica.id) != null, applyLags));
+  const applyTimes = [...(applyLags?.values() ?? [])].map((ms) => ms ?? WRITE_MS);
+  const times = [...(lags?.values() ?? []), ...(levelLags?.values() ?? []), ...applyTimes].map(Number);
+  const waitedMs = ackMs === null ? 0 : Math.max(ackMs, ...times) - ackMs;
   return {
     atLastAck,
-    settled: rowsAt(slowestMs),
+    settled,
     totals: parityTotals(atLastAck),
-    settleMs: ackMs === null || known.length < lags.length ? null : slowestMs - ackMs,
-    method: { source: 'trace', read_after_ms: null, waited_ms: slowestMs - (ackMs ?? 0) },
+    settleMs: ackMs !== null && settled.every(({ status }) => status === 'match') ? waitedMs : null,
+    method: { source: 'trace', read_after_ms: null, waited_ms: waitedMs },
   };
 }
 
-interface EndOfLoad {
+interface EndOfLoad extends Pick<ObservedWrite, 'applyLags'> {
   /** The number of replicas for which each acknowledged write waited. */
   readonly quorum: number;
   /** The number of replicas that had all writes at the last acknowledgement, if the server reported it. */
   readonly acks: number | null;
   /** Which replicas had all writes in the end; undefined if the server does not report it. */
   readonly lags: Lags | undefined;
-  /** Time from the last acknowledgement until `lags` were known. */
+  /** Time from the last acknowledgement until all lags were known. */
   readonly waitedMs: Ms;
 }
 
 /** Returns the parity after a load. The quorum gives the number of replicas that were in sync, but not which ones they were. */
-export function parityAfterLoad(replicas: readonly ExistingReplica[], { quorum, acks, lags, waitedMs }: EndOfLoad): DatabaseParity {
+export function parityAfterLoad(
+  replicas: readonly ExistingReplica[],
+  { quorum, acks, lags, applyLags, waitedMs }: EndOfLoad,
+): DatabaseParity {
   const match = Math.min(acks ?? quorum, replicas.length);
   const others = replicas.length - match;
-  const settled = replicas.map((replica) => positionRow(replica, others === 0 || lags?.get(replica.id) != null ? 'match' : 'unknown'));
+  const settled = replicas.map((replica) => settledRow(replica, others === 0 || lags?.get(replica.id) != null, applyLags));
   const isInSync = settled.every(({ status }) => status === 'match');
   const rest = acks === null && others > 0 ? { unknown: others } : { lag: others };
-  const settleMs = others === 0 ? 0 : waitedMs;
+  const settleMs = others === 0 && applyLags === undefined ? 0 : waitedMs;
   return {
     atLastAck: replicas.map((replica) => positionRow(replica, others === 0 ? 'match' : 'unknown')),
     settled,
@@ -67,6 +73,11 @@ export function parityAfterLoad(replicas: readonly ExistingReplica[], { quorum, 
     settleMs: isInSync ? settleMs : null,
     method: { source: 'read', read_after_ms: 0, waited_ms: waitedMs },
   };
+}
+
+function settledRow(replica: ExistingReplica, hasStored: boolean, applyLags: Lags | undefined): ParityRow {
+  if (!hasStored || applyLags?.has(replica.id) === false) return positionRow(replica, 'unknown');
+  return positionRow(replica, applyLags?.get(replica.id) === null ? 'lag' : 'match');
 }
 
 function positionRow({ id, name }: ExistingReplica, status: 'match' | 'lag' | 'unknown'): ParityRow {

@@ -104,14 +104,12 @@ function databaseResult(plan: DatabasePlan, observed: Observed): DatabaseResult 
 }
 
 function estimatesOf(settings: readonly Setting[], observed: Observed): NonNullable<DatabaseResult['estimates']> {
-  const { database, writes, rows, isConcurrent } = observed;
-  const atLevel = writes.map(({ sample, lags, levelLags }) => ({ sample, lags: levelLags ?? lags }));
+  const { database, rows, isConcurrent } = observed;
   const latencyOfSetting = (setting: Setting): SettingLatency => {
-    const isOfAll =
-      writes.every(({ levelLags }) => levelLags === undefined) && database.found.replicas.every(({ id }) => setting.replicas.includes(id));
+    const isOfAll = database.found.replicas.every(({ id }) => setting.replicas.includes(id));
     const row = setting.quorum === 0 || isOfAll ? rows.get(setting.quorum) : undefined;
     if (row !== undefined) return row;
-    const single = estimate({ ...observed, writes: atLevel }, setting);
+    const single = estimate(observed, setting);
     return isConcurrent && single.ms !== null
       ? { ms: null, unknown_because: 'this setting is estimated only for one write at a time' }
       : single;

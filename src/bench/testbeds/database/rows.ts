@@ -1,11 +1,11 @@
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
-import type { ExternalDatabase, FoundDatabase } from '../../../databases/existing.ts';
+import { type ExternalDatabase, type FoundDatabase, type Lags, WRITE_MS } from '../../../databases/existing.ts';
 import { formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import { reliabilityOf } from '../../analysis/caveats.ts';
-import { forecast, type ObservedWrite, traceFromLag, waitFor } from '../../analysis/forecast-from-lag.ts';
+import { ackLags, forecast, type ObservedWrite, traceFromLag, waitFor } from '../../analysis/forecast-from-lag.ts';
 import type { RowFigures } from '../../analysis/result-schema.ts';
 import { summarizeRow } from '../../analysis/summarize-row.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
@@ -35,14 +35,26 @@ export interface Circumstances {
 }
 
 /** Returns the observed writes as they would have ended if each had waited for this quorum. */
-export function forecastRow(found: FoundDatabase, observed: readonly ObservedWrite[], quorum: number): RowData {
+export function forecastRow(found: FoundDatabase, writes: readonly ObservedWrite[], quorum: number): RowData {
+  const observed = writes.map((write) => ({ ...write, levelLags: write.levelLags && withUnappliedAtTimeout(write.lags, write.levelLags) }));
   const isTimed = found.untimed === undefined;
   const samples = forecast(isTimed ? observed : observed.map(withoutLagTimes), quorum);
-  const row = { samples, trace: traceFromLag(timedWrites(found, observed)), load: sequentialLoad(samples) };
+  const row = { samples, trace: traceFromLag(timedWrites(found, writes)), load: sequentialLoad(samples) };
   if (isTimed) return { ...row, parity: parityOfLastWrite(found.replicas, observed, quorum) };
-  const lags = observed.at(-1)?.lags;
-  const waitedMs = Math.max(0, ...[...(lags?.values() ?? [])].map(Number));
-  return { ...row, parity: parityAfterLoad(found.replicas, { quorum: samples.at(-1)?.ok ? quorum : 0, acks: null, lags, waitedMs }) };
+  const { lags, applyLags } = observed.at(-1) ?? {};
+  const waitedMs = Math.max(0, ...[...(lags?.values() ?? []), ...(applyLags?.values() ?? [])].map(Number));
+  return {
+    ...row,
+    parity: parityAfterLoad(found.replicas, { quorum: samples.at(-1)?.ok ? quorum : 0, acks: null, lags, applyLags, waitedMs }),
+  };
+}
+
+/**
+ * A write that a replica has stored, but not applied in time, has not failed. It counts with the timeout as its least time, so that it
+ * misses a limit. `estimate` withholds the latency of such a row.
+ */
+export function withUnappliedAtTimeout(stored: Lags, atLevel: Lags): Lags {
+  return new Map([...stored].map(([id, ms]) => [id, atLevel.get(id) ?? (ms === null ? null : WRITE_MS)]));
 }
 
 export function summarize(step: DatabaseStep, { samples, trace, parity, load }: RowData, circumstances: Circumstances): RowFigures {
@@ -88,7 +100,7 @@ function meanReplicaWaitMs({ database, observed }: Circumstances, quorum: number
 export function clusterFacts(found: FoundDatabase, observed: readonly ObservedWrite[]): ClusterFacts {
   const { address, engine: store, version, settings, replicas } = found;
   const medians = replicas.flatMap(({ id }) => {
-    const median = summarise(timedWrites(found, observed).flatMap(({ lags }) => lags.get(id) ?? []))?.median;
+    const median = summarise(timedWrites(found, observed).flatMap((write) => ackLags(write).get(id) ?? []))?.median;
     return median === undefined ? [] : [[id, { kind: 'constant', value: Number(median.toFixed(1)) } satisfies Distribution] as const];
   });
   return {

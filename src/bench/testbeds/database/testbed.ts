@@ -22,7 +22,16 @@ import { estimate, type Observation, withoutTimes } from './estimate.ts';
 import { type DatabaseParity, parityAfterLoad } from './parity.ts';
 import { basisOf, type DatabasePlan, type DatabaseStep, forecastsFromLag, isOneByOne, OBSERVED_WRITES } from './plan.ts';
 import { type Level, levelOf, withDatabase } from './result.ts';
-import { type Circumstances, clusterFacts, forecastRow, type RowData, sequentialLoad, summarize, writeLatencies } from './rows.ts';
+import {
+  type Circumstances,
+  clusterFacts,
+  forecastRow,
+  type RowData,
+  sequentialLoad,
+  summarize,
+  withUnappliedAtTimeout,
+  writeLatencies,
+} from './rows.ts';
 import { MAX_CONSECUTIVE_FAILURES, type StepContext, sendLoad, withPut, withWrites, writeOneByOne } from './writes.ts';
 
 export class DatabaseTestbed implements Testbed {
@@ -135,8 +144,12 @@ export class DatabaseTestbed implements Testbed {
     this.#observedWrites = observed;
     for await (const sample of writeOneByOne(context, this.#withVersions(database.writer(0)))) {
       const [lags, levelLags] = sample.ok ? await Promise.all([this.#awaitAllReplicas(), database.levelLags?.(signal)]) : [new Map()];
-      if (sample.phase === 'load' && !signal.aborted) observed.push({ sample, lags, levelLags });
+      if (sample.phase === 'load' && !signal.aborted)
+        observed.push({ sample, lags, levelLags, applyLags: database.applyLags && new Map() });
     }
+    const index = observed.findLastIndex(({ sample }) => sample.ok);
+    const last = observed[index];
+    if (last !== undefined) observed[index] = { ...last, applyLags: await this.#awaitApplied() };
     // The writes until then are only those that happened to be fast enough.
     if (database.unreplicated !== undefined) this.#observedWrites = [];
   }
@@ -147,6 +160,13 @@ export class DatabaseTestbed implements Testbed {
     const lags = await this.#database.lags(this.#signal);
     if (!this.#signal.aborted) this.#storing = [...lags.keys()].filter((id) => lags.get(id) !== null);
     return lags;
+  }
+
+  /** Returns how long the replicas that have stored the last write took to apply it; empty if that is unknown. */
+  async #awaitApplied(): Promise<Lags | undefined> {
+    if (this.#database.applyLags === undefined) return undefined;
+    const lags = this.#signal.aborted ? null : await this.#database.applyLags(this.#signal, this.#storing ?? []).catch(() => null);
+    return lags === null || this.#signal.aborted ? new Map() : lags;
   }
 
   async #measureLoad(context: StepContext): Promise<void> {
@@ -160,18 +180,20 @@ export class DatabaseTestbed implements Testbed {
     const beganMs = performance.now();
     const canAsk = lastAck !== undefined && !this.#signal.aborted;
     const lags = canAsk ? await this.#awaitAllReplicas().catch(() => undefined) : undefined;
+    const applyLags = await this.#awaitApplied();
     const isSequential = load.concurrency === 1 && !isOpenLoop(load);
     return parityAfterLoad(this.#database.found.replicas, {
       quorum: lastAck === undefined ? 0 : quorum,
       acks: isSequential ? (lastAck?.acks ?? null) : null,
       lags: this.#signal.aborted ? undefined : lags,
+      applyLags,
       waitedMs: performance.now() - beganMs + elapsedMs - (lastAck?.endMs ?? elapsedMs),
     });
   }
 
   /**
    * Returns a connection for the load. With the method `observed`, the server cannot wait for a quorum itself. The client then writes
-   * asynchronously, and counts the write as acknowledged when the server reports that enough replicas have stored it.
+   * asynchronously, and counts the write as acknowledged when the server reports that enough replicas have it.
    */
   #connect({ method, quorum }: DatabaseStep): LoadClient {
     const writer = this.#withVersions(this.#database.writer(method === 'observed' ? 0 : quorum));
@@ -179,10 +201,18 @@ export class DatabaseTestbed implements Testbed {
     return withPut(writer, async (...request) => {
       const response = await writer.put(...request);
       // If the server does not report the replicas, the write counts as stored by none.
-      const lags = response.ok ? await this.#database.lags?.(this.#signal, quorum).catch(() => undefined) : undefined;
+      const lags = response.ok ? await this.#awaitQuorum(quorum).catch(() => undefined) : undefined;
       const acknowledged = atQuorum(response, lags ?? new Map(), quorum);
       return acknowledged.ok ? acknowledged : { ...acknowledged, endMs: performance.now() };
     });
+  }
+
+  async #awaitQuorum(quorum: number): Promise<Lags | undefined> {
+    const [stored, atLevel] = await Promise.all([
+      this.#database.lags?.(this.#signal, quorum),
+      this.#database.levelLags?.(this.#signal, quorum),
+    ]);
+    return stored && atLevel ? withUnappliedAtTimeout(stored, atLevel) : stored;
   }
 
   /** Gives each successful write the next version, because databases have none. */

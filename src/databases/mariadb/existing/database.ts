@@ -131,6 +131,17 @@ export class MariadbDatabase implements ExternalDatabase {
     return found;
   }
 
+  async applyLags(signal: AbortSignal, ids: readonly string[]): Promise<Lags> {
+    const commit = this.#last;
+    if (commit === null) return new Map();
+    const replicas = this.#survey.replicas.filter(({ id }) => ids.includes(id));
+    const lags = replicas.map(async ({ id, replica }) => {
+      const atMs = await replica.appliedAt(commit.mark, signal);
+      return [id, atMs === null ? null : atMs - commit.endMs] as const;
+    });
+    return new Map(await Promise.all(lags));
+  }
+
   doubtAbout(id: string, shortestLagMs: Ms, isConcurrent: boolean): string | undefined {
     const { engine, settings } = this.found;
     const isQueued = engine === 'mariadb' && settings['rpl_semi_sync_master_wait_point'] === 'AFTER_SYNC';

@@ -3,7 +3,7 @@
  * Polling is as inexact as the way to the replica is long, so a second connection waits on the replica until it has applied the
  * commit. The earlier response counts. Both include the way back, as an acknowledgement does.
  */
-import { sleep, within } from '../../../io/wait.ts';
+import { sleep, until, within } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { NEAR_MS, roundTripOf, WRITE_MS } from '../../existing.ts';
 import { ReconnectingClient } from '../../reconnecting-client.ts';
@@ -18,6 +18,7 @@ const DUE = 0.9;
 /** The share of a round trip by which the first question follows the commit. */
 const HEAD_START = 0.03;
 const RECENT = 10;
+const APPLY_POLL_MS = 10;
 /** After this number of misses in a row, no write waits for a replica until it is back. */
 const MAX_MISSED = 3;
 
@@ -29,6 +30,8 @@ export class ReplicaPoller {
   #last: SqlReplicaStatus = {};
   /** The waits for commits to be applied. Behind two others, one would return too late to tell anything. */
   #waits = 0;
+  /** The last commit that the replica was seen to apply. */
+  #applied: { readonly mark: CommitPosition; readonly atMs: Ms } | null = null;
   #missed = 0;
   #roundTripMs: Ms = 0;
   /** How long the last commits took to arrive. */
@@ -117,6 +120,17 @@ export class ReplicaPoller {
     return isAway ? null : noted;
   }
 
+  /** Returns when the replica had applied the commit, by `performance.now()`; null if that takes longer than `WRITE_MS`. */
+  async appliedAt(mark: CommitPosition, signal: AbortSignal): Promise<Ms | null> {
+    const isDecided = (): boolean => {
+      if (this.#applied?.mark === mark || signal.aborted) return true;
+      if (this.#waits === 0) void this.#untilApplied(mark);
+      return false;
+    };
+    await until(isDecided, { withinMs: WRITE_MS, everyMs: APPLY_POLL_MS });
+    return this.#applied?.mark === mark ? this.#applied.atMs : null;
+  }
+
   close(): void {
     this.#polling.close();
     this.#waiting.close();
@@ -127,6 +141,7 @@ export class ReplicaPoller {
     this.#waits += 1;
     const isApplied = await this.#waiting.use((replica) => mark.untilApplied(replica, this.#last), 3 * WRITE_MS).catch(() => false);
     this.#waits -= 1;
+    if (isApplied) this.#applied = { mark, atMs: performance.now() };
     return isApplied;
   }
 }
