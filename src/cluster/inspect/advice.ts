@@ -26,9 +26,8 @@ import {
   withPartitions,
 } from '../model/diagnosis.ts';
 import { driftWarnings } from '../model/drift-text.ts';
-import type { ClusterState } from '../state/cluster-state.ts';
 import { lacksGateway } from '../state/observe.ts';
-import { accessTo, areProcessesKnown, type Cluster, commandsFor, storeOf } from './cluster-ref.ts';
+import { accessTo, areProcessesKnown, type Cluster, commandsFor, notedLeaderOf, storeOf } from './cluster-ref.ts';
 import { type DryRun, dryRunAt } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
 
@@ -165,7 +164,7 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
       ...(damages[index] && { damage: damages[index] }),
     })),
     leader: leading?.node ?? null,
-    lastLeader: last_leader ?? (cluster.target === 'remote' ? null : (cluster.nodes.find(isNotedLeader)?.id ?? null)),
+    lastLeader: last_leader ?? notedLeaderOf(cluster),
     quorum: quorum ?? (cluster.target === 'remote' ? 0 : cluster.spec.quorum),
     ...(kMin !== null && { kMin }),
     store: storeOf(cluster),
@@ -189,11 +188,6 @@ export function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean 
   if (!isNew || nodes.some(hasFault)) return false;
   const isSlow = (row: NodeRow): boolean => ['unreachable', 'connecting'].includes(conditionOfRow(row));
   return nodes.some(isSlow) || nodes.every(({ head }) => head === '0.0' || head === '1.0');
-}
-
-/** The state file notes who led after the last command that changed it. */
-function isNotedLeader({ role }: ClusterState['nodes'][number]): boolean {
-  return role === 'leader';
 }
 
 async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, DryRun>> {

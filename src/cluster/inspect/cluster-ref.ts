@@ -191,6 +191,11 @@ export function failoverMsOf(cluster: Cluster): number {
   return cluster.target === 'remote' ? cluster.failoverMs : specFailoverMs(cluster.spec);
 }
 
+/** Returns who led after the last command that changed the state file. */
+export function notedLeaderOf(cluster: Cluster): string | null {
+  return cluster.target === 'remote' ? null : (cluster.nodes.find(({ role }) => role === 'leader')?.id ?? null);
+}
+
 function ask(url: string, timeoutMs = REMOTE_RESPONSE_TIMEOUT_MS): Promise<NodeStatus> {
   return new KvClient({ timeoutMs }).status(url);
 }

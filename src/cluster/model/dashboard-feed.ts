@@ -31,19 +31,32 @@ export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candid
 }
 
 /** What the leader says of itself and its followers. */
-export interface LeaderSnapshot extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum'> {
+export interface LeaderSnapshot
+  extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum' | 'is_unreplicated' | 'effective_quorum'> {
   /** When the leader responded. If it is slow, several snapshots contain the same response. */
   readonly answeredMs: Ms;
-  readonly replicas: readonly Pick<ReplicaStatus, 'node' | 'link' | 'is_up' | 'stuck' | 'is_blank' | 'lag_records'>[];
+  readonly replicas: readonly Pick<ReplicaStatus, 'node' | 'link' | 'is_up' | 'stuck' | 'is_blank' | 'lag_records' | 'is_behind'>[];
 }
 
 export interface ClusterSnapshot
   extends Pick<
     ShownCluster,
-    'name' | 'store' | 'isOwn' | 'hasProcesses' | 'reportedLeader' | 'failoverMs' | 'hasSuccessor' | 'rate' | 'lost'
+    | 'name'
+    | 'store'
+    | 'isOwn'
+    | 'hasProcesses'
+    | 'reportedLeader'
+    | 'failoverMs'
+    | 'hasSuccessor'
+    | 'rate'
+    | 'lost'
+    | 'replacedMs'
+    | 'hasForcedQuorum'
   > {
   /** The node that takes writes; null if none does. */
   readonly leader: LeaderSnapshot | null;
+  /** What the other nodes report about the last leader. */
+  readonly reported?: Pick<ShownCluster, 'lastLeader' | 'epoch' | 'quorum'> | undefined;
   /** The network of the leader, or of the last one that was seen; null before the first. */
   readonly network: Pick<NetworkResponse, 'nodes'> | null;
   readonly nodes: readonly NodeSnapshot[];
@@ -85,12 +98,15 @@ export class DashboardFeed {
   /** Returns the lines that say what has changed since the last snapshot: the new state of the cluster, and a mark for each event. */
   observe(snapshot: ClusterSnapshot | null, atMs: Ms): DashboardLine[] {
     this.#forgetBefore(atMs - RETENTION_MS);
-    if (snapshot === null) {
+    const last = this.#last?.cluster ?? null;
+    const isReplaced = snapshot !== null && snapshot.replacedMs !== last?.replacedMs;
+    if (snapshot === null || isReplaced) {
       // A recreated cluster begins with the same versions.
       this.#writes.clear();
       this.#newest = '0.0';
+      this.#headSamples = [];
     }
-    const before = this.#last?.cluster ?? null;
+    const before = isReplaced ? null : last;
     const cluster = snapshot === null ? null : this.#toShownCluster(snapshot, before?.name === snapshot.name ? before : null);
     if (this.#last !== null && JSON.stringify(cluster) === JSON.stringify(before)) return [];
     const line: ClusterLine = { kind: 'cluster', atMs, cluster };
@@ -179,8 +195,9 @@ export class DashboardFeed {
   }
 
   #toShownCluster(snapshot: ClusterSnapshot, before: ShownCluster | null): ShownCluster {
-    const { leader, network, ...others } = snapshot;
-    const lastLeader = leader?.node ?? before?.lastLeader ?? null;
+    const { leader, network, reported, ...others } = snapshot;
+    const known = before?.lastLeader == null ? (reported ?? before) : before;
+    const lastLeader = leader?.node ?? known?.lastLeader ?? null;
     if (leader === null) this.#headSamples = [];
     else this.#recordHead(leader.head, leader.answeredMs);
     const writesPerSecond = this.#writesPerSecond();
@@ -199,6 +216,7 @@ export class DashboardFeed {
         condition: conditionOf(signals),
         ...((replica?.is_blank ?? node.isBlank) && { isBlank: true }),
         behind: leader === null ? null : behind,
+        ...(replica?.is_behind && { isBehind: true }),
         isEqual: node.isEqual,
         delay: delay?.ok ? delay.value : null,
         loss: link?.loss ?? 0,
@@ -210,9 +228,10 @@ export class DashboardFeed {
       ...others,
       leader: leader?.node ?? null,
       lastLeader,
-      epoch: leader?.epoch ?? before?.epoch ?? 0,
+      ...((leader?.is_unreplicated || leader?.effective_quorum !== undefined) && { isUnreplicated: true }),
+      epoch: leader?.epoch ?? known?.epoch ?? 0,
       isForced: leader === null ? (before?.isForced ?? false) : leader.forced_epoch === leader.epoch,
-      quorum: leader?.write_quorum ?? before?.quorum ?? 0,
+      quorum: leader?.write_quorum ?? known?.quorum ?? 0,
       writesPerSecond: writesPerSecond ?? 0,
       stride: writesPerSecond === null ? stride : strideFor(writesPerSecond, stride),
       nodes,
@@ -297,7 +316,7 @@ function signalsOf(
 /** The part of a cluster that does not change with every write. */
 function stableFingerprint(cluster: ShownCluster | null): string {
   if (cluster === null) return '';
-  const nodes = cluster.nodes.map((node) => ({ ...node, behind: null, lacks: null, isEqual: null }));
+  const nodes = cluster.nodes.map((node) => ({ ...node, behind: null, isBehind: undefined, lacks: null, isEqual: null }));
   return JSON.stringify({ ...cluster, nodes, writesPerSecond: 0, stride: 0 });
 }
 
@@ -324,7 +343,7 @@ function marksBetween(before: ShownCluster, after: ShownCluster): FeedMark[] {
   if (after.quorum !== before.quorum) done.push({ text: `quorum ${before.quorum} → ${after.quorum}`, nodes: [] });
   if (after.leader !== null && after.epoch !== before.epoch && before.epoch > 0)
     done.push({ text: `${after.leader} leads`, nodes: [after.leader] });
-  else done.push(...delayMarks(before, after));
+  else if (before.nodes.some(({ delay }) => delay !== null)) done.push(...delayMarks(before, after));
   return done;
 }
 

@@ -46,6 +46,12 @@ export interface ClusterLine {
 /** What was never seen of a cluster is 0 or null, and what is not seen now stays as it was last. */
 export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFirstStart' | 'isStarting' | 'isUnreplicated'>> {
   readonly name: string;
+  /** Present if it has replaced another cluster of this name: when that was seen. Earlier lines are not its history. */
+  readonly replacedMs?: Ms;
+  /** Present if a database commits writes without their copies. */
+  readonly isUnreplicated?: true;
+  /** Present if a quorum was lowered by force, so that a safe promotion does not cover all acknowledged writes. */
+  readonly hasForcedQuorum?: true;
   /** True if the dashboard has made the cluster, and removes it at its end. */
   readonly isOwn: boolean;
   /** False for a cluster that was named by `--leader`: its nodes can be asked, but not killed, paused, resumed or restarted. */
@@ -71,8 +77,10 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
 }
 
 export interface ShownNode extends SeenNode {
-  /** Number of writes that the node lacks, as the leader knows; 0 for the leader, null if there is no leader. */
+  /** Number of writes that the node lacks, as the leader knows; 0 for the leader, null if that is unknown. */
   readonly behind: number | null;
+  /** Present if it lacks writes that have no numbers, like those of a database's other clients. */
+  readonly isBehind?: true;
   /** True if the node has the same data as the leader, by their checksums; null if writes on their way make that unknown. */
   readonly isEqual: boolean | null;
   /** Simulated delay of what the leader sends to the node; null for the leader itself. */

@@ -11,7 +11,7 @@ import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import { survivedFailures, toleratedOutages } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type Feed, followersOf } from './state.ts';
+import type { Feed } from './state.ts';
 
 export interface Cost {
   readonly quorum: number;
@@ -42,11 +42,11 @@ const ENOUGH = 0.95;
 
 /** Returns the costs of the quorums from 0 to the highest one of the cluster. */
 export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
-  const followers = followersOf(cluster);
+  const followers = cluster.nodes.length - 1;
   const there = reachableFollowers(cluster);
   const ids = there.map(({ id }) => id);
   const writes = countedWrites(feed);
-  const { most } = quorumLimit(cluster.store, followers.length);
+  const { most } = quorumLimit(cluster.store, followers);
   const needsMajority = traitsOf(cluster.store).successor !== 'any';
   return Array.from({ length: most + 1 }, (_, quorum) => {
     const isPossible = quorum <= there.length;
@@ -60,8 +60,8 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
       drawnMs: isMeasured && drawn.length > 0 ? mean(drawn) : null,
       predictedMs: predictedMs(cluster, quorum),
       copies: quorum + 1,
-      mayBeDown: toleratedOutages(quorum, followers.length),
-      safeFailoverAfter: survivedFailures(quorum, followers.length, needsMajority),
+      mayBeDown: toleratedOutages(quorum, followers),
+      safeFailoverAfter: survivedFailures(quorum, followers, needsMajority),
     };
   });
 }

@@ -1,14 +1,14 @@
 /** The sentence above the picture: what is happening, and why. It is made from the state alone, like the explanations of the reports. */
 
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
-import { bringBack, diagnose, isAvailable } from '../../cluster/model/diagnosis.ts';
+import { bringBack, diagnose, isAvailable, unreplicatedFinding } from '../../cluster/model/diagnosis.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { NextStep, Recovery } from '../../lib/next-step.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type Cost, predictedMs } from './costs.ts';
+import { type Cost, mean, predictedMs } from './costs.ts';
 import { ms } from './element.ts';
 import { type Column, holdersAt } from './matrix.ts';
 import { type Feed, followersOf, type PageConnection, type Source } from './state.ts';
@@ -59,9 +59,12 @@ export function headlineOf(facts: PageFacts): PageHeadline {
   // The first headline that applies is shown.
   return (
     newLeader(known) ??
+    unreplicatedWrites(cluster) ??
     quorumUnavailable(cluster) ??
     leaderCut(cluster) ??
+    failingWrites(known) ??
     followersUnavailable(cluster) ??
+    lossyNetwork(known) ??
     slowFollower(cluster, costs) ??
     normalOperation(known)
   );
@@ -107,7 +110,9 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   const endangered = columnsAt(feed, cluster, nowMs).filter(
     ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isAvailable(node)),
   );
-  if (endangered.length > 0 && steps.some((step) => step.kind === 'promote' || step.kind === 'ask')) {
+  // The sample can lack acks, so a node's own watermark decides.
+  const isCovered = nodes.some((node) => isAvailable(node) && node.lacks === 0);
+  if (endangered.length > 0 && !isCovered && steps.some((step) => step.kind === 'promote' || step.kind === 'ask')) {
     const several =
       source === 'simulated' ? `${endangered.length} acknowledged writes` : `acknowledged writes (about ${endangered.length})`;
     const writes = endangered.length === 1 ? 'acknowledged write' : several;
@@ -120,7 +125,7 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   if (promotion !== undefined) {
     const risk =
       `With ${available} of ${nodes.length} nodes available, ` +
-      `${promotion.isForced ? 'acknowledged writes may be lost' : 'no acknowledged write is lost'}.`;
+      `${promotion.isForced || cluster.hasForcedQuorum ? 'acknowledged writes may be lost' : 'no acknowledged write is lost'}.`;
     return alarm(finding, `Promote another node${recovery === '' ? '' : `, or ${recovery}`}. ${risk}`);
   }
   if (available < majorityOf(nodes.length) && !steps.some((step) => step.kind === 'ask')) {
@@ -147,6 +152,48 @@ function returnedLeaderText(leader: string, nodes: readonly ShownNode[]): string
   const options = missing === unavailable.length ? recoveryText(bringBack(unavailable)) : kinds.join(', or ');
   const many = missing === 1 || missing === unavailable.length ? '' : `. ${missing} of them must return`;
   return `${leader} is back, but needs ${needed} of ${nodes.length} nodes: ${options}${many}.`;
+}
+
+function unreplicatedWrites({ isUnreplicated, store }: ShownCluster): PageHeadline | null {
+  return isUnreplicated ? alarm(`${capitalised(unreplicatedFinding(store))}.`, '`kvctl status` names the cause and the remedy.') : null;
+}
+
+/** Counts the recent writes that began in the present state of the cluster. */
+function failingWrites({ feed, cluster, nowMs }: FactsOfCluster): PageHeadline | null {
+  const sinceMs = feed.clusters.at(-1)?.atMs ?? 0;
+  const recent = feed.writes.filter(({ atMs, endedMs }) => {
+    const agoMs = endedMs === null ? -1 : nowMs - atMs - endedMs;
+    return atMs >= sinceMs && agoMs >= 0 && agoMs <= NEWS_MS;
+  });
+  const failed = recent.filter(({ ended }) => ended === 'quorum_not_met');
+  if (failed.length === 0) return null;
+  const afterMs = mean(failed.map(({ endedMs }) => endedMs ?? 0));
+  const finding = `${failed.length === recent.length ? 'Every write fails' : 'Some writes fail'}: too few followers respond in time.`;
+  const loss = messageLossText(cluster);
+  const remedy = loss === null ? 'Lower the delay or the quorum.' : `${loss}. Lower the loss or the quorum.`;
+  return alarm(finding, `A write times out after ${ms(afterMs)} ms. ${remedy}`);
+}
+
+/** The prediction from the delays does not cover messages that are sent again. */
+function lossyNetwork({ cluster, costs }: FactsOfCluster): PageHeadline | null {
+  const loss = messageLossText(cluster);
+  if (loss === null || cluster.quorum === 0) return null;
+  const measuredMs = costs[cluster.quorum]?.measuredMs ?? null;
+  const finding = `A write waits for ${awaitedText(cluster)}${measuredMs === null ? '' : `: ${ms(measuredMs)} ms on average`}.`;
+  return calm(finding, `${loss} and sent again, so writes take longer than their delays.`);
+}
+
+/** Returns null if no link loses messages. */
+function messageLossText(cluster: ShownCluster): string | null {
+  const followers = followersOf(cluster);
+  const highest = Math.max(0, ...followers.map(({ loss }) => loss));
+  const ids = followers.filter(({ loss }) => loss === highest).map(({ id }) => id);
+  const receivers = ids.length === followers.length ? '' : ` to ${list(ids)}`;
+  return highest === 0 ? null : `${Number((highest * 100).toPrecision(3))} % of the messages${receivers} are dropped`;
+}
+
+function awaitedText(cluster: ShownCluster): string {
+  return cluster.quorum === 0 ? 'no follower' : `${cluster.quorum} of ${count(followersOf(cluster).length, 'follower')}`;
 }
 
 function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
@@ -263,9 +310,10 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
 }
 
 /** The dashboard can look only for the writes that it has sent itself. */
-function lossText({ isForced, lost }: ShownCluster, source: Source): string {
-  if (isForced && lost === null) return 'acknowledged writes may have been lost';
-  return isForced && source !== 'simulated' ? 'has the dashboard’s acknowledged writes' : 'no acknowledged write was lost';
+function lossText({ isForced, hasForcedQuorum, lost }: ShownCluster, source: Source): string {
+  const isUnsafe = isForced || hasForcedQuorum;
+  if (isUnsafe && lost === null) return 'acknowledged writes may have been lost';
+  return isUnsafe && source !== 'simulated' ? 'has the dashboard’s acknowledged writes' : 'no acknowledged write was lost';
 }
 
 function followersUnavailable(cluster: ShownCluster): PageHeadline | null {
@@ -287,7 +335,7 @@ function followersUnavailable(cluster: ShownCluster): PageHeadline | null {
   return calm(
     `${who}. Writes continue: ${quorum} of the other ${available.length} ${quorum === 1 ? 'is' : 'are'} enough.`,
     isLonger
-      ? `They take ${ms(now)} instead of ${ms(withAllAvailable)} ms, because fewer followers are left.`
+      ? `They should take ${ms(now)} instead of ${ms(withAllAvailable)} ms, because fewer followers are left.`
       : `When ${isOne ? 'it is' : 'they are'} available again, the leader sends ${isOne ? 'it' : 'them'} the missed writes.`,
   );
 }
@@ -303,15 +351,15 @@ function slowFollower(cluster: ShownCluster, costs: readonly Cost[]): PageHeadli
   const meanDelay = ({ delay }: ShownNode): Ms => (delay === null ? 0 : meanOf(delay));
   const slowest = available.reduce((a, b) => (meanDelay(b) > meanDelay(a) ? b : a));
   return calm(
-    `Every write waits for ${slowest.id}, the slowest: ${ms(cost.measuredMs ?? predicted)} ms on average.`,
-    `With quorum ${lowerCost.quorum} no write would wait for it: ${ms(lowerCost.measuredMs ?? without)} ms, with one copy fewer.`,
+    `Every write waits for ${slowest.id}, the slowest: ${cost.measuredMs === null ? `about ${ms(predicted)} ms expected` : `${ms(cost.measuredMs)} ms on average`}.`,
+    `With quorum ${lowerCost.quorum} no write would wait for it: ${lowerCost.measuredMs === null ? 'about ' : ''}${ms(lowerCost.measuredMs ?? without)} ms, with one copy fewer.`,
   );
 }
 
 function normalOperation({ feed, cluster, costs, source }: FactsOfCluster): PageHeadline {
   const { quorum } = cluster;
   const { measuredMs = null, drawnMs = null, predictedMs: predicted = null } = costs[quorum] ?? {};
-  const who = quorum === 0 ? 'no follower' : `${quorum} of ${count(followersOf(cluster).length, 'follower')}`;
+  const who = awaitedText(cluster);
   if (measuredMs === null || drawnMs === null) {
     const finding = `A write waits for ${who}${predicted === null ? '' : `: about ${ms(predicted)} ms expected`}.`;
     const isWriting = cluster.writesPerSecond > 0 || feed.writes.some(({ ended }) => ended === null);

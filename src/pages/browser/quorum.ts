@@ -5,10 +5,12 @@ import { count } from '../../lib/text.ts';
 import type { Cost } from './costs.ts';
 import { button, el, ms } from './element.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
-import { isQuestionOpen } from './state.ts';
+import { followersOf, isQuestionOpen } from './state.ts';
 
 /** More quorums stand side by side, and only the chosen one has its facts. */
 const MAX_ROWS = 8;
+/** How often the dashboard reads the followers' lag. */
+const LAG_POLL_MS = 1_000;
 
 /** The columns beside the latency. */
 const FACTS = [
@@ -34,10 +36,21 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
     chosen === undefined || isQuestionOpen(shown.state)
       ? null
       : el('p', { class: 'chosen' }, `Quorum ${chosen.quorum}: ${factsOf(chosen)}.`),
-    isQuestionOpen(shown.state) ? null : el('p', { class: 'key' }, el('i', { class: 'expected' }), 'expected from the delays'),
-    el('p', { class: 'risk' }, riskOf(shown)),
+    isQuestionOpen(shown.state)
+      ? null
+      : el(
+          'p',
+          { class: 'key' },
+          el('i', { class: 'expected' }),
+          `expected from the delays${costs.some(isOnlyPredicted) ? '; ~ not measured' : ''}`,
+        ),
+    el('p', { class: 'risk' }, shown.source === 'simulated' ? riskOf(shown) : lagText(shown)),
     el('p', { class: 'why' }, whyNoMore(shown)),
   );
+}
+
+function isOnlyPredicted({ measuredMs, predictedMs }: Cost): boolean {
+  return measuredMs === null && predictedMs !== null;
 }
 
 /** The button shows only the number, because its name must contain all that it shows. The style sheet extends it over the row. */
@@ -65,7 +78,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     {
       class: `quorum${isPossible ? '' : ' impossible'}`,
       // The label begins after both the bar and the mark of the prediction.
-      style: { '--part': ((shownMs ?? 0) / most).toFixed(3), '--end': (Math.max(shownMs ?? 0, predictedMs ?? 0) / most).toFixed(3) },
+      style: { '--part': ((measuredMs ?? 0) / most).toFixed(3), '--end': (Math.max(shownMs ?? 0, predictedMs ?? 0) / most).toFixed(3) },
       title: `${measuredMs === null ? '' : 'measured; '}${expected}`,
       'data-quorum': `${cost.quorum}`,
     },
@@ -75,7 +88,9 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     el(
       'span',
       { class: 'price' },
-      ...(shownMs === null ? [isPossible ? '?' : 'fails'] : [ms(shownMs), el('span', { class: 'unit' }, ' ms')]),
+      ...(shownMs === null
+        ? [isPossible ? '?' : 'fails']
+        : [`${measuredMs === null ? '~' : ''}${ms(shownMs)}`, el('span', { class: 'unit' }, ' ms')]),
     ),
     ...FACTS.map(([fact]) => el('span', { class: 'fact', 'aria-hidden': 'true' }, cost[fact])),
   );
@@ -115,6 +130,18 @@ function whyNoMore({ cluster, costs, state }: ShownWithCluster): string {
   // A lesson needs the room.
   if (state.progress !== null || costs.filter(({ safeFailoverAfter }) => safeFailoverAfter === most).length < 2) return '';
   return `No failover after ${count(most + 1, 'failure')}: a new leader needs ${majorityOf(length)} of the ${length} nodes.`;
+}
+
+/** Says what `kvctl status` shows as the lag. The page has it only for the newest moment. */
+function lagText({ cluster, state, nowMs }: ShownWithCluster): string {
+  if ((state.held?.atMs ?? nowMs) - nowMs > LAG_POLL_MS || cluster.leader === null) return '';
+  const followers = followersOf(cluster);
+  const [furthest] = [...followers].sort((a, b) => (b.behind ?? 0) - (a.behind ?? 0));
+  if (furthest?.behind) return `${furthest.id} lacks ${count(furthest.behind, 'write')} now.`;
+  const uncounted = followers.find(({ isBehind }) => isBehind);
+  if (uncounted !== undefined) return `${uncounted.id} lacks writes now.`;
+  const unknown = followers.find(({ behind }) => behind === null);
+  return unknown === undefined ? 'No follower lacks a write now.' : `The lag of ${unknown.id} is unknown.`;
 }
 
 /** Counts what can be seen in the matrix: empty squares below a ✓. */

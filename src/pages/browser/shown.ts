@@ -45,7 +45,7 @@ export interface Shown {
   readonly nowMs: Ms;
   readonly cluster: ShownCluster | null;
   readonly costs: readonly Cost[];
-  /** How many acknowledged writes each node lacks, by its id. */
+  /** How many acknowledged writes each node lacks, by its id. Empty for a real cluster, of whose writes the page has only a sample. */
   readonly lacked: ReadonlyMap<string, number>;
   /** When the costs and `lacked` were computed, on the clock of the lines. */
   readonly costsMs: Ms;
@@ -66,7 +66,7 @@ export function shownOf(state: State, nowMs: Ms, source: Source, before: Shown |
   const cluster = feed.clusters.at(-1)?.cluster ?? null;
   const recent = recentOf(before, feed, cluster);
   const costs = costsAt(feed, cluster, before, recent);
-  const lacked = cluster === null ? NONE : (recent?.lacked ?? lackedBy(feed, cluster, nowMs));
+  const lacked = cluster === null || source !== 'simulated' ? NONE : (recent?.lacked ?? lackedBy(feed, cluster, nowMs));
   const headline = disconnectedHeadline(state.connection, feed) ?? headlineOf({ feed, cluster, costs, nowMs, source });
   const scaleMs = cluster?.leader === null && before !== null ? before.scaleMs : scaleOf(cluster, costs);
   return { source, state, feed, nowMs, cluster, costs, lacked, costsMs: recent?.costsMs ?? feed.atMs, scaleMs, headline };

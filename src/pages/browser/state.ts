@@ -217,7 +217,7 @@ function withLine(feed: Feed, line: Exclude<DashboardLine, { kind: 'lesson' }>):
 }
 
 /** Members of a cluster and its nodes that change with every write or poll. */
-const VOLATILE_MEMBERS = ['writesPerSecond', 'stride', 'behind', 'lacks', 'isEqual', 'candidacy'];
+const VOLATILE_MEMBERS = ['writesPerSecond', 'stride', 'behind', 'isBehind', 'lacks', 'isEqual', 'candidacy'];
 
 /** Returns a text that is equal for two states that differ only in volatile members. */
 function stableFingerprint({ cluster }: ClusterLine): string {
@@ -247,7 +247,21 @@ export function feedAt(feed: Feed, nowMs: Ms): Feed {
 
 /** What the page shows. While it follows the cluster, a change is shown at once, though the writes are shown a moment later. */
 export function shownFeed({ feed, held }: State, nowMs: Ms): Feed {
-  return held === null ? feed : feedAt(held, nowMs);
+  return withoutEarlierClusters(held === null ? feed : feedAt(held, nowMs));
+}
+
+function withoutEarlierClusters(feed: Feed): Feed {
+  const { clusters, writes, refused, marks } = feed;
+  const replacedMs = clusters.at(-1)?.cluster?.replacedMs;
+  if (replacedMs === undefined) return feed;
+  const isOwn = ({ atMs }: { readonly atMs: Ms }): boolean => atMs >= replacedMs;
+  return {
+    ...feed,
+    clusters: clusters.filter(isOwn),
+    writes: writes.filter(isOwn),
+    refused: refused.filter(isOwn),
+    marks: marks.filter(isOwn),
+  };
 }
 
 /** Returns a lesson as it begins, at its first step or a later one. */

@@ -105,7 +105,14 @@ export async function run(context: Context, options: DashboardOptions): Promise<
   const onLost = (versions: readonly string[]) => void observer.refresh().then(() => send(feed.markLost(versions, nowMs())));
   const load = new Load(options.rate ?? lesson?.rate ?? (isOwn ? TEMPORARY_CLUSTER_RATE : 0), () => observer.leaderUrl, onRefused, onLost);
   void load.hasBegun.then(() => out.note(`writing to the keys ${KEY_RANGE}${isOwn ? '' : ', which stay in the cluster'}`));
-  const observer = new Observer({ find, feed, rate: () => load.rate, lost: () => load.lost, onLines: send });
+  const observer = new Observer({
+    find,
+    feed,
+    rate: () => load.rate,
+    lost: () => load.lost,
+    onReplaced: () => load.forget(),
+    onLines: send,
+  });
   const actions = {
     name,
     find,

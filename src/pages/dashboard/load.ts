@@ -101,6 +101,13 @@ export class Load {
       this.#onRefused({ atMs: performance.timeOrigin + startMs, endedMs: endMs - startMs, error });
     return { key, value, answer };
   }
+
+  /** Drops the acknowledged writes, because they belong to a cluster that was removed. */
+  forget(): void {
+    this.#acknowledged = [];
+    this.lost = null;
+  }
+
   /** Each key has its newest version at the new leader. If that is older than an acknowledged one, the acknowledged write is lost. */
   async #findLost(url: string): Promise<void> {
     const acknowledged = this.#acknowledged;

@@ -6,8 +6,8 @@
  * Processes are also observed from outside, because a killed or paused node cannot answer.
  */
 
-import { accessTo, type Cluster, failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { explainMissingFailover, leaderOf, reportedLeaderOf } from '../../cluster/inspect/leader-rules.ts';
+import { accessTo, type Cluster, failoverMsOf, notedLeaderOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { explainMissingFailover, leaderOf, newestOf, reportedLeaderOf } from '../../cluster/inspect/leader-rules.ts';
 import { dryRunAt, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import type { ClusterSnapshot, DashboardFeed, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
@@ -38,6 +38,8 @@ export interface ObserverOptions {
   readonly rate: () => number;
   /** Returns how many of the dashboard's acknowledged writes were lost with the last leader; null if that is unknown. */
   readonly lost: () => number | null;
+  /** Called when another cluster has taken the place of the observed one. */
+  readonly onReplaced?: () => void;
   /** Receives every new line, in order. */
   readonly onLines: (lines: readonly DashboardLine[]) => void;
 }
@@ -64,6 +66,9 @@ export class Observer {
   #digestClient = new KvClient({ timeoutMs: DIGEST_SILENCE_MS });
   /** The token and the stopped nodes with which the client was made. */
   #access = '';
+  /** A cluster that is created again has another token, or another lineage. */
+  #identity: { readonly token: Cluster['token']; readonly lineage: string | null } | null = null;
+  #replacedMs: Ms | null = null;
   #pollQueue: Promise<void> = Promise.resolve();
   #processes: readonly InspectedNode[] = [];
   /** When everything was asked for; 0 to do so with the next poll. */
@@ -150,6 +155,7 @@ export class Observer {
     // If it did not answer, it is asked once more with the others: perhaps this machine slept.
     await this.#fetchStatuses(reached.length === 0 ? running : running.filter(({ id }) => id !== previousLeader && !reached.includes(id)));
     this.#leader = this.#leaderWithOpenEpoch(running);
+    this.#detectReplacement(cluster);
     const mayBeUnreached = cluster.target === 'remote' && cluster.compose === undefined && this.#leader === null;
     this.#reportedLeader = (mayBeUnreached ? reportedLeaderOf(this.#recentStatuses)?.node : null) ?? null;
     const { leaderUrl } = this;
@@ -158,6 +164,23 @@ export class Observer {
     if (leaderUrl === null && this.#reportedLeader === null) this.#fetchCandidacies(running);
     else this.#candidacies = null;
     void this.#digests.update(this.#digestSources(running), this.#leader?.node ?? '');
+  }
+
+  #detectReplacement({ token }: Cluster): void {
+    const known = this.#identity;
+    const isSameToken = known?.token === token;
+    const lineage = this.#leader?.lineage ?? (isSameToken ? (known?.lineage ?? null) : null);
+    this.#identity = { token, lineage };
+    if (known === null || (isSameToken && (known.lineage ?? lineage) === lineage)) return;
+    this.#replacedMs = nowMs();
+    this.#options.onReplaced?.();
+  }
+
+  #reported(cluster: Cluster): ClusterSnapshot['reported'] {
+    const newest = newestOf(this.#recentStatuses);
+    if (!newest) return undefined;
+    const lastLeader = newest.epoch === 0 ? null : (newest.leader ?? notedLeaderOf(cluster));
+    return { lastLeader, epoch: newest.epoch, quorum: newest.write_quorum };
   }
 
   #snapshot(cluster: Cluster): ClusterSnapshot {
@@ -186,6 +209,9 @@ export class Observer {
       isOwn,
       hasProcesses,
       ...(this.#reportedLeader !== null && { reportedLeader: this.#reportedLeader }),
+      ...(this.#replacedMs !== null && { replacedMs: this.#replacedMs }),
+      ...(hasProcesses && cluster.forced !== undefined && { hasForcedQuorum: true }),
+      reported: this.#reported(cluster),
       failoverMs: failoverMsOf(cluster),
       hasSuccessor: this.#hasSuccessor,
       rate: this.#options.rate(),

@@ -7,8 +7,10 @@ import { expect, test } from 'vitest';
 import { waitMetricsOf } from '../../../src/bench/testbeds/cluster/data-steps.ts';
 import { accessTo } from '../../../src/cluster/inspect/cluster-ref.ts';
 import type { NodeRow } from '../../../src/cluster/inspect/status.ts';
+import { DashboardFeed } from '../../../src/cluster/model/dashboard-feed.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { EtcdEngine } from '../../../src/databases/etcd/engine.ts';
+import { Observer } from '../../../src/pages/dashboard/observer.ts';
 import type { ReplicaStatus } from '../../../src/store/api/api.ts';
 import { ENGINES, type EngineName } from '../../../src/store/api/store.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
@@ -52,6 +54,21 @@ const VIEWS: Readonly<Record<string, () => Promise<Shown>>> = {
   'wait step': async () => {
     const { lag_records: count, lag_ms: age, up } = waitMetricsOf(await admin().status(urlOf('leader')), ['n3']);
     return { count, age, isUp: up === 1 };
+  },
+  dashboard: async () => {
+    const feed = new DashboardFeed();
+    const observer = new Observer({
+      find: () => loadState('default', home.path),
+      feed,
+      rate: () => 0,
+      lost: () => null,
+      onLines: () => undefined,
+    });
+    const shown = () => feed.history(0, 0).findLast((line) => line.kind === 'cluster')?.cluster;
+    await expect.poll(() => observer.refresh().then(() => shown()?.leader)).toBeTruthy();
+    await observer.run(AbortSignal.abort());
+    const { behind = null, condition } = shown()?.nodes[2] ?? {};
+    return { count: behind, isUp: condition === 'running' || condition === 'catching up' };
   },
   '/metrics': async () => {
     const lines = (await (await fetch(`${urlOf('leader')}/metrics`)).text()).split('\n');

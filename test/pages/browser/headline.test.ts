@@ -18,24 +18,49 @@ interface Second {
   readonly delay?: Readonly<Record<string, string>>;
   /** Writes of the first second: how many there are, their quorum, their delays to n2 to n6, and whether they are lost now. */
   readonly writes?: readonly [count: number, quorum: number, delays: (number | null)[], isLost?: boolean];
+  /** How many of these writes timed out. */
+  readonly failed?: number;
+  readonly loss?: number;
   readonly connection?: 'ended' | 'refused';
 }
 
-const MEMBERS = ['candidacy', 'delay', 'writes', 'connection', 'away', 'reportedLeader', ...Object.keys(makeCluster())] as (keyof Second)[];
+const MEMBERS = [
+  'candidacy',
+  'delay',
+  'writes',
+  'connection',
+  'failed',
+  'loss',
+  'replacedMs',
+  'isUnreplicated',
+  'hasForcedQuorum',
+  'away',
+  'reportedLeader',
+  ...Object.keys(makeCluster()),
+] as (keyof Second)[];
 
 function eventsOf(text: string, index: number): PageEvent[] {
   const atMs = 1_000 * (index + 1);
   if (text.startsWith('wait')) return [{ kind: 'time', atMs: Number(text.slice('wait until'.length)) }];
   if (text === 'no cluster') return [{ kind: 'cluster', atMs, cluster: null }];
-  const { candidacy: kind, delay = {}, writes, connection, ...changes } = membersOf<Second>(`{ ${text} }`, MEMBERS);
+  const { candidacy: kind, delay = {}, writes, connection, failed = 0, loss = 0, ...changes } = membersOf<Second>(`{ ${text} }`, MEMBERS);
   if (connection !== undefined) return [{ kind: 'connection', connection }];
   const cluster = makeCluster(changes);
   const nodes = cluster.nodes.map((node) => {
     const own = parseDistribution(`${delay[node.id] ?? delay['all']}`);
-    return { ...node, ...(own.ok && { delay: own.value }), ...(kind && node.condition === 'running' && { candidacy: { kind, why: '' } }) };
+    return {
+      ...node,
+      loss,
+      ...(own.ok && { delay: own.value }),
+      ...(kind && node.condition === 'running' && { candidacy: { kind, why: '' } }),
+    };
   });
   const [length = 0, quorum = 3, delays = [], isLost = false] = writes ?? [];
-  const made = Array.from({ length }, (_, seq) => ({ ...makeWrite(seq, 1_000 + seq, delays, quorum), ...(isLost && { lostMs: 1_900 }) }));
+  const made = Array.from({ length }, (_, seq) => ({
+    ...makeWrite(seq, 1_000 + seq, delays, quorum),
+    ...(isLost && { lostMs: 1_900 }),
+    ...(seq < failed && { ended: 'quorum_not_met' as const, endedMs: 5_000 }),
+  }));
   return [{ kind: 'cluster', atMs, cluster: { ...cluster, nodes } }, writesLine(atMs, made)];
 }
 
@@ -46,7 +71,9 @@ const headline = command({
   run: ({ simulated, body }) => {
     const state = after(...(body === '' ? [] : body.split('\n').flatMap(eventsOf)));
     const { finding, reason, isAlarm, wayOut } = shownOf(state, state.feed.atMs, simulated ? 'simulated' : 'real').headline;
-    expect(isAlarm, 'failing or lost writes are an alarm').toBe(/every write fails|(?:is|are) lost, though/i.test(finding));
+    expect(isAlarm, 'failing or lost writes are an alarm').toBe(
+      /writes? fails?:|every write fails|unreplicated|(?:is|are) lost, though/i.test(finding),
+    );
     const way = wayOut === null ? '' : `way out: back to ${wayOut.beforeMs} ms, or quorum ${wayOut.quorum ?? 'none'}`;
     return { status: isAlarm ? 'alarm' : null, text: [finding, reason, way].filter((line) => line !== '').join('\n') };
   },

@@ -20,7 +20,7 @@ test('each thing that happens to the cluster is told in a sentence', () => {
     'n6 is unreachable. Writes now need all of the other 4. If one more fails, every write fails.',
     'A write waits for 4 of 5 followers: about … ms expected. The first writes are in transit.',
     'A write waits for 4 of 5 followers: … ms on average. The delays alone take … ms of it; kvctl adds … ms.',
-    'n2 is paused. Writes continue: 2 of the other 4 are enough. They take … instead of … ms, because fewer followers are left.',
+    'n2 is paused. Writes continue: 2 of the other 4 are enough. They should take … instead of … ms, because fewer followers are left.',
     'A write waits for 2 of 5 followers: about … ms expected. The first writes are in transit.',
     'No leader: every write fails. Restart n1. The other nodes are asked whether one of them can lead.',
     'No leader: every write fails. Promote another node, or restart n1. With 5 of 6 nodes available, no acknowledged write is lost.',

@@ -131,6 +131,30 @@ test('after a forced promotion it reports that none of its writes is lost, and C
   expect([leader, nodes.filter(({ state }) => state === 'stopped').map(({ node }) => node)]).toEqual(['n3', ['n1', 'n2']]);
 });
 
+test('it knows the last leader and the quorum without a leader, and blames a new cluster for no write of the old one', async () => {
+  const home = homeOfTest();
+  const spec = parseSpec({ followers: 2, quorum: 2, delay: '0', port: await freePorts(3) });
+  const run = async (...words: string[]) => expect(await home.kvctl(words)).toMatchObject({ exitCode: 0 });
+  await up(spec, { home: home.path });
+  await run('kill', 'n1');
+  const dashboard = await Dashboard.start(home);
+  const untilShown = (wanted: Partial<ShownCluster>) => expect.poll(() => dashboard.cluster, { timeout: TIMEOUT_MS }).toMatchObject(wanted);
+  await untilShown({ leader: null, lastLeader: 'n1', quorum: 2 });
+  await run('restart', 'n1');
+  await untilShown({ leader: 'n1' });
+  expect(await dashboard.act({ do: 'write' })).toMatchObject({ ok: true });
+
+  await run('down', '--purge');
+  await up(spec, { home: home.path });
+  await untilShown({ leader: 'n1', replacedMs: expect.any(Number) });
+  await dashboard.act({ do: 'write' });
+  await run('promote', 'n2');
+  await untilShown({ leader: 'n2' });
+  await dashboard.act({ do: 'write' });
+  await untilShown({ lost: 0 });
+  await dashboard.interrupt();
+});
+
 describe('on a cluster that runs', () => {
   const home = sharedHome();
   let dashboard: Dashboard;
