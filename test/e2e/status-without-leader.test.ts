@@ -15,7 +15,9 @@ test('it names no leader, and advises one promotion, which works', async () => {
     status = (await kvctl('status')).stdout;
     return /^n1 waits: this node holds no data/m.test(status) && /^n2 waits/m.test(status) && !status.includes('unreachable');
   });
-  expect(status).toMatch(/^cluster "default": no leader\n(.*\n)+n1 +candidate +no data .*\nn2 +follower +no data .*\nn3 +follower +running /);
+  expect(status).toMatch(
+    /^cluster "default": no leader\n(.*\n)+n1 +candidate +no data .*\nn2 +follower +no data .*\nn3 +follower +running /,
+  );
   expect(status).not.toContain('added after');
   expect(status.match(/(?<=`kvctl )[^`]+(?=`)/g)).toEqual(['promote n3 --force']);
   expect((await kvctl('put a 2')).stderr.match(/(?<=`kvctl )[^`]+(?=`)/g), 'a write gets the same advice').toEqual(['promote n3 --force']);

@@ -2,8 +2,8 @@
 
 import { capitalised } from '../../lib/text.ts';
 import { type Run, withLoads } from '../analysis/loads.ts';
+import { describeUnrepeated } from '../analysis/repeatability.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
-import { describeUnrepeated } from '../plan/repeat.ts';
 import { classify } from './classify.ts';
 import { type Headline, type ReportDocument, type Section, textBlocks, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';

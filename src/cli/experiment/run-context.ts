@@ -1,5 +1,5 @@
+import { portableDelay } from '../../bench/analysis/repeatability.ts';
 import type { ExperimentPlan } from '../../bench/plan/plan.ts';
-import { portableDelay } from '../../bench/plan/repeat.ts';
 import type { RunContext } from '../../bench/run-experiment.ts';
 import { withoutPassword } from '../../databases/address.ts';
 import { programName } from '../../lib/suggested-command.ts';

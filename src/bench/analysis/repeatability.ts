@@ -1,8 +1,7 @@
 /** What the command that repeats a run can say about a running cluster, and what it cannot. */
 import { describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
-import { nodeIds } from '../../cluster/spec/spec.ts';
 import { type DelayPlan, delaysByNode, formatDelayMap, formatDelays, recordedDelays } from '../../lib/delay-plan.ts';
-import type { BenchCluster } from '../analysis/result-schema.ts';
+import type { BenchCluster } from './result-schema.ts';
 
 /**
  * Returns a value of `--delay` that fits both this cluster and a new one, in which n1 leads: the present leader takes the delay of n1.
@@ -12,7 +11,8 @@ export function portableDelay(plan: DelayPlan, followers: readonly string[]): st
   const delays = delaysByNode(plan, followers);
   const text = formatDelayMap(delays);
   if (!text.includes('=')) return text;
-  if (followers.some((id) => !nodeIds(followers.length).includes(id))) return null;
+  const newIds = ['n1', ...followers.map((_, index) => `n${index + 2}`)];
+  if (followers.some((id) => !newIds.includes(id))) return null;
   return formatDelays({ all: delays.get('n1') ?? null, perNode: new Map([...delays].filter(([id]) => id !== 'n1')) });
 }
 
