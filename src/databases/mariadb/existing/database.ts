@@ -137,9 +137,9 @@ export class MariadbDatabase implements ExternalDatabase {
     const replicas = this.#survey.replicas.filter(({ id }) => ids.includes(id));
     const lags = replicas.map(async ({ id, replica }) => {
       const atMs = await replica.appliedAt(commit.mark, signal);
-      return [id, atMs === null ? null : atMs - commit.endMs] as const;
+      return atMs === 'unknown' ? [] : [[id, atMs === null ? null : atMs - commit.endMs] as const];
     });
-    return new Map(await Promise.all(lags));
+    return new Map((await Promise.all(lags)).flat());
   }
 
   doubtAbout(id: string, shortestLagMs: Ms, isConcurrent: boolean): string | undefined {

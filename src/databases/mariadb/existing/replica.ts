@@ -32,6 +32,7 @@ export class ReplicaPoller {
   #waits = 0;
   /** The last commit that the replica was seen to apply. */
   #applied: { readonly mark: CommitPosition; readonly atMs: Ms } | null = null;
+  #hasWaitFailed = false;
   #missed = 0;
   #roundTripMs: Ms = 0;
   /** How long the last commits took to arrive. */
@@ -121,14 +122,16 @@ export class ReplicaPoller {
   }
 
   /** Returns when the replica had applied the commit, by `performance.now()`; null if that takes longer than `WRITE_MS`. */
-  async appliedAt(mark: CommitPosition, signal: AbortSignal): Promise<Ms | null> {
+  async appliedAt(mark: CommitPosition, signal: AbortSignal): Promise<Ms | null | 'unknown'> {
+    this.#hasWaitFailed = false;
     const isDecided = (): boolean => {
-      if (this.#applied?.mark === mark || signal.aborted) return true;
+      if (this.#applied?.mark === mark || this.#hasWaitFailed || signal.aborted) return true;
       if (this.#waits === 0) void this.#untilApplied(mark);
       return false;
     };
     await until(isDecided, { withinMs: WRITE_MS, everyMs: APPLY_POLL_MS });
-    return this.#applied?.mark === mark ? this.#applied.atMs : null;
+    if (this.#applied?.mark === mark) return this.#applied.atMs;
+    return this.#hasWaitFailed ? 'unknown' : null;
   }
 
   close(): void {
@@ -139,9 +142,10 @@ export class ReplicaPoller {
   async #untilApplied(mark: CommitPosition): Promise<boolean> {
     if (this.#waits >= 2) return false;
     this.#waits += 1;
-    const isApplied = await this.#waiting.use((replica) => mark.untilApplied(replica, this.#last), 3 * WRITE_MS).catch(() => false);
+    const isApplied = await this.#waiting.use((replica) => mark.untilApplied(replica, this.#last), 3 * WRITE_MS).catch(() => null);
+    this.#hasWaitFailed = isApplied === null;
     this.#waits -= 1;
     if (isApplied) this.#applied = { mark, atMs: performance.now() };
-    return isApplied;
+    return isApplied === true;
   }
 }
