@@ -58,15 +58,19 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   if (useless !== null) context.out.warn(useless);
   noteRunningBenchmark(context, target.cluster);
   if (k === undefined) await warnOfKilledRun(context, cluster);
-  const status = await client.status(node.url);
-  for (const warning of driftWarnings(status, optionOf(cluster))) context.out.warn(warning);
-  const { effective_quorum: effective = write_quorum } = status;
+  const status = await client.status(node.url).catch((error: unknown) => {
+    // A change has succeeded even if the leader no longer responds.
+    if (k === undefined) throw error;
+    return null;
+  });
+  for (const warning of status === null ? [] : driftWarnings(status, optionOf(cluster))) context.out.warn(warning);
+  const effective = status?.effective_quorum ?? write_quorum;
   const change = k === undefined ? `quorum ${write_quorum}` : describeChange(previous, k);
   const heading = effective === write_quorum ? change : `${change}, but ${effective} is in force`;
   const lines = [`${context.out.paint('bold', heading)}: ${meaningOf(effective, followers)}`];
   const caveat = quorumCaveat(storeOf(cluster), effective);
   if (caveat !== null) lines.push(caveat);
-  const kMin = earlierQuorum(status) ?? effective;
+  const kMin = status === null ? Math.min(previous, write_quorum) : (earlierQuorum(status) ?? effective);
   if (k === undefined) {
     const usual = sentenceOf(promotionAt(effective), followers);
     const present = sentenceOf(promotionAt(kMin), followers);
