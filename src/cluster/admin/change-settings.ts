@@ -24,7 +24,7 @@ import { idsIn } from '../state/observe.ts';
 import { loadState } from '../state/state-file.ts';
 import { benchmarkOf, updateBackup, withLockForChange } from './backup-store.ts';
 import { changeState } from './change-state.ts';
-import { forcedQuorumWarning, refuseReplacedLeader, withQuorum } from './promotion-checks.ts';
+import { forcedQuorumWarning, refuseReplacedLeader, withQuorum, withVerdictOfOlderNode } from './promotion-checks.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
 /** The cluster, the node that the change is made at, and a client for both. */
@@ -89,10 +89,11 @@ interface Promoted {
 export async function promote({ cluster, client, node, signal }: ChangeTarget, request: PromoteRequest): Promise<Promoted> {
   const before = await client.status(node.url);
   await refuseReplacedLeader(cluster, before);
-  const response = await client.promote(node.url, request).catch(async (error: unknown) => {
+  const received = await client.promote(node.url, request).catch(async (error: unknown) => {
     throw error instanceof KvctlError ? await (await import('../inspect/advice.ts')).withRefinedSteps(error, cluster) : error;
   });
   const wasLeader = before.phase === 'open';
+  const response = wasLeader || isDatabase(before.store) ? received : withVerdictOfOlderNode(received, request);
   const resultOf = (failure: string | null): Promoted => {
     const warnings = [forcedQuorumWarning(cluster, response), warningOf('the new leader could not be recorded', failure)];
     return { response, wasLeader, warnings: warnings.filter((warning) => warning !== null) };

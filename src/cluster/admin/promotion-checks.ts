@@ -1,6 +1,6 @@
 /** What a command adds to the verdict of a node on its promotion, because the node cannot detect it. */
 import { KvctlError } from '../../lib/errors.ts';
-import type { NodeStatus, PromoteResponse } from '../../store/api/api.ts';
+import type { NodeStatus, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { type Cluster, commandsFor } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { isReplaced, newestOf } from '../inspect/leader-rules.ts';
@@ -25,6 +25,7 @@ export async function refuseReplacedLeader(cluster: Cluster, candidate: NodeStat
 export function withQuorum({ forced, ...state }: ClusterState, leader: string, quorum: number, isForced: boolean): ClusterState {
   const changed = { ...state, spec: { ...state.spec, quorum } };
   if (!isForced) return changed;
+  if (quorum >= state.spec.quorum) return { ...changed, ...(forced && { forced }) };
   const lowest = forced?.leader === leader ? Math.min(forced.quorum, quorum) : quorum;
   return { ...changed, forced: { leader, quorum: lowest } };
 }
@@ -35,4 +36,10 @@ export function forcedQuorumWarning(cluster: Cluster, response: PromoteResponse)
   const { leader, quorum } = cluster.forced;
   if (!response.missing.includes(leader) || quorum >= response.lossless_for_quorum) return null;
   return `quorum ${quorum} was forced on ${leader}: writes that ${leader} acknowledged with that quorum may be lost`;
+}
+
+/** A node of an older kvctl calls every forced dry run safe. The other members of its response show the verdict. */
+export function withVerdictOfOlderNode(response: PromoteResponse, { dry_run: isDryRun, force, gather }: PromoteRequest): PromoteResponse {
+  const isUnsafe = gather === 'none' || response.lossless_for_quorum > (response.k_min ?? Number.POSITIVE_INFINITY);
+  return isDryRun && force && isUnsafe ? { ...response, forced: true } : response;
 }

@@ -50,7 +50,7 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
   readonly replacedMs?: Ms;
   /** Present if a database commits writes without their copies. */
   readonly isUnreplicated?: true;
-  /** Present if a quorum was lowered by force, so that a safe promotion does not cover all acknowledged writes. */
+  /** Present if the quorum of `lastLeader` was lowered by force, so that a safe promotion does not cover all acknowledged writes. */
   readonly hasForcedQuorum?: true;
   /** True if the dashboard has made the cluster, and removes it at its end. */
   readonly isOwn: boolean;

@@ -298,7 +298,8 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   if (lost > 0) return lossHeadline(feed, { ...began, cluster: began.cluster }, lost, source);
   if (diagnose(cluster) !== null || isLeaderCut(cluster)) return null;
   const isAgain = before.lastLeader === cluster.leader;
-  const loss = lossText(cluster, source);
+  const hadForcedQuorum = !isAgain && clusters.some((line) => line.cluster?.epoch === before.epoch && line.cluster.hasForcedQuorum);
+  const loss = lossText(cluster.lost, cluster.isForced || hadForcedQuorum, source);
   const old = cluster.nodes.find(({ id }) => id === before.lastLeader);
   const what = old === undefined || isAvailable(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
   return calm(
@@ -310,8 +311,7 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
 }
 
 /** The dashboard can look only for the writes that it has sent itself. */
-function lossText({ isForced, hasForcedQuorum, lost }: ShownCluster, source: Source): string {
-  const isUnsafe = isForced || hasForcedQuorum;
+function lossText(lost: number | null, isUnsafe: boolean, source: Source): string {
   if (isUnsafe && lost === null) return 'acknowledged writes may have been lost';
   return isUnsafe && source !== 'simulated' ? 'has the dashboard’s acknowledged writes' : 'no acknowledged write was lost';
 }

@@ -202,6 +202,7 @@ export class Observer {
       };
     });
     const hasProcesses = cluster.target !== 'remote';
+    const reported = this.#reported(cluster);
     const isOwn = hasProcesses && cluster.owner?.pid === process.pid;
     return {
       name: cluster.name,
@@ -210,8 +211,8 @@ export class Observer {
       hasProcesses,
       ...(this.#reportedLeader !== null && { reportedLeader: this.#reportedLeader }),
       ...(this.#replacedMs !== null && { replacedMs: this.#replacedMs }),
-      ...(hasProcesses && cluster.forced !== undefined && { hasForcedQuorum: true }),
-      reported: this.#reported(cluster),
+      ...(hasProcesses && cluster.forced?.leader === (this.#leader?.node ?? reported?.lastLeader ?? null) && { hasForcedQuorum: true }),
+      reported,
       failoverMs: failoverMsOf(cluster),
       hasSuccessor: this.#hasSuccessor,
       rate: this.#options.rate(),

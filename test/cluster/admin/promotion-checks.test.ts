@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { withQuorum, withVerdictOfOlderNode } from '../../../src/cluster/admin/promotion-checks.ts';
+import type { PromoteResponse } from '../../../src/store/api/api.ts';
+import { stateOf } from '../sandbox.ts';
+
+test.for([
+  { gather: 'all', covered: 1, isUnsafe: false },
+  { gather: 'all', covered: 2, isUnsafe: true },
+  { gather: 'none', covered: 0, isUnsafe: true },
+] as const)('a dry run of an older node at quorum 1 gathers $gather and covers quorum $covered', ({ gather, covered, isUnsafe }) => {
+  const response = { forced: false, k_min: 1, lossless_for_quorum: covered } as PromoteResponse;
+  expect(withVerdictOfOlderNode(response, { dry_run: true, force: true, gather }).forced).toBe(isUnsafe);
+});
+
+test('only a forced lowering is recorded, until the next unforced change', () => {
+  const state = withQuorum(stateOf('default', '/unused'), 'n1', 1, false);
+  expect(withQuorum(state, 'n1', 2, true).forced).toBeUndefined();
+  const raised = withQuorum(withQuorum(state, 'n1', 0, true), 'n1', 2, true);
+  expect(raised.forced).toEqual({ leader: 'n1', quorum: 0 });
+  expect(withQuorum(raised, 'n1', 2, false).forced).toBeUndefined();
+});
