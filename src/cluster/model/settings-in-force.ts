@@ -24,7 +24,9 @@ export type SettingsInForce = Document<z.infer<typeof settingsInForceSchema>>;
 /** Returns the delays in the notation of `--delay`; null if no link is known. */
 export function delayInForce({ links }: SettingsInForce): string | null {
   const delays = new Map(Object.entries(links).map(([id, { delay }]) => [id, delay]));
-  return delays.size === 0 ? null : formatDelaysByNode(delays);
+  if (delays.size === 0) return null;
+  const areAllDifferent = delays.size > 1 && new Set(delays.values()).size === delays.size;
+  return areAllDifferent ? [...delays].map(([id, delay]) => `${id}=${delay}`).join(',') : formatDelaysByNode(delays);
 }
 
 /** Returns a phrase for each difference from a new cluster, except for the quorum and the delays. */
