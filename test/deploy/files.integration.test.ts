@@ -111,6 +111,7 @@ function comparable({
   dataDir: _directory,
   managedCluster: _cluster,
   allowedHosts: _hosts,
+  changedSettings: _changed,
   members,
   ...rest
 }: NodeConfig): object {

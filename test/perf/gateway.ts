@@ -48,7 +48,7 @@ async function measure(checkout: string, engine: string): Promise<{ idle: number
     if (started.failed) throw new Error(started.stderr);
     const idle = await idleShare(`http://127.0.0.1:${port}`);
     // With ten keys, the row locks of PostgreSQL would hide the overhead.
-    const { stdout } = await kvctl('bench --keys 1000 --no-report -o json');
+    const { stdout } = await kvctl('bench --keys 1000 -o json');
     const { results } = JSON.parse(stdout) as { results: { overhead_ms: { mean: number } }[] };
     return { idle, overheadMs: median(results.map((row) => row.overhead_ms.mean)) };
   } finally {

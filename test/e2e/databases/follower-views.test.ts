@@ -14,6 +14,7 @@ import { Observer } from '../../../src/pages/dashboard/observer.ts';
 import type { ReplicaStatus } from '../../../src/store/api/api.ts';
 import { ENGINES, type EngineName } from '../../../src/store/api/store.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
+import { runHere } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { connectPast } from '../../databases/other-client.ts';
 import { requireEngine } from '../../support/require.ts';
@@ -209,3 +210,20 @@ test.for(['kvctl', ...ENGINES] as const)('%s: every view agrees with the heartbe
   await heartbeat.stop();
   expect(audit.disagreements).toEqual([]);
 });
+
+test.for(['kvctl', 'redis'] as const)(
+  '%s: a follower that is cut off says so, and shows its lag without a leader',
+  async (store, context) => {
+    if (store !== 'kvctl') requireEngine(context, store);
+    const type = (line: string): Promise<string> => run(...line.split(' '));
+    const rowOfN3 = async (): Promise<NodeRow> => JSON.parse(await type('status -o json')).nodes.find(isN3);
+    await type(`up --engine ${store} --followers 2 --quorum 1 --delay 0 --port ${await freePorts(20)} --wait-timeout 100s`);
+    for (const line of ['put a 1', 'parity --wait 60s', 'partition n3']) await type(line);
+    const read = () => runHere(home, ['get', 'a', '--node', 'n3']);
+    await expect
+      .poll(async () => (await read()).marked, { interval: 500 })
+      .toMatch(/n3 has had no contact with a leader for ([3-9]|\d\d)\.\d+ s/);
+    for (const line of ['put a 2', 'kill n1']) await type(line);
+    expect(await rowOfN3()).toMatchObject({ lag_records: 1 });
+  },
+);
