@@ -87,7 +87,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     predictedMs === null ? null : el('i', { class: 'expected', style: { '--part': (predictedMs / most).toFixed(3) } }),
     el(
       'span',
-      { class: 'price' },
+      { class: isOnlyPredicted(cost) ? 'price predicted' : 'price' },
       ...(shownMs === null
         ? [isPossible ? '?' : 'fails']
         : [`${measuredMs === null ? '~' : ''}${ms(shownMs)}`, el('span', { class: 'unit' }, ' ms')]),
