@@ -17,7 +17,7 @@ import { requireOrSkip } from '../support/require.ts';
 import { SHELL_GUARDS } from './guarded-shell.ts';
 
 /** Note how they were called instead of doing anything, each at one stroke, because some run at the same time. */
-const PROGRAMS = ['kvctl', 'npm', 'npx', 'kubectl', 'docker', 'curl', 'jq', 'sudo', 'zcat', 'psql'];
+const PROGRAMS = ['kvctl', 'npm', 'npx', 'kubectl', 'docker', 'curl', 'jq', 'sudo', 'zcat', 'psql', 'systemctl'];
 /** The variables of `kvctl env` that the manual uses. */
 const URLS = { DATABASE_URL: 'url', N1_DATABASE_URL: 'url', N2_DATABASE_URL: 'url' };
 const NOTE = `#!/bin/sh
@@ -43,6 +43,7 @@ async function paste(shell: readonly string[], text: string, timeoutMs = 30_000)
   const env = {
     ...URLS,
     HOME: home,
+    XDG_RUNTIME_DIR: home,
     TMPDIR: home,
     PATH: `${join(home, 'bin')}:/usr/bin:/bin`,
     CALLS: calls,
