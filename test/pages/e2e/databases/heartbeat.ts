@@ -1,7 +1,7 @@
 /** Writes a growing number to one key 20 times a second, as pt-heartbeat does. The value at a replica then shows its true lag. */
-import { sleep } from '../../../src/io/wait.ts';
-import type { Ms } from '../../../src/lib/units.ts';
-import { until } from '../../cluster/sandbox.ts';
+import { sleep } from '../../../../src/io/wait.ts';
+import type { Ms } from '../../../../src/lib/units.ts';
+import { until } from '../../../cluster/sandbox.ts';
 
 export const BEAT_MS: Ms = 50;
 
