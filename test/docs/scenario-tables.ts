@@ -3,6 +3,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import type { Metric } from '../../src/bench/analysis/metrics/metric.ts';
 import { ACTION_KINDS, promotionStep, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from '../../src/bench/scenario/schema.ts';
+import { codeList, table } from './markdown.ts';
 
 interface Schema {
   readonly description?: string;
@@ -36,11 +37,6 @@ const EXAMPLES: Readonly<Record<StepKind, string>> = {
 
 const jsonSchemaOf = (schema: z.ZodType): Schema => z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Schema;
 const stepSchema = (kind: StepKind): Schema => jsonSchemaOf(STEPS[kind]).properties?.[kind] ?? {};
-const codeList = (words: readonly string[]): string => words.map((word) => `\`${word}\``).join(', ');
-
-function table(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
-  return [`| ${headings.join(' | ')} |`, `|${'---|'.repeat(headings.length)}`, ...rows.map((cells) => `| ${cells.join(' | ')} |`)];
-}
 
 function meaningOf(name: string, { description, enum: choices }: Schema): string {
   if (description === undefined) throw new Error(`the field ${name} has no description`);

@@ -17,32 +17,22 @@ import type { DurabilityResult, DurabilityRow, LossRow } from './result-schema.t
 
 /**
  * One line of trials.ndjson: a write was acknowledged, its leader died, a follower was promoted, and the write was there or not.
- * - `alone`: promoted by force, with its own data only
- * - `safe`: it first collects what the other nodes have
+ * The two trials of a quorum with the same number, one of each way, share the delays and the follower.
  */
 export const trialSchema = z.object({
-  quorum: z.int().min(0),
-  way: z.enum(['alone', 'safe']),
-  /** From 0. The two of a quorum with the same number, one of each way, share the delays and the follower. */
-  trial: z.int().min(0),
-  /** Seed of the delays of its write. */
-  seed: z.number(),
-  /** The follower that was promoted, or was to be. */
-  promoted: z.string(),
-  key: z.string(),
-  version: z.string(),
-  /** From the call to the parsed acknowledgement. */
-  latency_ms: z.number(),
-  /** Followers that held the write once its leader was dead. */
-  held_by: z.array(z.string()),
-  /** refused: the promotion did not take place, because it could have lost an acknowledged write. */
-  fate: z.enum(['kept', 'lost', 'refused']),
-  /** After a refused promotion: whether the leader had the write when it was started again; else null. */
-  is_back: z.boolean().nullable(),
-  /** Records that the promoted node got from others; null if it was refused. */
-  recovered: z.number().nullable(),
-  /** From the call to the answer. */
-  promote_ms: z.number(),
+  quorum: z.int().min(0).describe('the write quorum'),
+  way: z.enum(['alone', 'safe']).describe('`safe`, or `alone` for an unsafe promotion'),
+  trial: z.int().min(0).describe('the number of the trial, from 0'),
+  seed: z.number().describe('the seed of the delays'),
+  promoted: z.string().describe('the follower to promote'),
+  key: z.string().describe('the key'),
+  version: z.string().describe("the write's version"),
+  latency_ms: z.number().describe("the write's latency"),
+  held_by: z.array(z.string()).describe('the followers that had the write after the leader died'),
+  fate: z.enum(['kept', 'lost', 'refused']).describe('`kept`, `lost`, or `refused` if kvctl refused the promotion'),
+  is_back: z.boolean().nullable().describe('after a refusal: whether the restarted leader had the write'),
+  recovered: z.number().nullable().describe('how many writes the follower collected from other nodes'),
+  promote_ms: z.number().describe('the duration of the promotion'),
 });
 
 export type DurabilityTrial = Document<z.infer<typeof trialSchema>>;

@@ -147,20 +147,29 @@ function endOf({ results }: BenchResult, row: QuorumResult): FlatRow {
   return cellsOf([...ofReads, ...LAST_COLUMNS], row);
 }
 
-/** Returns every request of a run with its latency, for requests.csv. */
+interface RequestColumn {
+  readonly column: string;
+  /** For docs/run-files.md; absent if the field of samples.ndjson with this name has the same meaning. */
+  readonly meaning?: string;
+  readonly value: (request: RawRequest) => FlatRow[string];
+}
+
+/** The columns of requests.csv. Programs read them by their position, so a new column goes last. */
+export const REQUEST_COLUMNS: readonly RequestColumn[] = [
+  { column: 'row', value: ({ row }) => row },
+  { column: 'quorum', value: ({ quorum }) => quorum },
+  { column: 'op', value: ({ op }) => op },
+  { column: 'key', value: ({ key }) => key },
+  { column: 'started_ms', meaning: 'when the request was due, counted from the start of the run', value: ({ at_ms }) => round(at_ms) },
+  { column: 'latency_ms', meaning: 'empty if the request failed', value: ({ ok, latency_ms }) => (ok ? round(latency_ms) : null) },
+  { column: 'ok', meaning: '1 for a success, and otherwise 0', value: ({ ok }) => Number(ok) },
+  { column: 'status', value: ({ status }) => status },
+  { column: 'error', value: ({ error }) => error },
+  { column: 'version', value: ({ version }) => version },
+];
+
 export function requestRows(requests: readonly RawRequest[]): readonly FlatRow[] {
-  return requests.map(({ row, op, key, at_ms, latency_ms, ok, quorum, status, error, version }) => ({
-    row,
-    quorum,
-    op,
-    key,
-    started_ms: round(at_ms),
-    latency_ms: ok ? round(latency_ms) : null,
-    ok: ok ? 1 : 0,
-    status,
-    error,
-    version,
-  }));
+  return requests.map((request) => Object.fromEntries(REQUEST_COLUMNS.map(({ column, value }) => [column, value(request)])));
 }
 
 /** Rounds to microseconds, the resolution of the clock. */

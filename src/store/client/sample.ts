@@ -7,40 +7,26 @@ import type { Document } from '../../lib/document.ts';
 
 /**
  * One request of a load, as the client saw it: a line of samples.ndjson without the name of its row. Every figure is computed
- * from these.
+ * from these. Moments are in ms since the load began. The descriptions appear in docs/run-files.md.
  */
 export const sampleSchema = z.object({
-  /** The write quorum in force when the request was sent. */
-  quorum: z.int().min(0),
-  /** The number of the request in its phase, from 0, in the order in which requests were due. */
-  index: z.int().min(0),
-  /** Requests of the warm-up are kept but not measured. */
-  phase: z.enum(['warmup', 'load']),
-  op: z.enum(['put', 'get']),
-  key: z.string(),
-  /** When the request was due, in ms since the load began; in a closed loop the same as `startMs`. */
-  intendedMs: z.number(),
-  startMs: z.number(),
-  /** When the response was complete, or the request timed out. */
-  endMs: z.number(),
-  ok: z.boolean(),
-  /** The HTTP status, or 0 if there was no response; a database that is asked without HTTP has only 200 and 0. */
-  status: z.number(),
-  /** The error code of the response, or `unreachable`; null for a success. */
-  error: z.string().nullable(),
-  /** Present for a failed write that a database has committed without its copies. */
-  isUnreplicated: z.literal(true).optional(),
-  /** The version that was written or read, `epoch.seq`; null if the request failed. */
-  version: z.string().nullable(),
-  /** How many followers had acked the write when its client was answered. */
-  acks: z.number().nullable(),
-  /**
-   * These three times, in ms, come from the header Server-Timing: until the leader had stored the write, until its quorum was met, and the
-   * least that its delays allow.
-   */
-  storeMs: z.number().nullable(),
-  quorumMs: z.number().nullable(),
-  floorMs: z.number().nullable(),
+  quorum: z.int().min(0).describe('the write quorum when the request was sent'),
+  index: z.int().min(0).describe('the number of the request in its phase, from 0'),
+  phase: z.enum(['warmup', 'load']).describe('`load`, or `warmup`, which is not measured'),
+  op: z.enum(['put', 'get']).describe('`put` or `get`'),
+  key: z.string().describe('the key'),
+  intendedMs: z.number().describe('when the request was due'),
+  startMs: z.number().describe('when the request was sent'),
+  endMs: z.number().describe('when the response was complete, or the request failed'),
+  ok: z.boolean().describe('whether the request succeeded'),
+  status: z.number().describe('the HTTP status, or 0 without a response; 200 or 0 for a database without HTTP'),
+  error: z.string().nullable().describe('the error code, or `unreachable`'),
+  isUnreplicated: z.literal(true).optional().describe('present if a database committed this failed write without its copies'),
+  version: z.string().nullable().describe('the version that was written or read'),
+  acks: z.number().nullable().describe('how many followers had confirmed the write at its response'),
+  storeMs: z.number().nullable().describe('how long the leader took to store the write'),
+  quorumMs: z.number().nullable().describe('how long the write took to reach its quorum'),
+  floorMs: z.number().nullable().describe('the shortest latency that the simulated delays allowed'),
 });
 
 export type Sample = Document<z.infer<typeof sampleSchema>>;
