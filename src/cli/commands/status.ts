@@ -69,7 +69,7 @@ outdated: it lost stored writes, and no leader fills it yet; \
 blocked: a session on a database's replica stops its replay; \
 stuck: a database's replica cannot catch up without a repair; \
 replaced: an old leader that was cut off and does not know the new one
-version  of the newest write that the node knows of. 2.17 is the 17th write of the cluster, made in epoch 2. \
+version  the newest epoch and write that the node has heard of. 2.17 means epoch 2, after 17 writes in all epochs together. \
 Each new leader, and each restart of a leader, starts an epoch
 lag      number of writes after the node's watermark, as of its last response. \
 Without a leader, it counts up to the newest version in the table

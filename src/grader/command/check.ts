@@ -54,7 +54,7 @@ export function describe(command: Command): void {
     .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
     .option('--print-mapping', 'print a draft of the mapping file')
     .option('--delay <delays>', 'the configured delays of the servers in ms, for example 0-100', parsedBy(parseDistribution))
-    .option('--strict', 'exit with 5 if a required check could not be decided')
+    .option('--strict', 'exit with 5 for undecided required checks or incomplete Compose files')
     .option('--durable', 'also check that data survive a restart of all nodes')
     .addOption(durationOption('--timeout <duration>', 'timeout of a request', DEFAULT_TIMEOUT_MS))
     .option('--follower <url>', 'with --leader URL: followers, for example URL,name=URL', collectPeers)
@@ -74,7 +74,7 @@ export function describe(command: Command): void {
         `\n\n${checksHelp()}\n` +
         '\nOn servers that were already running, a few hundred keys with the prefix check remain.' +
         '\nExit codes: 0 no required check failed, 1 something could not be graded, 3 a required check failed, ' +
-        '5 with --strict: a required check could not be decided, 105 interrupted.',
+        '5 with --strict: a required check could not be decided or the Compose file lacks a required part, 105 interrupted.',
     );
 }
 
