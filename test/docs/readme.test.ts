@@ -6,6 +6,7 @@ import { PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/ana
 import { API_ERRORS } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
 import { isUpdating } from '../support/datadriven/golden-tests.ts';
+import { prometheusTable } from './prometheus-table.ts';
 import { runFileTables } from './run-file-tables.ts';
 import { metricTable, scenarioTables } from './scenario-tables.ts';
 
@@ -32,6 +33,7 @@ const REFERENCE = 'scenario-reference.md';
 it.each([
   { page: 'http.md', name: 'errors', source: 'src/lib/errors.ts', table: errorTable },
   { page: 'http.md', name: 'settings', source: 'src/store/api/settings.ts', table: settingTable },
+  { page: 'http.md', name: 'metrics', source: 'src/store/node/metrics.ts', table: prometheusTable() },
   ...runFileTables().map((each) => ({ page: 'run-files.md', ...each })),
   ...Object.entries(scenarioTables()).map(([name, table]) => ({ page: REFERENCE, name, source: SCHEMA, table })),
   { page: REFERENCE, name: 'row-metrics', source: METRICS, table: metricTable(ROW_METRICS) },

@@ -57,20 +57,20 @@ export class CommonMetrics {
     const followers = { labelNames: ['follower'] as const, registers };
     this.#results = new Counter({
       name: 'kvctl_writes_total',
-      help: 'Writes answered, by result: ok or the error code.',
+      help: 'Finished writes, by result: ok or the error code.',
       labelNames: ['result'],
       registers,
     });
     for (const result of WRITE_RESULTS) this.#results.inc({ result }, 0);
     this.#seconds = new Histogram({
       name: 'kvctl_write_seconds',
-      help: 'Admission to commit of successful writes.',
+      help: 'Time from accepting a successful write to its commit.',
       buckets: LATENCY_BUCKETS_S,
       registers,
     });
     this.#overhead = new Histogram({
       name: 'kvctl_write_overhead_seconds',
-      help: 'Admission to commit minus the need-th smallest simulated delay of the write.',
+      help: 'Time of a successful write beyond its simulated wait.',
       buckets: LATENCY_BUCKETS_S,
       registers,
     });
@@ -133,7 +133,7 @@ export class Metrics extends CommonMetrics {
     };
     this.#commit = new Histogram({
       name: 'kvctl_store_commit_seconds',
-      help: 'Duration of one group commit.',
+      help: 'Duration of one commit to the store.',
       buckets: LATENCY_BUCKETS_S,
       registers: [this.registry],
     });
@@ -142,7 +142,7 @@ export class Metrics extends CommonMetrics {
     gauge(
       this,
       'kvctl_failover_timeout_seconds',
-      'How long a leader may be silent before another node takes over by itself; 0 if only an operator changes it.',
+      'Election timeout; 0 without automatic failover.',
       () => (failover()?.timeoutMs ?? 0) / 1000,
     );
     gauge(
