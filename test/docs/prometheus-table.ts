@@ -6,7 +6,7 @@ import { table } from './markdown.ts';
 
 export function prometheusTable(): string[] {
   const ofGateway = new CommonMetrics().registry;
-  const rows = new Metrics(startN2(), new Clock()).registry.getMetricsAsArray().map((metric) => {
+  const rows = new Metrics(startN2(), new Clock(() => undefined)).registry.getMetricsAsArray().map((metric) => {
     const { name, type, help } = metric;
     // The types of prom-client omit this member.
     const { labelNames } = metric as typeof metric & { labelNames: readonly string[] };
