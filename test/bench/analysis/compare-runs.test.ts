@@ -88,3 +88,14 @@ test.each(['failed', 'lost_safely'])('a run b with %s at 0 meets every limit on 
   }
   expect(judgeLimit(limit, compareRuns([runOf(2)], [runOf(1)], 0.01))).toMatchObject([{ verdict: 'undecided' }]);
 });
+
+test.each([
+  { isMarked: true, atMost: 15 },
+  { isMarked: false, atMost: 0 },
+])('as in the manual, a busy run a with isMarked=$isMarked lets an equal run be up to $atMost ms slower', ({ isMarked, atMost }) => {
+  const writes = Array.from({ length: 100 }, () => ({ latencyMs: 115, delayMs: 100 }));
+  const idle = { row: 'quorum=1', writes, shares: {}, doubt: NO_DOUBT };
+  const busy = { ...idle, doubt: { ...NO_DOUBT, overheadShare: 1, isMarked } };
+  const mean = compareRuns([[busy]], [[idle]], 0.01).find(({ figure }) => figure === 'mean');
+  expect(mean?.at_most).toBeCloseTo(atMost);
+});
