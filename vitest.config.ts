@@ -73,6 +73,14 @@ export default defineConfig({
     experimental: { viteModuleRunner: false, nodeLoader: false, vcsProvider: { findChangedFiles } },
     // Longer than a busy machine needs, and shorter than the time of a test, so that what was expected is said.
     expect: { poll: { timeout: 50_000 } },
+    // Vitest's own provider for V8, from tools/, so that `npm ci` does not install it for every user.
+    coverage: {
+      provider: 'custom',
+      customProviderModule: './tools/coverage/node_modules/@vitest/coverage-v8/dist/index.js',
+      include: ['src/**/*.ts'],
+      reporter: ['text-summary', 'html'],
+      reportOnFailure: true,
+    },
     sequence: { sequencer: ByProject },
     projects: PROJECTS.map((test) => ({ extends: true, test })),
   },
