@@ -50,6 +50,8 @@ export const runSchema = z.object({
   seed: number,
   /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs. */
   initial_warmup_writes: number.optional(),
+  /** One for each cluster whose warm-up rehearsed a row: the rate of each round, and whether it became steady within the limit. */
+  rehearsals: z.array(z.object({ writes_per_s: z.array(number), is_steady: z.boolean() })).optional(),
   /** What every report of the run begins with. Absent in runs of older versions, and while the run lasts. */
   answer: z.object({ sentence: z.string(), reason: z.string() }).optional(),
   /** In the order in which they ran. */
@@ -139,6 +141,7 @@ export type Workload = BenchResult['workload'];
 export type BenchCluster = BenchResult['cluster'];
 export type QuorumTradeoffs = Document<z.infer<typeof tradeoffsSchema>>;
 export type Counterfactual = BenchResult['counterfactual'][number];
+export type RehearsalResult = NonNullable<RunResult['rehearsals']>[number];
 export type Timeline = NonNullable<RunResult['timelines']>[number];
 export type Phase = Timeline['phases'][number];
 export type Outage = Timeline['outages'][number];

@@ -26,6 +26,7 @@ import {
   INTERRUPTED,
   type ParityColumn,
   type QuorumResult,
+  type RehearsalResult,
   type RowFigures,
   type RunResult,
   type StaleReads,
@@ -109,6 +110,7 @@ export class Recorder {
   readonly #judged = new Set<Expectation>();
   readonly #trials: DurabilityTrial[] = [];
   readonly #findings = new Set<Finding>();
+  readonly #rehearsals: RehearsalResult[] = [];
   #chaos: ChaosResult | null = null;
   /** Null if the testbed has no warm-up. */
   #warmUpWrites: number | null = null;
@@ -169,7 +171,8 @@ export class Recorder {
     this.recordFindings(failedRequests(wholeStep(step), 'write', evidence.row.fails, evidence.row.requests));
   }
 
-  recordWarmUp(writes: number): void {
+  recordWarmUp(writes: number, rehearsal?: RehearsalResult): void {
+    if (rehearsal !== undefined) this.#rehearsals.push(rehearsal);
     this.#warmUpWrites = (this.#warmUpWrites ?? 0) + writes;
   }
 
@@ -230,6 +233,7 @@ export class Recorder {
       ...(testbed.kind === 'running' && { cluster_settings: testbed.view.settings }),
       seed,
       ...(this.#warmUpWrites === null ? {} : { initial_warmup_writes: this.#warmUpWrites }),
+      ...(this.#rehearsals.length > 0 && { rehearsals: [...this.#rehearsals] }),
       sweeps: this.#sweeps.map((_, index) => this.#sweepResult(index)),
       stale_reads: [...this.#staleReads],
       durability: this.#durabilityResult(),

@@ -138,7 +138,9 @@ export function connectionsOf(load: LoadOptions, latencyMs: Ms): number {
 
 const MAX_OPENED_AHEAD = 500;
 /** Processor time of a write on six nodes and two cores, which limits a load with many requests in flight (`npm run bench write`). */
-const WRITE_COST_MS = 0.2;
+export const WRITE_COST_MS = 0.2;
+/** Time that a request takes in addition to the simulated delays. */
+export const REQUEST_OVERHEAD_MS = 2;
 
 /** Returns the expected duration of the load, if a write takes `latencyMs` on average. */
 export function expectedLoadMs(load: LoadOptions, latencyMs: Ms): Ms {

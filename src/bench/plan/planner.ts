@@ -19,7 +19,7 @@ import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import { cdfKth, expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { type Condition, whyInapplicable } from './condition.ts';
-import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
+import { durationOf, expectedLoadMs, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from './load.ts';
 import {
   type ActStep,
   type ClusterChoice,
@@ -34,8 +34,6 @@ import {
   type TimedAction,
 } from './plan.ts';
 
-/** Time that a request takes in addition to the simulated delays. */
-const REQUEST_OVERHEAD_MS = 2;
 /** Time for what surrounds the load of a row: setting the quorum, comparing the replicas and reading the trace. */
 const ROW_OVERHEAD_MS = 60;
 /** A lost message is sent again after this time, with a new delay. */

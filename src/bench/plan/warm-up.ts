@@ -5,32 +5,59 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
-import type { MeasuredStore } from '../../store/api/store.ts';
-import { type ClusterExperiment, storeOfCluster } from './plan.ts';
+import type { Ms } from '../../lib/units.ts';
+import { type ClusterExperiment, type MeasureStep, type RebuildStep, rowsOf, storeOfCluster } from './plan.ts';
+import { planRehearsal, type Rehearsal, ROUND_WRITES } from './rehearsal.ts';
 
 export interface WarmUpPlan {
   readonly writes: number;
   /** True if the delays stay as they are, as on a cluster that other clients use. Otherwise they are shortened meanwhile. */
   readonly keepsDelays: boolean;
+  /** Follows the writes. */
+  readonly rehearsal: Rehearsal | null;
+  /** The most writes of both parts together. */
+  readonly maxWrites: number;
 }
 
+export const UNTIL_STEADY = 'until the rate is steady, at most';
 export const DEFAULT_WARM_UP_WRITES = { temporary: 1_500, withDelays: 2_000, existingDatabase: 5 } as const;
 
-/** Returns the warm-up of a cluster that kvctl has started. `store` is that of the plan's first cluster by default. */
-export function warmUpOf({ testbed, steps, initialWarmUp }: ClusterExperiment, store: MeasuredStore = storeOfCluster(testbed)): WarmUpPlan {
+/** Returns the warm-up of the plan's first cluster, or of the cluster that the step `rebuild` starts. */
+export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = null): WarmUpPlan {
+  const { testbed, steps, initialWarmUp } = plan;
   // A cluster that other clients use must keep its delays even if this process is killed.
-  const keepsDelays = testbed.kind === 'running' || traitsOf(store).hasGateway;
+  const keepsDelays = testbed.kind === 'running' || traitsOf(rebuild?.store ?? storeOfCluster(testbed)).hasGateway;
   const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
   const byDefault = measuresTime ? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'] : 0;
-  return { writes: initialWarmUp ?? byDefault, keepsDelays };
+  const writes = initialWarmUp ?? byDefault;
+  const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rowsOfCluster(plan, rebuild));
+  return { writes, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
+}
+
+function rowsOfCluster({ steps }: ClusterExperiment, rebuild: RebuildStep | null): readonly MeasureStep[] {
+  const later = steps.slice(steps.findIndex(({ step }) => step === rebuild?.step) + 1);
+  const next = later.findIndex(({ kind }) => kind === 'cluster');
+  return rowsOf({ steps: next === -1 ? later : later.slice(0, next) });
+}
+
+function warmUpsOf(plan: ClusterExperiment): WarmUpPlan[] {
+  return [null, ...plan.steps.filter((step) => step.kind === 'cluster')].map((rebuild) => warmUpOf(plan, rebuild));
+}
+
+/** The planner's estimate lacks this time, because it depends on `--initial-warmup`. */
+export function expectedRehearsalMs(plan: ClusterExperiment): Ms {
+  const rehearsals = warmUpsOf(plan).flatMap(({ rehearsal }) => rehearsal ?? []);
+  return rehearsals.reduce((sum, { round, maxRounds }) => sum + maxRounds * round.expectedMs, 0);
 }
 
 /** Returns the line of a printed plan. */
 export function describeWarmUp(plan: ClusterExperiment): string {
-  const stores = plan.steps.flatMap((step) => (step.kind === 'cluster' ? [step.store] : []));
-  const sizes = [...new Set([undefined, ...stores].map((store) => warmUpOf(plan, store).writes))].sort((a, b) => a - b);
+  const warmUps = warmUpsOf(plan);
+  const sizes = [...new Set(warmUps.map(({ maxWrites }) => maxWrites))].sort((a, b) => a - b);
   const most = sizes.pop() ?? 0;
   if (most === 0) return 'warm-up   none';
+  const condition = warmUps.some(({ rehearsal }) => rehearsal !== null) ? `${UNTIL_STEADY} ` : '';
   const amount = [...sizes, count(most, 'unmeasured write')].join(' or ');
-  return `warm-up   ${amount}${stores.length === 0 ? '' : ' per cluster'} (--initial-warmup 0 turns it off)`;
+  const scope = warmUps.length === 1 ? '' : ' per cluster';
+  return `warm-up   ${condition}${amount}${scope} (--initial-warmup 0 turns it off)`;
 }

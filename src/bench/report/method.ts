@@ -22,11 +22,15 @@ export function scenarioTerms({ timelines = [], stale_reads: stale }: RunResult)
 }
 
 /** Runs of older versions did not record their warm-up. */
-export function warmUpTerms({ initial_warmup_writes: writes, sweeps }: RunResult): Terms {
+export function warmUpTerms({ initial_warmup_writes: writes, rehearsals, sweeps }: RunResult): Terms {
   if (writes === undefined) return {};
   const further = Math.max(0, ...sweeps.map(({ workload }) => workload.warmup));
   const perLoad = further === 0 ? '' : `, and up to ${further} more before each load`;
-  return { 'Warm-up': writes + further === 0 ? 'none.' : `${count(writes, 'unmeasured write')} before the measurement${perLoad}.` };
+  if (writes + further === 0) return { 'Warm-up': 'none.' };
+  const amount = `${count(writes, 'unmeasured write')} before the measurement${perLoad}.`;
+  if (rehearsals === undefined) return { 'Warm-up': amount };
+  const end = rehearsals.every((each) => each.is_steady) ? 'until its rate was steady' : 'and ended before its rate had proved steady';
+  return { 'Warm-up': `${amount} The warm-up rehearsed the planned load, ${end}.` };
 }
 
 const MEASURED: Terms = {

@@ -1,7 +1,7 @@
 /** The option `--initial-warmup` of `bench` and `run`. */
 import { Option } from 'commander';
-import type { ExperimentPlan } from '../../bench/plan/plan.ts';
-import { DEFAULT_WARM_UP_WRITES } from '../../bench/plan/warm-up.ts';
+import type { ClusterExperiment } from '../../bench/plan/plan.ts';
+import { DEFAULT_WARM_UP_WRITES, expectedRehearsalMs } from '../../bench/plan/warm-up.ts';
 import { warmUpWrites } from '../../io/installation.ts';
 import { integer } from './parsers.ts';
 
@@ -9,13 +9,13 @@ import { integer } from './parsers.ts';
 const MAX_WRITES = 1_000_000;
 
 export function initialWarmUpOption(): Option {
-  const { temporary, withDelays } = DEFAULT_WARM_UP_WRITES;
-  const help = `unmeasured writes before the first load, for example 0 (default: ${temporary} to ${withDelays})`;
+  const help = `unmeasured writes before the first load, for example 0 (default: ${DEFAULT_WARM_UP_WRITES.temporary} or more)`;
   return new Option('--initial-warmup <n>', help).argParser(integer(0, MAX_WRITES));
 }
 
-/** Returns the plan with the value of the option, if it was given. */
-export function withInitialWarmUp<Plan extends ExperimentPlan>(plan: Plan, writes: number | undefined): Plan {
+/** Returns the plan with the value of the option, or without it, with the time of the default warm-up. */
+export function withInitialWarmUp(plan: ClusterExperiment, writes: number | undefined): ClusterExperiment {
   const initialWarmUp = writes ?? warmUpWrites();
-  return initialWarmUp === undefined ? plan : { ...plan, initialWarmUp };
+  if (initialWarmUp !== undefined) return { ...plan, initialWarmUp };
+  return { ...plan, expectedMs: plan.expectedMs + expectedRehearsalMs(plan) };
 }

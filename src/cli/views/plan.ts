@@ -54,6 +54,7 @@ export function planDocument(plan: ClusterExperiment) {
     cluster: plan.testbed.kind === 'temporary' ? plan.testbed.spec : plan.testbed.view.name,
     seed: plan.seed,
     initial_warmup_writes: warmUpOf(plan).writes,
+    initial_warmup_max_writes: warmUpOf(plan).maxWrites,
     steps: plan.steps.map((step) => ({
       step: step.step,
       kind: step.kind,

@@ -9,7 +9,7 @@ import type { QuorumResult, RunResult } from '../../bench/analysis/result-schema
 import { openFindings } from '../../bench/analysis/verdict/decide.ts';
 import type { ExperimentEvent, StepProgress } from '../../bench/execute/execute-plan.ts';
 import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
-import { warmUpOf } from '../../bench/plan/warm-up.ts';
+import { UNTIL_STEADY, warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { RunObserver } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { count, visible } from '../../lib/text.ts';
@@ -24,8 +24,10 @@ const MIN_TOLD_MS = 1_000;
 
 /** Existing databases and users' programs have no warm-up before the first step. */
 function warmUpTitles(plan: ExperimentPlan): string[] {
-  const writes = isOnCluster(plan) ? warmUpOf(plan).writes : 0;
-  return writes === 0 ? [] : [`warm-up: ${count(writes, 'write')}`];
+  if (!isOnCluster(plan)) return [];
+  const { maxWrites, rehearsal } = warmUpOf(plan);
+  const condition = rehearsal === null ? '' : `${UNTIL_STEADY} `;
+  return maxWrites === 0 ? [] : [`warm-up: ${condition}${count(maxWrites, 'write')}`];
 }
 
 /** Returns what happens before the first step, and after the last one. */

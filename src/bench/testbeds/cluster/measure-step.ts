@@ -98,10 +98,10 @@ interface Observations {
 }
 
 /**
- * Returns a sentence about the results, or null if the run was interrupted before any write was acknowledged. The raw data are
+ * Returns the figures of the whole load, or null if the run was interrupted before any write was acknowledged. The raw data are
  * stored even if a later phase fails.
  */
-export async function measureRow(context: StepContext, step: MeasureStep): Promise<string | null> {
+export async function measureRow(context: StepContext, step: MeasureStep): Promise<RowFigures | null> {
   const measurement = new RowMeasurement(context, step);
   const watching = new AbortController();
   try {
@@ -128,7 +128,7 @@ class RowMeasurement {
   }
 
   /** @param watching ends the watch for new leaders, which continues after the load */
-  async measure(watching: AbortSignal): Promise<string | null> {
+  async measure(watching: AbortSignal): Promise<RowFigures | null> {
     const context = this.#context;
     const step = this.#step;
     const { cluster, control } = context;
@@ -170,8 +170,7 @@ class RowMeasurement {
 
     // An action can replace the leader after the last response.
     const isReplacedByAction = step.during.length > 0 && leaders.length > 1;
-    const row = this.#record({ settings, leaders, hasNewLeader: hasNewLeader || isReplacedByAction, load, after, parity, lost });
-    return `${row.successes} of ${row.requests} writes acknowledged`;
+    return this.#record({ settings, leaders, hasNewLeader: hasNewLeader || isReplacedByAction, load, after, parity, lost });
   }
 
   /** Returns what has been measured so far. */

@@ -5,18 +5,21 @@
 
 import { ClusterControl } from '../../../cluster/faults/control.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
+import { assert } from '../../../lib/assert.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { Condition } from '../../plan/condition.ts';
-import { type ExperimentPlan, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
+import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
+import { warmUpOf } from '../../plan/warm-up.ts';
 import { runChaosStep } from './chaos-step.ts';
 import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
 import { runDurabilityStep } from './durability-step.ts';
 import { applySettings, measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
+import { rehearse } from './rehearse.ts';
 import { readRowSettings } from './row-settings.ts';
 import { runStaleStep } from './stale-reads-step.ts';
 import { noteBadNetwork, runActStep, type StepContext } from './step-context.ts';
@@ -69,21 +72,14 @@ export class ClusterTestbed implements Testbed {
       recorder.cluster = (await readRowSettings(cluster)).facts;
       const { quorum } = this.#control.settings;
       if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
-      await this.#warmUp(cluster, run);
+      await this.#warmUp(cluster, run, null);
     });
   }
 
   async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
     if (step.kind === 'cluster') return this.#rebuild(step, run);
-    const control = this.#control as ClusterControl;
-    const context: StepContext = {
-      ...run,
-      cluster: this.#cluster as ExperimentCluster,
-      control,
-      otherClients: this.#otherClients,
-      writtenKeys: this.#writtenKeys,
-      noteWrites: (samples) => this.#noteWrites(samples),
-    };
+    const context = this.#contextOf(run);
+    const { control } = context;
     const previousLeader = context.cluster.leader.id;
     await control.leadership.refresh();
     const change = control.leadership.describeChange(previousLeader);
@@ -98,12 +94,25 @@ export class ClusterTestbed implements Testbed {
     return outcome && { ...outcome, detail: [outcome.detail, ...change].filter(Boolean).join('; ') };
   }
 
+  #contextOf(run: PlanRun): StepContext {
+    return {
+      ...run,
+      cluster: this.#cluster as ExperimentCluster,
+      control: this.#control as ClusterControl,
+      otherClients: this.#otherClients,
+      writtenKeys: this.#writtenKeys,
+      noteWrites: (samples) => this.#noteWrites(samples),
+    };
+  }
+
   async #runStep(step: Exclude<Step, RebuildStep>, context: StepContext): Promise<StepOutcome | null> {
     switch (step.kind) {
-      case 'measure':
+      case 'measure': {
         await applySettings(context, step);
         this.#rowStart = conditionOf(context);
-        return done(await measureRow(context, step));
+        const row = await measureRow(context, step);
+        return done(row && `${row.successes} of ${row.requests} writes acknowledged`);
+      }
       case 'undo':
         return done(await runUndoStep(context, this.#rowStart as Condition));
       case 'stale-reads':
@@ -148,7 +157,7 @@ export class ClusterTestbed implements Testbed {
     this.#cluster = cluster;
     await this.#withFirstLeader(cluster, run.signal, async () => {
       this.#control ??= await ClusterControl.open(cluster, run.signal);
-      await this.#warmUp(cluster, run);
+      await this.#warmUp(cluster, run, step);
     });
     return { isMet: true, detail: step.title };
   }
@@ -164,15 +173,19 @@ export class ClusterTestbed implements Testbed {
     return retryUntilLeading(prepare, { beforeRetry, signal });
   }
 
-  async #warmUp(cluster: ExperimentCluster, run: PlanRun): Promise<void> {
+  async #warmUp(cluster: ExperimentCluster, run: PlanRun, rebuild: RebuildStep | null): Promise<void> {
+    assert(isOnCluster(run.plan), 'only a plan for a cluster opens one');
+    const warmUp = warmUpOf(run.plan, rebuild);
     // A node loads code at its first change of the network. An empty change lets a later partition begin at all nodes together.
     if (!isEngine(cluster.store) && run.plan.steps.some(({ kind }) => kind === 'partition'))
       await Promise.allSettled(cluster.nodes.map(({ url }) => cluster.client.setNetwork(url, { nodes: {} })));
-    const samples = await warmUpCluster(cluster, run);
-    await this.#otherClients?.checkWrites(samples.length);
+    const samples = await warmUpCluster(cluster, run, warmUp);
+    // The samples lack the writes that Ctrl-C has cut off.
+    if (!run.signal.aborted) await this.#otherClients?.checkWrites(samples.length);
     run.recorder.recordWarmUp(samples.length);
     this.#writtenKeys.clear();
     this.#noteWrites(samples);
+    if (warmUp.rehearsal !== null) await rehearse(this.#contextOf(run), warmUp.rehearsal, samples.length);
   }
 
   #noteWrites(samples: readonly Sample[]): void {

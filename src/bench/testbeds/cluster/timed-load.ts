@@ -4,7 +4,7 @@ import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../../plan/load.ts';
+import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep } from '../../plan/plan.ts';
 import { requestLimitOf } from '../../plan/request-limit.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
@@ -12,9 +12,6 @@ import type { Connect } from '../../workload/connect.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
 import { type RowSettings, readRowSettings } from './row-settings.ts';
 import { perform, type StepContext } from './step-context.ts';
-
-/** Estimated time that a request takes in addition to the delays, from which the number of connections follows. */
-const COST_MS = 2;
 
 export interface ChangedSettings {
   readonly settings: RowSettings;
@@ -77,7 +74,7 @@ export async function runTimedLoad(
     durationMs: durationOf(load),
     limit: requestLimitOf(context, step),
     rate: openRateOf(load),
-    connections: connectionsOf(load, COST_MS + quantileKth([...up.values()], Math.min(quorum, up.size), 0.95)),
+    connections: connectionsOf(load, REQUEST_OVERHEAD_MS + quantileKth([...up.values()], Math.min(quorum, up.size), 0.95)),
     inFlight: load.executor === 'ramping-vus' ? load : null,
     isShareFixed: load.executor === 'per-vu-iterations',
     keyPrefix: context.cluster.keyPrefix,

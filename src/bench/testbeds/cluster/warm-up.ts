@@ -2,12 +2,11 @@
 
 import { isResponding } from '../../../cluster/inspect/leader-rules.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
-import { assert } from '../../../lib/assert.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
 import { LAB_LOAD } from '../../plan/load.ts';
-import { isOnCluster, rowsOf } from '../../plan/plan.ts';
-import { warmUpOf } from '../../plan/warm-up.ts';
+import { rowsOf } from '../../plan/plan.ts';
+import type { WarmUpPlan } from '../../plan/warm-up.ts';
 import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
@@ -34,10 +33,12 @@ const CONNECTIONS_WITH_DELAYS = 32;
 type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
 
 /** Returns the requests that were made, when all followers have their writes and the delays are as before. */
-export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun): Promise<readonly Sample[]> {
+export async function warmUpCluster(
+  cluster: ExperimentCluster,
+  run: PlanRun,
+  { writes, keepsDelays }: WarmUpPlan,
+): Promise<readonly Sample[]> {
   const { plan, signal } = run;
-  assert(isOnCluster(plan), 'only a plan for a cluster opens one');
-  const { writes, keepsDelays } = warmUpOf(plan, cluster.store);
   if (writes === 0) return [];
   run.progress({ phase: 'warmup', done: 0 });
   const { concurrency, keys, valueBytes } = rowsOf(plan)[0]?.load ?? LAB_LOAD;

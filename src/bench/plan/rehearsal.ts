@@ -1,0 +1,78 @@
+/**
+ * Plans the second part of the default warm-up. If kvctl's own cost dominates a row, the row shows how much code V8 has optimised so
+ * far. So a temporary cluster rehearses the first such row in rounds, until its rate is steady (`npm run bench first-row`).
+ *
+ * A round is a whole row, with the change of the settings before it, and the comparison and the trace after it. When these happen for
+ * the first time, V8 discards code that it has optimised for writes.
+ */
+import { parseDelays } from '../../lib/delay-plan.ts';
+import type { Ms } from '../../lib/units.ts';
+import { connectionsOf, expectedRequests, LAB_LOAD, REQUEST_OVERHEAD_MS, WRITE_COST_MS } from './load.ts';
+import type { MeasureStep } from './plan.ts';
+
+export interface Rehearsal {
+  readonly round: MeasureStep;
+  readonly maxRounds: number;
+}
+
+export const ROUND_WRITES = 5_000;
+const ROUND_TIMEOUT_MS: Ms = 10_000;
+const MAX_ROUNDS = 20;
+/** More keys would leave more data than the first part of the warm-up does. */
+const MAX_KEYS = 100;
+/** A load that ends by time is assumed to send at most one request in this time, as on nodes that have just started. */
+const COLD_REQUEST_MS: Ms = 1;
+/** A rate is steady if this many rounds were not faster than the best round before them by MIN_GAIN. A single round varies too much. */
+const STEADY_ROUNDS = 3;
+const MIN_GAIN = 1.03;
+
+/** Returns null if these rows of a cluster need none. A rehearsal has at most as many writes as the rows that need it. */
+export function planRehearsal(rows: readonly MeasureStep[]): Rehearsal | null {
+  const dominated = rows.filter((row) => isDominatedByCost(row) && plannedWrites(row) > 0);
+  const writes = dominated.reduce((sum, row) => sum + plannedWrites(row), 0);
+  const maxRounds = Math.min(MAX_ROUNDS, Math.floor(writes / ROUND_WRITES));
+  const [first] = dominated;
+  return first === undefined || maxRounds === 0 ? null : { round: roundOf(first), maxRounds };
+}
+
+/** `rates` are those of the rounds so far. */
+export function isSteady(rates: readonly number[]): boolean {
+  const earlier = rates.slice(0, -STEADY_ROUNDS);
+  const latest = rates.slice(-STEADY_ROUNDS);
+  return earlier.length > 0 && Math.max(...latest) <= MIN_GAIN * Math.max(...earlier);
+}
+
+function clientsOf({ load }: MeasureStep): number {
+  return connectionsOf(load, REQUEST_OVERHEAD_MS);
+}
+
+/** A write waits for the processor time of all writes in flight. */
+function costOf(row: MeasureStep): Ms {
+  return Math.max(REQUEST_OVERHEAD_MS, clientsOf(row) * WRITE_COST_MS);
+}
+
+function isDominatedByCost(row: MeasureStep): boolean {
+  const hasLoss = (row.network?.loss ?? 0) > 0;
+  return row.modelMs !== null && row.modelMs < costOf(row) && !hasLoss;
+}
+
+function plannedWrites(row: MeasureStep): number {
+  const requests = expectedRequests(row.load, clientsOf(row) * COLD_REQUEST_MS);
+  return Math.round(requests * (1 - row.load.readShare));
+}
+
+/** A round has no actions. It is a closed loop, because the rate of an open loop does not show how fast the nodes are. */
+function roundOf(row: MeasureStep): MeasureStep {
+  const { executor, rate, stages, start, warmup } = LAB_LOAD;
+  const closedLoop = { executor, rate, stages, start, warmup, concurrency: clientsOf(row) };
+  const size = { writes: ROUND_WRITES, durationMs: ROUND_TIMEOUT_MS, keys: Math.min(row.load.keys, MAX_KEYS) };
+  const delay = parseDelays(row.network?.delay ?? '0');
+  const network = { nodes: 'followers', delay: delay.ok ? delay.value : null, loss: 0 };
+  return {
+    ...row,
+    set: { quorum: row.quorum, network },
+    load: { ...row.load, ...closedLoop, ...size },
+    during: [],
+    expectedMs: (ROUND_WRITES * costOf(row)) / clientsOf(row),
+  };
+}

@@ -1,0 +1,28 @@
+/** Measures the rounds of a rehearsal (plan/rehearsal.ts), and records only their writes and rates. */
+import type { StepProgress } from '../../execute/execute-plan.ts';
+import { Recorder } from '../../execute/recorder.ts';
+import { isSteady, type Rehearsal } from '../../plan/rehearsal.ts';
+import { applySettings, measureRow } from './measure-step.ts';
+import type { StepContext } from './step-context.ts';
+import { conditionOf, runUndoStep } from './undo-step.ts';
+
+/** Leaves the cluster in the condition in which it was. `earlierWrites` are those of the warm-up so far. */
+export async function rehearse(context: StepContext, { round, maxRounds }: Rehearsal, earlierWrites: number): Promise<void> {
+  const before = conditionOf(context);
+  const rates: number[] = [];
+  const writeShare = 1 - round.load.readShare;
+  let writes = 0;
+  const progress = (doing: StepProgress): void => {
+    if ('done' in doing) context.progress({ phase: 'warmup', done: earlierWrites + writes + Math.round(doing.done * writeShare) });
+  };
+  const unrecorded = { ...context, recorder: new Recorder(context.plan), keep: async () => {}, warn: () => {}, progress };
+  while (rates.length < maxRounds && !isSteady(rates) && !context.signal.aborted) {
+    await applySettings(unrecorded, round);
+    const row = await measureRow(unrecorded, round);
+    if (row === null) break;
+    writes += row.requests;
+    rates.push(row.writes_per_s);
+    if (!context.signal.aborted) await runUndoStep(unrecorded, before);
+  }
+  context.recorder.recordWarmUp(writes, { writes_per_s: rates, is_steady: isSteady(rates) });
+}
