@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import { kvctl } from './command.ts';
 
 const LAB = '--quorums 1-5 --delay 10-150 --writes 120 --keys 15 --concurrency 12';
-const LAB_4 = '--store memory --delay 0.1-1.0 --writes 10000 --keys 100 --concurrency 20 --no-report';
+const LAB_4 = '--store memory --delay 0.1-1.0 --writes 10000 --keys 100 --concurrency 20';
 const OVERHEAD_GOAL = 1.5;
 const CONCLUSIVE_GOAL = 0.9;
 const LATENCY_GOAL = 1.15;

@@ -16,7 +16,6 @@ export const caveatSchema = z.discriminatedUnion('code', [
       'dropped_requests',
       'generator_stalled',
       'machine_busy',
-      'short_delays',
       'generator_busy',
       'leader_busy',
       'interrupted',
@@ -25,6 +24,8 @@ export const caveatSchema = z.discriminatedUnion('code', [
       'network_changed',
     ]),
   }),
+  /** `is_queued` is present if several clients kept the leader or the load generator busy. */
+  z.object({ code: z.literal('short_delays'), is_queued: z.literal(true).optional() }),
   z.object({ code: z.literal('quorum_changed'), from: z.number(), to: z.number() }),
   z.object({ code: z.enum(['followers_returned', 'followers_left', 'leader_changed']), nodes }),
   /** `processors` is the CPU limit of the container. */
@@ -66,6 +67,7 @@ const OVERLOADS = {
   leader_busy: ['the leader was busy more than 80 % of the time, so writes may have queued', 'reduce the load'],
   generator_busy: ['the load generator was busy more than 80 % of the time, so it may have measured itself', 'reduce the load'],
 } as const;
+const QUEUED = 'the clients saturate the processors, so the latency includes their queue: use fewer clients, or longer delays';
 
 /**
  * Returns a function that gives the sentences to show for one of these rows. A row names only its first kind of overload, and only the
@@ -114,6 +116,8 @@ function describeCaveat(caveat: Caveat): string {
       return `the disk is slow, and every write waits for its fsync: ${caveat.command === undefined ? 'use longer delays, or set KVCTL_HOME to a faster disk' : `measure without it with \`${caveat.command}\``}`;
     case 'late_fault':
       return `the load had ended ${formatMs(caveat.late_ms)} before "${caveat.action}", so it does not show the effect: use a longer load`;
+    case 'short_delays':
+      return caveat.is_queued ? QUEUED : OVERLOADS.short_delays.join(': ');
     case 'recorded':
       return caveat.text;
     default:

@@ -34,7 +34,10 @@ type JudgedRow = Pick<
   | 'leader_busy'
   | 'others_busy'
   | 'still_ms'
->;
+> & {
+  /** The mean number of writes in flight. */
+  readonly inFlight?: number;
+};
 
 /** `changes` are caveats from outside the row. `slowDisk` is set if the disk is slow, and then explains a high overhead. */
 export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDisk: Caveat | null = null): Reliability {
@@ -44,7 +47,11 @@ export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDi
   // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.
   const costMs = overhead_ms === null || quorum === 0 ? 0 : overhead_ms.mean - row_locks_ms;
   const isSlow = model_ms !== null && model_ms < MIN_WAIT_PER_COST * costMs;
-  const [isGeneratorBusy, isLeaderBusy] = [generator_busy > MAX_BUSY, (leader_busy ?? 0) > MAX_BUSY];
+  const isGeneratorBusy = generator_busy > MAX_BUSY;
+  const isLeaderBusy = (leader_busy ?? 0) > MAX_BUSY;
+  // A single client also keeps the leader busy, but does not wait for another client.
+  const isQueued = (isGeneratorBusy || isLeaderBusy) && (row.inFlight ?? 0) > 1;
+  const shortDelays: Caveat = isQueued ? { code: 'short_delays', is_queued: true } : { code: 'short_delays' };
   const isStill = (row.still_ms ?? 0) > STANDSTILL_MS;
   // What slows everything explains the rest, and is what can be changed.
   const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
@@ -55,7 +62,7 @@ export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDi
     [dropped > 0, { code: 'dropped_requests' }],
     [isStill, { code: 'generator_stalled' }],
     [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), { code: 'machine_busy' }],
-    [isSlow && (isOwn || slowDisk !== null), slowDisk ?? { code: 'short_delays' }],
+    [isSlow && (isOwn || slowDisk !== null), slowDisk ?? shortDelays],
     [isOwn && isGeneratorBusy, { code: 'generator_busy' }],
     [isOwn && isLeaderBusy, { code: 'leader_busy' }],
   ];

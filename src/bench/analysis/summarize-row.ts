@@ -109,7 +109,8 @@ export function summarizeRow(run: RowInput): RowFigures {
     still_ms: run.longestStallMs,
     errors: Object.fromEntries([...failuresByCode].map(([code, failed]) => [code, failed.length])),
   };
-  const reliability = judgeRow(figures, run.changes, run.slowDisk);
+  const inFlight = latencies.reduce((sum, ms) => sum + ms, 0) / run.elapsedMs;
+  const reliability = judgeRow({ ...figures, inFlight }, run.changes, run.slowDisk);
   // A fault during the load makes slow writes follow each other by design, and an unreliable mean already has its note.
   const isOrdinary = run.isSteady && reliability.verdict === 'ok';
   const correlated = isOrdinary ? correlatedInterval(latencies, latency?.ci95 ?? null) : null;

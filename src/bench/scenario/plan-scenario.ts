@@ -52,6 +52,16 @@ type StepConfig = Scenario['steps'][number];
 /** What a step of this kind says in the file. */
 type ConfigOf<Kind extends string> = Extract<StepConfig, Readonly<Record<Kind, unknown>>>[Kind];
 
+type SweepConfig = Extract<StepConfig, { sweep: unknown }>;
+
+interface SweepInPlanning {
+  readonly config: SweepConfig;
+  readonly name: string;
+  readonly path: Path;
+  /** The values of the last row that was planned, in any of its tables. */
+  previous: SweptValues | null;
+}
+
 /** Default number of keys of a stale-reads step. With fewer, writers would have to wait for each other. */
 const STALE_KEYS = 50;
 /** Number of concurrent writers that the estimated duration of a stale-reads step assumes. */
@@ -196,38 +206,55 @@ class ScenarioPlanner {
   }
 
   /** The last parameter changes from row to row. Each combination of the others gets a table. */
-  #planSweep(step: Extract<StepConfig, { sweep: unknown }>, name: string, path: Path): void {
+  #planSweep(config: SweepConfig, name: string, path: Path): void {
     const sweepPath: Path = [...path, 'sweep'];
     const parameters = this.#file.fieldsAt(sweepPath) as SweepParameter[];
     const parameter = parameters.at(-1) as SweepParameter;
-    const memberPath: Path = [...sweepPath, parameter];
-    const lists = parameters.map((each) => this.#valuesOf(each, step.sweep[each] ?? [], [...sweepPath, each]));
+    const lists = parameters.map((each) => this.#sweptValues(config, each, [...sweepPath, each]));
     const size = lists.reduce((product, { length }) => product * length, 1);
     if (size > MAX_STEPS) throw new ScenarioMistake(sweepPath, `expected at most ${MAX_STEPS} combinations, got ${size}`);
-    const keepsQuorum = !parameters.some((each) => each === 'quorum' || CLUSTER_PARAMETERS.includes(each));
-    let previous: SweptValues | null = null;
+    const sweep: SweepInPlanning = { config, name, path, previous: null };
     for (const fixed of combinations(parameters.slice(0, -1), lists)) {
-      const table = [name, ...selectorsOf(fixed)].join(' ');
-      const rows = (lists.at(-1) ?? []).map((value) => {
-        const values = { ...fixed, [parameter]: value };
-        const label = Object.entries(values).map(([each, text]) => `${each.replace('_', ' ')} ${text}`);
-        const load = this.#loadOf(withParameters(step.load, values), path);
-        const subject = `${table} ${parameter}=${value}`;
-        this.#expectationTargets.push({ subject, step: name, kind: 'row', valueSelectors: selectorsOf(values) });
-        return { step: subject, value, ...(keepsQuorum && this.#inherited), label: label.join(', '), load };
+      const valuesOf = (value: string): SweptValues => ({ ...fixed, [parameter]: value });
+      const added = this.#planner.sweep({
+        name: nameWith(name, fixed),
+        parameter,
+        ...(parameters.length > 1 && { scenarioStep: name, fixed }),
+        rows: (lists.at(-1) ?? []).map((value) => ({ ...this.#sweptRow(sweep, valuesOf(value)), value })),
+        prepare: ({ value }) => ok(this.#prepareRow(sweep, valuesOf(value))),
       });
-      const prepare = (row: (typeof rows)[number]) => {
-        const values: SweptValues = { ...fixed, [parameter]: row.value };
-        const changed = CLUSTER_PARAMETERS.find((each) => values[each] !== previous?.[each]);
-        if (changed !== undefined) this.#replaceCluster(`${row.step} cluster`, values, [...sweepPath, changed]);
-        else if (previous !== null && step.during !== undefined) this.#requireOk(path, this.#planner.undo(`${row.step} undo`));
-        previous = values;
-        this.#checkSettings(values, sweepPath);
-        return ok(this.#timedActions(step.during, path));
-      };
-      const combination = parameters.length > 1 ? { scenarioStep: name, fixed } : {};
-      this.#requireOk(memberPath, this.#planner.sweep({ name: table, parameter, ...combination, rows, prepare }));
+      this.#requireOk([...sweepPath, parameter], added);
     }
+  }
+
+  #sweptValues({ sweep }: SweepConfig, parameter: SweepParameter, path: Path): string[] {
+    if (parameter !== 'quorum' || sweep.quorum !== 'all') return this.#valuesOf(parameter, sweep[parameter] ?? [], path);
+    if ('followers' in sweep || 'store' in sweep)
+      throw new ScenarioMistake(path, '"all" cannot be used in a sweep of followers or stores, whose quorums differ: list the quorums');
+    const only = traitsOf(this.#store).onlyQuorum?.(this.#planner.followers.length);
+    return (only === undefined ? this.#planner.defaultQuorums : [only]).map(String);
+  }
+
+  /** Also makes the row a target of expectations. */
+  #sweptRow({ config, name, path }: SweepInPlanning, values: SweptValues): Pick<MeasureStep, 'step' | 'label' | 'load' | 'quorumFrom'> {
+    const step = nameWith(name, values);
+    const words = Object.entries(values).map(([parameter, text]) => `${parameter.replace('_', ' ')} ${text}`);
+    const keepsQuorum = ['quorum', ...CLUSTER_PARAMETERS].every((parameter) => !(parameter in values));
+    const load = this.#loadOf(withParameters(config.load, values), path);
+    this.#expectationTargets.push({ subject: step, step: name, kind: 'row', valueSelectors: selectorsOf(values) });
+    return { step, ...(keepsQuorum && this.#inherited), label: words.join(', '), load };
+  }
+
+  /** Plans what precedes a row: another cluster, or else the undoing of the previous row's actions. Returns the row's own actions. */
+  #prepareRow(sweep: SweepInPlanning, values: SweptValues): TimedAction[] {
+    const { config, name, path, previous } = sweep;
+    const row = nameWith(name, values);
+    const changed = CLUSTER_PARAMETERS.find((each) => values[each] !== previous?.[each]);
+    if (changed !== undefined) this.#replaceCluster(`${row} cluster`, values, [...path, 'sweep', changed]);
+    else if (previous !== null && config.during !== undefined) this.#requireOk(path, this.#planner.undo(`${row} undo`));
+    sweep.previous = values;
+    this.#checkSettings(values, [...path, 'sweep']);
+    return this.#timedActions(config.during, path);
   }
 
   #loadOf(config: ScenarioLoad, stepPath: Path): LoadOptions {
@@ -389,6 +416,11 @@ function combinations(parameters: readonly SweepParameter[], lists: readonly (re
     (known, parameter, index) => known.flatMap((values) => (lists[index] ?? []).map((value) => ({ ...values, [parameter]: value }))),
     [{}],
   );
+}
+
+/** Returns a name like `latency delay=50 quorum=3`. */
+function nameWith(step: string, values: SweptValues): string {
+  return [step, ...selectorsOf(values)].join(' ');
 }
 
 function selectorsOf(values: SweptValues): string[] {

@@ -191,7 +191,7 @@ const sweep = z
     message: `expected one of ${SWEEP_PARAMETERS.join(', ')}`,
     when: ({ issues }) => issues.length === 0,
   })
-  .describe('Runs `load` for each value of a parameter, given as a range or a list. Several parameters run each combination.');
+  .describe('Runs `load` for each value of a parameter, given as a range or a list; `quorum: all` means those of `kvctl bench`. Several parameters run each combination.');
 
 const key = z
   .string()

@@ -20,6 +20,14 @@ function chartsOfSweep({ result, distributions }: RunInput, sweep: BenchResult):
   return sweepCharts(sweep, distributions.get(sweep.name) ?? [], chartPrefix(result, sweep));
 }
 
+/** The charts of a scenario's unnamed first sweep keep their files when a second sweep is appended, because scripts rely on the names. */
+export function unprefixedCharts({ result, distributions }: RunInput): (Chart | null)[] {
+  const [first] = result.sweeps;
+  if (first?.name !== 'sweep' || first.results.length < 2 || chartPrefix(result, first) === '') return [];
+  const race = raceOf(first.results) === null ? null : raceChart(first, '');
+  return [...sweepCharts(first, distributions.get(first.name) ?? []), race];
+}
+
 /** Returns the chart of the sweep's main figure; for a single load, that of its distribution. */
 export function mainChart(input: RunInput, sweep: BenchResult): Chart | null {
   const all = chartsOfSweep(input, sweep);

@@ -20,7 +20,7 @@ import { staleSections } from '../scenario/stale-reads.ts';
 import { scenarioVerdict } from '../scenario/verdict.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { measuredSweeps, parityBlocks, raceSection, sweepSection } from './loads.ts';
+import { measuredSweeps, parityBlocks, raceSection, sweepSection, unprefixedCharts } from './loads.ts';
 import { sweepParts } from './parts.ts';
 
 export function scenarioReport(run: Run): ReportKind {
@@ -35,6 +35,7 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
   const plain = plainSweep(result);
   const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
   const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown);
+  const ofFiles = [...fileCharts(result, loads), ...result.stale_reads.map(staleReadsChart), ...unprefixedCharts(input)];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts: layout.parts,
@@ -51,7 +52,7 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
       stepsSection(result),
       expectationSection(result),
     ],
-    fileCharts: [...fileCharts(result, loads), ...result.stale_reads.map(staleReadsChart)].filter((each) => each !== null),
+    fileCharts: ofFiles.filter((each) => each !== null),
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
   };
 }
