@@ -7,6 +7,7 @@ import { EXIT, type KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
 import type { Sample } from '../store/client/sample.ts';
 import { addTradeoffs } from './analysis/add-tradeoffs.ts';
+import type { LagSample } from './analysis/lag.ts';
 import type { RunResult } from './analysis/result-schema.ts';
 import { hasMeasurements, withLateInterrupt } from './analysis/run-verdict.ts';
 import { addTimelines } from './analysis/timeline.ts';
@@ -63,7 +64,11 @@ export interface FinishedRun {
   readonly error: KvctlError | null;
 }
 
-type SamplesByRow = Map<string, readonly Sample[]>;
+/** By the names of the rows, and of the loads. */
+interface RawData {
+  readonly samples: Map<string, readonly Sample[]>;
+  readonly lag: Map<string, readonly LagSample[]>;
+}
 
 /** Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
 export async function runExperiment(experiment: Experiment, context: RunContext): Promise<FinishedRun> {
@@ -75,14 +80,14 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   if (folder.run.renamedLatest !== null) out.note(`runs/latest was not a link, and is now ${folder.run.renamedLatest}`);
   out.note(experiment.description.join('\n'));
 
-  const samples: SamplesByRow = new Map();
+  const raw: RawData = { samples: new Map(), lag: new Map() };
   const onEvent = (event: ExperimentEvent): void => observer.onEvent(event);
   const onStep = (text: string): void => onEvent({ kind: 'opening', text });
   let outcome: PlanOutcome;
   observer.onStart(plan);
   try {
     const testbed = await openTestbed(plan, { signal, waitTimeoutMs, onStep, entry: nodeEntry() });
-    outcome = await executePlan(plan, testbed, { signal, onEvent, ...storageIn(folder, samples) });
+    outcome = await executePlan(plan, testbed, { signal, onEvent, ...storageIn(folder, raw) });
   } catch (error) {
     await observer.onEnd('failed');
     await folder.fail(error, signal.aborted);
@@ -98,7 +103,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
     // The result is stored before anything is drawn, because drawing may fail.
     await folder.finish(result, isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });
     const wantsReport = experiment.report !== false && hasMeasurements(result);
-    const report = wantsReport ? await tryWriteReport(context, folder, result, samples) : null;
+    const report = wantsReport ? await tryWriteReport(context, folder, result, raw) : null;
     return {
       result: report?.result ?? result,
       plot: report?.plot ?? null,
@@ -108,7 +113,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
       error,
     };
   };
-  const analysed = addTimelines(addTradeoffs(outcome.result, samples), samples);
+  const analysed = addTimelines(addTradeoffs(outcome.result, raw.samples), raw.samples, raw.lag);
   const finished = await storeAndReport(analysed);
   // Ctrl-C decides the exit code even after the last step, and the files must agree with it. Its data still count as complete.
   return signal.aborted && !isInterrupted ? storeAndReport(withLateInterrupt(analysed)) : finished;
@@ -121,12 +126,13 @@ function warnOfLeftOverClusters(out: RunContext['out']): void {
 }
 
 /** Stores the raw data of each step in the run folder, and collects the samples for the analysis. */
-function storageIn({ run }: RunFolder, samples: SamplesByRow): Pick<ExecuteOptions, 'folder' | 'keep' | 'keepLogs'> {
+function storageIn({ run }: RunFolder, { samples, lag }: RawData): Pick<ExecuteOptions, 'folder' | 'keep' | 'keepLogs'> {
   return {
     folder: run.dir,
     keep: async (data, resultSoFar) => {
       await keepStep(run, data, resultSoFar);
       if (data.samples !== undefined) samples.set(data.row, data.samples);
+      if (data.lag !== undefined) lag.set(data.row, data.lag);
     },
     keepLogs: (cluster) => keepNodeLogs(cluster, run),
   };
@@ -137,10 +143,10 @@ async function tryWriteReport(
   { out, isWide }: RunContext,
   folder: RunFolder,
   result: RunResult,
-  samples: SamplesByRow,
+  { samples, lag }: RawData,
 ): Promise<WrittenReport | null> {
   try {
-    const written = await writeReport(folder.run, { ...folder, result }, samples, isWide);
+    const written = await writeReport(folder.run, { ...folder, result, lag }, samples, isWide);
     await folder.run.writeJson(RUN_FILES.summary, written.result);
     for (const failure of written.failures) out.warn(failure);
     return written;

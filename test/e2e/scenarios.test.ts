@@ -30,7 +30,7 @@ const CASES: readonly Case[] = [
     shorter: [...THREE_FOLLOWERS, 'steps.0.load.writes=36', 'steps.consistency.load.writes=24'],
     broken: { entry: 'waits-for-all', exitCode: 99 },
   },
-  { scenario: 'lab-4', shorter: [...THREE_FOLLOWERS, 'steps.0.load.writes=400'] },
+  { scenario: 'lab-4', shorter: [...THREE_FOLLOWERS, 'steps.0.load.writes=400', 'steps.one-at-a-time.load.writes=400'] },
   { scenario: 'lab-5', shorter: ['steps.reads-and-writes.load.writes=60'] },
   {
     scenario: 'follower-crash',
@@ -50,6 +50,16 @@ const CASES: readonly Case[] = [
   { scenario: 'slow-disk', shorter: ['steps.follower.load.writes=3', 'steps.leader.load.writes=3'] },
   { scenario: 'long-tail', shorter: ['steps.0.load.writes=60'] },
   { scenario: 'flaky-network', shorter: ['steps.0.load.writes=40'] },
+  {
+    scenario: 'replica-reads',
+    shorter: [
+      'steps.steady.sweep.quorum=[1, 3]',
+      'steps.steady.load.duration=1s',
+      'steps.cut-off.load.duration=4s',
+      'steps.no-leader.load.duration=2s',
+      'steps.no-leader.during=[{ at: 500ms, kill: n1 }, { at: 1s, restart: n1 }]',
+    ],
+  },
   { scenario: 'anomalies', shorter: [] },
   { scenario: 'lost-writes', shorter: [] },
   { scenario: 'split-brain', shorter: [] },

@@ -1,5 +1,5 @@
 /** Counts the writes of a benchmark by the versions that the leader gives out, and holds them against what the benchmark says. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { runHere, succeed } from '../cli/here.ts';
@@ -56,4 +56,19 @@ test('a temporary cluster gets exactly the number of writes that was asked for, 
   const [first] = readFileSync(join(folder, 'samples.ndjson'), 'utf8').split('\n');
   expect(JSON.parse(first ?? '').version).toBe('1.14');
   expect(JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8')).initial_warmup_writes).toBe(13);
+});
+
+test('a temporary cluster rehearses a row with short delays, records its writes, and then has its own settings again', async () => {
+  const folder = join(home.path, 'rehearsed');
+  const file = join(home.path, 'rehearsed.yaml');
+  const steps = [{ load: { writes: 1 } }, { sweep: { delay: ['0'], quorum: [0] }, load: { writes: 5_000, concurrency: 50 } }];
+  writeFileSync(file, JSON.stringify({ name: 'rehearsed', cluster: { followers: 1, store: 'memory', delay: '50' }, steps }));
+  const { stderr } = await runHere(home, ['run', file, '--out', folder, '--no-report'], { env });
+  expect(stderr).toContain('warm-up   until the rate is steady, at most 6500 unmeasured writes');
+  const summary = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
+  const samples = readFileSync(join(folder, 'samples.ndjson'), 'utf8').trim().split('\n');
+  expect(summary).toMatchObject({ marks: [], rehearsals: [{ writes_per_s: [expect.any(Number)], is_steady: false }] });
+  expect(summary.initial_warmup_writes).toBeGreaterThan(1_500);
+  expect(samples).toHaveLength(5_001);
+  expect(JSON.parse(samples[0] ?? '')).toMatchObject({ version: `1.${summary.initial_warmup_writes + 1}`, quorum: 1, floorMs: 50 });
 });

@@ -2,11 +2,10 @@
 import type { ParityRow, ParityTotals } from '../../cluster/model/parity-schema.ts';
 import { toleratedOutages } from '../../lib/majority.ts';
 import type { RowFigures } from './result-schema.ts';
-import { LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 
-/** Returns the row of the reads, whose metrics are among those of the writes. */
-export function rowOfReads(row: RowFigures): RowFigures | null {
-  return row.reads === null ? null : { ...row, ...row.reads, thin: thinFields(LATENCY_PERCENTILES, row.reads.successes) };
+/** Sorts n2 before n10. */
+export function compareNodeIds(a: string, b: string): number {
+  return a.localeCompare(b, 'en', { numeric: true });
 }
 
 /** Returns the distance from the mean to the upper end of its 95 % interval, in ms, because the lower end may be cut at zero. */

@@ -17,11 +17,13 @@ import { lockWait } from '../stats/row-locks.ts';
 import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
 import type { Caveat } from './caveats.ts';
 import { correlatedInterval, isMostlyRampDown } from './figure-limits.ts';
+import { type LagSample, peakLags } from './lag.ts';
 import { reorderingOf } from './reordering.ts';
 import type { ReadResult, RowFigures } from './result-schema.ts';
-import { toleratedOutagesIn } from './row-figures.ts';
+import { compareNodeIds, toleratedOutagesIn } from './row-figures.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 import { awaitedFollower } from './slow-follower.ts';
+import { countStale } from './staleness.ts';
 import { longestGap } from './write-outage.ts';
 
 interface RowInput {
@@ -36,6 +38,8 @@ interface RowInput {
   readonly samples: readonly Sample[];
   /** Trace of all writes, including those of the warm-up, read when the followers had caught up: it has late acks as well. */
   readonly trace: readonly WriteTrace[];
+  /** Absent if the lag of the followers was not observed. */
+  readonly lag?: readonly LagSample[];
   /** True if the trace is that of kvctl's own store, whose messages can overtake each other. */
   readonly hasOwnTrace?: boolean;
   /** Distribution of the delay of each follower that was up when the load began. */
@@ -150,7 +154,8 @@ export function summarizeRow(run: RowInput): RowFigures {
     unreplicated: failures.filter(({ isUnreplicated }) => isUnreplicated).length,
     replication_samples: replication.ackedMs.length,
     replication_unacked: replication.unacked,
-    reads: summarizeReads(run.samples),
+    ...summarizeReads(run.samples),
+    ...(run.lag && { lag: peakLags(run.lag) }),
   };
 }
 
@@ -165,10 +170,19 @@ function throughputOf({ elapsedMs, offeredMs }: RowInput, acknowledged: readonly
   return periodMs > 0 ? (acknowledged.length / periodMs) * 1000 : 0;
 }
 
-function summarizeReads(samples: readonly Sample[]): ReadResult | null {
+function summarizeReads(samples: readonly Sample[]): Pick<RowFigures, 'reads' | 'reads_by_node'> {
   const reads = measured(samples, 'get');
-  if (reads.length === 0) return null;
-  return { ...requestCounts(reads), ...latencyFields(summarise(reads.filter((sample) => sample.ok).map(latencyOf))) };
+  if (reads.length === 0) return { reads: null };
+  const groups = [...Map.groupBy(reads, ({ node }) => node)];
+  const byNode = groups.flatMap(([node, own]) => (node === undefined ? [] : { node, ...readFigures(own) }));
+  byNode.sort((a, b) => compareNodeIds(a.node, b.node));
+  return { reads: readFigures(reads), ...(byNode.length > 0 && { reads_by_node: byNode }) };
+}
+
+function readFigures(reads: readonly Sample[]): ReadResult {
+  const latency = summarise(reads.filter((sample) => sample.ok).map(latencyOf));
+  const stale = countStale(reads);
+  return { ...requestCounts(reads), ...latencyFields(latency), ...(stale !== undefined && { stale }) };
 }
 
 function requestCounts(samples: readonly Sample[]): Pick<RowFigures, 'requests' | 'successes' | 'fails'> {

@@ -1,16 +1,18 @@
 /** The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result-schema.ts. */
+
 import { z } from 'zod';
 import { parityRowSchema, parityTotalsSchema } from '../../cluster/model/parity-schema.ts';
 import { adviceSchema } from '../../databases/advice/topology.ts';
 import { MEASURED_STORES } from '../../store/api/store.ts';
 import { caveatSchema } from './caveats.ts';
+import { peakLagSchema } from './lag.ts';
 
 const number = z.number();
 const count = z.int().min(0);
 const numberOrNull = z.number().nullable();
 const interval = z.tuple([number, number]);
 
-const reads = z.object({
+const requests = z.object({
   requests: count,
   successes: count,
   fails: count,
@@ -21,6 +23,9 @@ const reads = z.object({
   /** The 99.9th percentile. It is absent in runs of older versions. */
   p999_latency_ms: numberOrNull.optional(),
 });
+
+/** `stale` is absent if no read was judged (staleness.ts). */
+const reads = requests.extend({ stale: count.optional() });
 
 /** What happened in a load as a whole. All rows of a split load have the same record. */
 const load = z.object({
@@ -35,7 +40,7 @@ const load = z.object({
 });
 
 /** One row of a table: the writes under one quorum. Latencies are those of successful writes, as the client saw them. */
-const row = reads.extend({
+const row = requests.extend({
   /** Unique in the run: `quorum=3`, in a scenario with the name of its step in front, `three-down quorum=3`. */
   row: z.string(),
   /** The value of the swept parameter, as it was written. */
@@ -144,6 +149,10 @@ const row = reads.extend({
   replication_unacked: count,
   /** Null without reads. */
   reads: reads.nullable(),
+  /** The same for each node that got reads. Absent without reads, and if their nodes were not recorded. */
+  reads_by_node: z.array(reads.extend({ node: z.string() })).optional(),
+  /** The greatest lag of each follower. Absent for existing databases, users' programs, and in runs of older versions. */
+  lag: z.array(peakLagSchema).optional(),
 });
 
 /** What other quorums would have cost the writes of one row, from the leader's trace of them. */
@@ -267,6 +276,8 @@ export const sweepSchema = z.object({
     value_bytes: number,
     /** 0 to 1. */
     read_share: number,
+    /** The selector of the nodes that got the reads. Older versions read only at the leader. */
+    read_from: z.string().default('leader'),
     /** Requests per second of an open loop; null in a closed one. */
     rate: numberOrNull,
     duration_ms: numberOrNull,

@@ -1,5 +1,7 @@
 /** What happened during one load of a scenario. timeline.ts derives it. Times count from the beginning of the load. */
+
 import { z } from 'zod';
+import { peakLagSchema } from './lag.ts';
 
 const count = z.int().min(0);
 const events = z.array(z.object({ kind: z.string(), text: z.string() }));
@@ -26,6 +28,10 @@ const phase = z.object({
   is_unreliable: z.literal(true).optional(),
   reads: count,
   reads_failed: count,
+  /** Absent if no read was judged. */
+  reads_stale: count.optional(),
+  /** The greatest of all followers; absent if none was observed. */
+  lag: peakLagSchema.optional(),
 });
 
 /** A time in which writes were due, and none succeeded. */

@@ -4,14 +4,18 @@
  *
  * A timeline uses only what a run folder has, so runs of older versions get one too. It records what followed what, and no cause.
  */
+
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { summarise } from '../stats/statistics.ts';
 import { partAt } from './boundary.ts';
+import { greatestLag, type LagSamples, lagInPart, peakLags } from './lag.ts';
 import { type Load, withLoads } from './loads.ts';
 import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
+import { compareNodeIds } from './row-figures.ts';
 import { judgePhase } from './row-reliability.ts';
+import { countStale } from './staleness.ts';
 import { outagesOf } from './write-outage.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
@@ -25,9 +29,9 @@ interface Boundary {
 }
 
 /** Returns a scenario with its timelines. A stored timeline is kept only if the requests of its load are gone. */
-export function addTimelines(result: RunResult, samples: Samples): RunResult {
+export function addTimelines(result: RunResult, samples: Samples, lag: LagSamples = new Map()): RunResult {
   if (result.kind !== 'run') return result;
-  const timelines = withLoads(result).loads.flatMap((load) => timelineOf(load, result.marks, samples) ?? load.timeline ?? []);
+  const timelines = withLoads(result).loads.flatMap((load) => timelineOf(load, result.marks, samples, lag) ?? load.timeline ?? []);
   return { ...result, timelines };
 }
 
@@ -59,11 +63,11 @@ export function faultsAt(marks: readonly Mark[], atMs: Ms): Mark[] {
 export function downNodes(faults: readonly Mark[]): string[] {
   // Runs of other versions may have other kinds.
   const ids = faults.flatMap(({ kind, nodes }) => (TRAITS[kind as MarkKind]?.isSilent ? nodes : []));
-  return [...new Set(ids)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  return [...new Set(ids)].sort(compareNodeIds);
 }
 
 /** Returns null if nothing happened during the load, or if its requests are missing. */
-function timelineOf(load: Load, marks: readonly Mark[], samples: Samples): Timeline | null {
+function timelineOf(load: Load, marks: readonly Mark[], samples: Samples, lag: LagSamples): Timeline | null {
   const [first] = load.rows;
   const originMs = first.began_ms;
   const boundaries = boundariesOf(marks, originMs, load.lastRow.ended_ms);
@@ -78,10 +82,21 @@ function timelineOf(load: Load, marks: readonly Mark[], samples: Samples): Timel
     const past = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.marks);
     const phase = { from_ms: cut.fromMs, events: eventsOf(cut.marks), done_ms: cut.doneMs };
     const state = { quorum: quorumAfter(past, load), leader: leaderAfter(past, load), down: downAfter(past, marks, originMs) };
-    return judgePhase({ ...phase, ...state, ...countsOf(cut.requests) }, overheadMs);
+    const greatest = greatestLag(peakLags(lagInPart(lag.get(load.name) ?? [], startsMs, index)));
+    return judgePhase({ ...phase, ...state, ...countsOf(cut.requests), ...(greatest && { lag: greatest }) }, overheadMs);
   });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
   return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases) };
+}
+
+/** Returns the events since a load began, in order. `atMs` counts from then, and only a change of the leader has `leader`. */
+export function eventsSince(marks: readonly Mark[], originMs: Ms): { readonly atMs: Ms; readonly leader: string | undefined }[] {
+  const [, ...boundaries] = boundariesOf(marks, originMs, Number.POSITIVE_INFINITY);
+  return boundaries.map(({ fromMs, marks: own }) => ({ atMs: fromMs, leader: own.findLast(changesLeader)?.nodes[0] }));
+}
+
+function changesLeader({ kind }: Mark): boolean {
+  return kind === 'promote' || kind === 'takeover';
 }
 
 function quorumAfter(past: readonly Mark[], { rows: [first] }: Load): number {
@@ -90,7 +105,7 @@ function quorumAfter(past: readonly Mark[], { rows: [first] }: Load): number {
 }
 
 function leaderAfter(past: readonly Mark[], { firstLeader }: Load): string {
-  const changes = past.filter(({ kind }) => kind === 'promote' || kind === 'takeover');
+  const changes = past.filter(changesLeader);
   const lastChange = changes.sort((a, b) => a.at_ms - b.at_ms).at(-1);
   return lastChange?.nodes[0] ?? firstLeader;
 }
@@ -141,6 +156,7 @@ function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary
 function countsOf(requests: readonly Sample[]): Omit<Phase, 'from_ms' | 'events' | 'done_ms' | 'quorum' | 'leader' | 'down'> {
   const { put: writes = [], get: reads = [] } = Object.groupBy(requests, ({ op }) => op);
   const latency = summarise(writes.filter(({ ok }) => ok).map(latencyOf));
+  const stale = countStale(reads);
   const unreplicated = writes.filter(({ isUnreplicated }) => isUnreplicated).length;
   return {
     writes: writes.length,
@@ -150,5 +166,6 @@ function countsOf(requests: readonly Sample[]): Omit<Phase, 'from_ms' | 'events'
     p95_ms: latency?.p95 ?? null,
     reads: reads.length,
     reads_failed: reads.filter(({ ok }) => !ok).length,
+    ...(stale !== undefined && { reads_stale: stale }),
   };
 }

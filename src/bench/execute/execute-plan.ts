@@ -4,12 +4,14 @@
  * The raw data of a step are handed out before the next step begins, so that a run that ends early loses nothing that was measured.
  * However the steps end, also by Ctrl-C or an error, the testbed is closed and the results so far are returned.
  */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Sample } from '../../store/client/sample.ts';
 import type { DurabilityTrial } from '../analysis/durability.ts';
+import type { LagSample } from '../analysis/lag.ts';
 import { INTERRUPTED, type RunResult } from '../analysis/result-schema.ts';
 import type { StaleRead } from '../analysis/stale-reads.ts';
 import type { Finding } from '../analysis/verdict/finding.ts';
@@ -67,6 +69,7 @@ export interface StepData {
   readonly row: string;
   readonly samples?: readonly Sample[];
   readonly trace?: readonly WriteTrace[];
+  readonly lag?: readonly LagSample[];
   readonly staleReads?: readonly StaleRead[];
   readonly trials?: readonly DurabilityTrial[];
 }

@@ -355,6 +355,7 @@ function workloadOf(load: LoadOptions): Workload {
     keys: load.keys,
     value_bytes: load.valueBytes,
     read_share: load.readShare,
+    read_from: load.readFrom,
     rate: load.rate,
     duration_ms: load.durationMs,
     warmup: load.warmup,

@@ -62,6 +62,8 @@ export function planExperiment({ cluster, load, seed, delay, stores = [], ...opt
   const planner = new Planner(cluster, delay);
   const delayCheck = delay === null ? ok(null) : planner.checkDelays(delay);
   if (!delayCheck.ok) return fail(`--delay: ${delayCheck.message}`);
+  const readCheck = checkReads(planner, load);
+  if (!readCheck.ok) return readCheck;
   const followers = planner.followers.length;
   const quorums = options.quorums ?? planner.defaultQuorums;
   const possible = planner.checkQuorum(Math.max(...quorums));
@@ -121,7 +123,7 @@ export function planSizes(spec: ClusterSpec, sizes: readonly number[], load: Loa
   const rows = sizes.map((value) => ({ step: `followers=${value}`, value: `${value}`, label: `${value} followers`, load }));
   const prepare = ({ value, label }: (typeof rows)[number]) => {
     const size = Number(value);
-    if (size === spec.followers) return ok([]);
+    if (size === spec.followers) return checkReads(planner, load);
     const rebuilt = planner.rebuild({
       step: `cluster of ${size + 1}`,
       title: `a cluster of ${label}`,
@@ -129,11 +131,17 @@ export function planSizes(spec: ClusterSpec, sizes: readonly number[], load: Loa
       store: spec.store,
       quorum: traitsOf(spec.store).onlyQuorum?.(size) ?? spec.quorum,
     });
-    return rebuilt.ok ? ok([]) : rebuilt;
+    return rebuilt.ok ? checkReads(planner, load) : rebuilt;
   };
   const added = planner.sweep({ name: 'bench', parameter: 'followers', rows, prepare });
   if (!added.ok) return added;
   return ok({ ...planner.finish(spec.seed), ...BENCH_IDENTITY, expectations: [], accepted: ACCEPT_NOTHING });
+}
+
+/** Succeeds with the actions of a row of `bench`, which has none. */
+function checkReads(planner: Planner, { readFrom }: LoadOptions): Result<[]> {
+  const checked = planner.checkReadNodes(readFrom);
+  return checked.ok ? ok([]) : fail(`--read-from: ${checked.message}`);
 }
 
 const BENCH_IDENTITY = { kind: 'bench', name: 'bench', why: '' } as const;

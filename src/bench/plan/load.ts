@@ -38,11 +38,15 @@ export interface LoadOptions extends Ramp {
   readonly valueBytes: number;
   /** The probability that a request is a read, from 0 to 1. */
   readonly readShare: number;
+  /** A selector of the nodes that get the reads in turn. Only `leader` follows a change of the leader during the load. */
+  readonly readFrom: string;
   /** Requests per second of `constant-arrival-rate`; null for all other executors. */
   readonly rate: number | null;
   /** Number of writes before the row that are not measured. */
   readonly warmup: number;
 }
+
+export const AT_LEADER = 'leader';
 
 /** The load that the course's lab prescribes. */
 export const LAB_LOAD: LoadOptions = {
@@ -53,6 +57,7 @@ export const LAB_LOAD: LoadOptions = {
   keys: 10,
   valueBytes: 16,
   readShare: 0,
+  readFrom: AT_LEADER,
   rate: null,
   stages: [],
   start: 0,
@@ -67,6 +72,12 @@ export function executorOf({ rate, writes }: Pick<LoadOptions, 'rate' | 'writes'
 
 export function isOpenLoop({ executor }: Pick<LoadOptions, 'executor'>): boolean {
   return executor === 'constant-arrival-rate' || executor === 'ramping-arrival-rate';
+}
+
+/** Returns a warning if the clients of a closed loop both write and read at chosen nodes. `rate` is the name of that setting. */
+export function sharedClientWarnings(load: LoadOptions, rate: string): string[] {
+  if (load.readFrom === AT_LEADER || isOpenLoop(load)) return [];
+  return [`without ${rate}, a paused or slow node can capture all clients, and so stop the requests to the other nodes`];
 }
 
 export const WHY_NO_CONCURRENCY = 'because an open loop sends its requests without waiting for responses';
@@ -179,8 +190,9 @@ export function describeLoad(load: LoadOptions): string {
     'constant-arrival-rate': `open loop, ${rate} requests/s, timed from the intended start`,
     'ramping-arrival-rate': `open loop, requests/s from ${load.start} to ${stages}, timed from the intended start`,
   }[executor];
+  const place = load.readFrom === AT_LEADER ? '' : ` at ${load.readFrom}`;
   const extras = [
-    ...(load.readShare === 0 ? [] : [`reads ${(load.readShare * 100).toFixed(0)} %`]),
+    ...(load.readShare === 0 ? [] : [`reads ${(load.readShare * 100).toFixed(0)} %${place}`]),
     ...(load.warmup === 0 ? [] : [`after ${count(load.warmup, 'unmeasured write')}`]),
   ];
   return [...amount, `${load.keys} keys`, `values of ${load.valueBytes} bytes`, loop, ...extras].join(', ');

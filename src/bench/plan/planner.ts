@@ -302,6 +302,12 @@ export class Planner {
     return fail(`expected followers, got ${JSON.stringify(selector)}, which matches none of them`);
   }
 
+  checkReadNodes(selector: string): Result<unknown> {
+    const selected = this.select(selector);
+    if (!selected.ok || selected.value.length > 0) return selected;
+    return fail(`expected at least one node, got ${JSON.stringify(selector)}, which matches none`);
+  }
+
   /** Returns the mean latency of a write that the simulated delays alone would cause. */
   latencyMs(quorum: number): Ms {
     const delays = this.#delays();

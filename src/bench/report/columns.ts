@@ -1,8 +1,9 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
 
+import { greatestLag } from '../analysis/lag.ts';
 import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
 import { halfInterval, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
-import { latencyCell, percent, signed } from './format.ts';
+import { lagWithNode, latencyCell, percent, signed } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 
@@ -15,7 +16,7 @@ export interface TableLine {
 }
 
 /** `latency` is on the first screen, and `forecast` is what --dry-run prints in its place. */
-export type TableId = 'latency' | 'details' | 'failover' | 'reads' | 'forecast';
+export type TableId = 'latency' | 'details' | 'failover' | 'forecast';
 
 /** What decides whether a table has a column. */
 export interface TableFacts {
@@ -40,11 +41,11 @@ const COUNT = { isNumber: true } as const;
 const MS = { isNumber: true, unit: 'ms' } as const;
 
 const COLUMNS: readonly Column[] = [
-  { heading: 'ok', ...COUNT, tables: ['details', 'reads'], priority: 'lowest', value: of(({ successes }) => `${successes}`) },
+  { heading: 'ok', ...COUNT, tables: ['details'], priority: 'lowest', value: of(({ successes }) => `${successes}`) },
   {
     heading: 'failed',
     ...COUNT,
-    tables: ['latency', 'details', 'reads'],
+    tables: ['latency', 'details'],
     isBrief: true,
     isShown: ({ lines }) => lines.some(({ row }) => (row?.fails ?? 0) > 0),
     value: of(({ fails }) => `${fails}`),
@@ -84,16 +85,16 @@ const COLUMNS: readonly Column[] = [
   {
     heading: 'mean',
     ...MS,
-    tables: ['latency', 'details', 'reads', 'forecast'],
+    tables: ['latency', 'details', 'forecast'],
     isBrief: true,
     value: ({ row, tradeoff }) => (row === undefined ? (tradeoff?.ms ?? null) : latencyCell(row.avg_latency_ms)),
     isUnreliable: ({ row }) => row?.verdict === 'inconclusive',
   },
   { heading: '±95 %', ...MS, tables: ['details'], priority: 'medium', isBrief: true, value: of(halfInterval) },
-  { heading: 'median', ...MS, tables: ['latency', 'reads'], priority: 'high', isBrief: true, value: latency('median_latency_ms') },
-  { heading: 'p95', ...percentile('p95_latency_ms'), tables: ['latency', 'reads'], priority: 'high', isBrief: true },
-  { heading: 'p99', ...percentile('p99_latency_ms'), tables: ['latency', 'reads'], priority: 'medium', isBrief: true },
-  { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details', 'reads'], priority: 'wide' },
+  { heading: 'median', ...MS, tables: ['latency'], priority: 'high', isBrief: true, value: latency('median_latency_ms') },
+  { heading: 'p95', ...percentile('p95_latency_ms'), tables: ['latency'], priority: 'high', isBrief: true },
+  { heading: 'p99', ...percentile('p99_latency_ms'), tables: ['latency'], priority: 'medium', isBrief: true },
+  { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details'], priority: 'wide' },
   { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: latency('max_latency_ms') },
   { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', value: of(throughputIn) },
   {
@@ -166,6 +167,14 @@ const COLUMNS: readonly Column[] = [
     isShown: hasKnownRules,
     value: of((row) => row.replication_ms?.p95 ?? null),
     isThin: isThin('replication_ms.p95'),
+  },
+  {
+    heading: 'most lag',
+    ...COUNT,
+    tables: ['details'],
+    priority: 'low',
+    isShown: ({ lines }) => lines.some(({ row }) => greatestLag(row?.lag)),
+    value: of(({ lag }) => lagWithNode(greatestLag(lag))),
   },
   { heading: 'copies', ...COUNT, tables: ['latency', 'forecast'], priority: 'low', isShown: hasProtectionColumns, value: copiesOf },
   {

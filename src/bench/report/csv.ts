@@ -166,6 +166,7 @@ export const REQUEST_COLUMNS: readonly RequestColumn[] = [
   { column: 'status', value: ({ status }) => status },
   { column: 'error', value: ({ error }) => error },
   { column: 'version', value: ({ version }) => version },
+  { column: 'node', value: ({ node }) => node ?? null },
 ];
 
 export function requestRows(requests: readonly RawRequest[]): readonly FlatRow[] {

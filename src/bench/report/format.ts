@@ -1,6 +1,8 @@
 /** Texts for figures, lists and counts that tables, charts and sentences share. */
+
 import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
+import type { PeakLag } from '../analysis/lag.ts';
 
 /** Formats a number with three significant digits and no unit. */
 export function figure(value: number): string {
@@ -27,6 +29,21 @@ export function latencyCell(value: number | null | undefined): string | null {
 export function latencyText(value: number): string {
   return `${figure(value)} ms`;
 }
+
+/** Formats the greatest lag of a follower. With gaps, it is a lower bound. */
+export function lagText({ max_ms: maxMs, has_gaps: hasGaps }: PeakLag): string | null {
+  if (maxMs === null) return null;
+  const time = maxMs < 1000 ? `${Math.round(maxMs)} ms` : `${(maxMs / 1000).toFixed(1)} s`;
+  return hasGaps ? `≥${time}` : time;
+}
+
+/** Adds the follower, unless none lagged. */
+export function lagWithNode(peak: PeakLag | undefined): string | null {
+  if (peak === undefined) return null;
+  return peak.max_ms ? `${lagText(peak)}, ${peak.node}` : lagText(peak);
+}
+
+export const LAG_GAP_NOTE = '≥ The leader did not report the lag of a follower for some of this time.';
 
 /** Formats a difference with its sign and no unit. Smaller ones than 10 have a decimal. */
 export function signed(difference: number): string {

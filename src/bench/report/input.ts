@@ -3,6 +3,7 @@
  */
 
 import type { Sample } from '../../store/client/sample.ts';
+import type { LagSamples } from '../analysis/lag.ts';
 import type { Run } from '../analysis/loads.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 
@@ -10,6 +11,8 @@ export interface ReportInput {
   readonly result: RunResult;
   /** Every request of every load, in any order. Without requests there is no chart of the run over time. */
   readonly requests: readonly RawRequest[];
+  /** Without it, the timeline has no lines of lag. */
+  readonly lag?: LagSamples;
   /** The latencies of each sweep, by its name. Without them there is no chart of their distribution. */
   readonly distributions: ReadonlyMap<string, readonly LatencyDistribution[]>;
   /** What the run depended on, as name and value: Node, operating system, processors, versions. */
@@ -23,7 +26,8 @@ export interface ReportInput {
 /** The same with the loads of the run. Each kind of report gets this. */
 export type RunInput = ReportInput & { readonly result: Run };
 
-export interface RawRequest extends Pick<Sample, 'quorum' | 'op' | 'key' | 'ok' | 'status' | 'error' | 'isUnreplicated' | 'version'> {
+export interface RawRequest
+  extends Pick<Sample, 'quorum' | 'op' | 'key' | 'ok' | 'status' | 'error' | 'isUnreplicated' | 'isStale' | 'version' | 'node'> {
   /** Name of the row or step to which the request belongs. */
   readonly row: string;
   /** When the request was to start, in ms since the run began. */

@@ -1,5 +1,5 @@
 /**
- * The tables with one row per measured load: latencies, their details, and reads.
+ * The tables with one row per measured load: latencies, and their details.
  *
  * Each table begins with label columns, which identify the load. The value columns follow: columns.ts chooses them by the id of the
  * table, and by `TableFacts` such as whether a fault happened.
@@ -8,15 +8,14 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
-import { rowOfReads } from '../analysis/row-figures.ts';
-import { columnsOf, hasProtectionColumns, OPEN_MARK, type TableFacts, type TableId, type TableLine } from './columns.ts';
+import { columnsOf, hasProtectionColumns, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { rowsInRunOrder, sweptHeading, titleWithWorkload } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
-import { type ColumnDefinition, type Table, THIN_MARK, type TitledTable, tableOf } from './table.ts';
+import { type ColumnDefinition, type Table, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
 export interface LatencyOptions {
   /** The faults and leader changes of the run. If one fell into a load, the table shows the longest outage. */
@@ -79,25 +78,9 @@ function faultNotes(rows: readonly QuorumResult[], facts: TableFacts): string[] 
 export function detailsTable(sweep: BenchResult): Table {
   const comparesSeparateLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
   const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
-  return buildSweepTable('details', sweep, withTradeoffs(sweep), [
-    ...notes,
-    ...correlationNotes(sweep.results),
-    ...smallSampleNote(sweep.results),
-  ]);
-}
-
-/** Returns null if there were no reads. */
-export function readsTable(sweep: BenchResult): Table | null {
-  const rows = rowsInRunOrder(sweep).flatMap((row) => {
-    const reads = rowOfReads(row);
-    return reads === null ? [] : [{ ...row, ...reads, verdict: 'ok' as const }];
-  });
-  const lines = rows.map((row) => ({ row }));
-  return rows.length === 0 ? null : buildSweepTable('reads', sweep, lines, smallSampleNote(rows));
-}
-
-function buildSweepTable(id: TableId, sweep: BenchResult, lines: readonly TableLine[], notes: readonly string[]): Table {
-  return tableOf([...labelColumns(sweep), ...columnsOf(id, { ...tableFacts([sweep], {}), lines })], lines, notes);
+  const facts = tableFacts([sweep], {});
+  const columns = [...labelColumns(sweep), ...columnsOf('details', facts)];
+  return tableOf(columns, facts.lines, [...notes, ...correlationNotes(sweep.results), ...smallSampleNote(sweep.results)]);
 }
 
 function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtection = true }: LatencyOptions): TableFacts {
@@ -143,5 +126,5 @@ function withoutMs(column: ColumnDefinition<TableLine>): ColumnDefinition<TableL
 /** A table keeps this note as long as one of its cells is marked. */
 function smallSampleNote(rows: readonly QuorumResult[]): string[] {
   const isThin = rows.some(({ thin, successes }) => thin.length > 0 && successes > 0);
-  return isThin ? [`${THIN_MARK} too few requests for this percentile, so it is the slowest one`] : [];
+  return isThin ? [THIN_NOTE] : [];
 }

@@ -8,8 +8,11 @@ import type { Terms } from './document.ts';
 /** Returns the terms of loads on a cluster that kvctl has started. */
 export function clusterMethod(result: RunResult): Terms {
   const { sweeps, expectations } = result;
+  const rows = sweeps.flatMap(({ results }) => results);
   return {
     ...(sweeps.length === 0 ? {} : MEASURED),
+    ...(rows.some(({ lag }) => lag?.length) && LAG),
+    ...(rows.some(({ reads }) => reads?.stale !== undefined) && STALE_IN_LOAD),
     ...warmUpTerms(result),
     ...(sweeps.some(({ cluster }) => cluster.fsync === false) && WITHOUT_FSYNC),
     ...engineTerms(sweeps),
@@ -72,6 +75,16 @@ const WITHOUT_FSYNC: Terms = {
   Storage:
     'each node committed every write to its SQLite file, but did not wait for the disk (fsync). ' +
     'To include the disk, choose the store sqlite explicitly.',
+};
+const LAG: Terms = {
+  Lag:
+    'age of the oldest write that a follower lacks, as the leader reported it every 0.1 to 0.5 s. A peak between two reports can be higher. ' +
+    'It is unknown without a leader, after a second without a report, and until a new leader has reached the follower.',
+};
+const STALE_IN_LOAD: Terms = {
+  'Stale read of a load':
+    'a read that missed a write of its key which was acknowledged before the read was sent. Failed writes, and writes before a change of ' +
+    'the leader, make no read stale. With more keys, each is written less often, so the same lag makes fewer reads stale.',
 };
 const STALE: Terms = {
   'Stale read':

@@ -113,7 +113,7 @@ export function workloadParts(sweep: BenchResult): string[] {
   const isNetworkShared = !sweep.is_split;
   const parts = [
     parameter !== 'writes' && amountText(sweep),
-    parameter !== 'read_share' && workload.read_share > 0 && `${Math.round(workload.read_share * 100)} % reads at the leader`,
+    parameter !== 'read_share' && workload.read_share > 0 && `${Math.round(workload.read_share * 100)} % reads at ${readPlace(workload)}`,
     parameter !== 'rate' && parameter !== 'concurrency' && paceText(workload),
     quorums.length === 1 && `quorum ${quorums[0]}`,
     parameter !== 'followers' && count(cluster.followers, 'follower'),
@@ -123,6 +123,11 @@ export function workloadParts(sweep: BenchResult): string[] {
     parameter !== 'store' && cluster.store !== 'lab' && (cluster.engine?.version ?? describeStore(cluster)),
   ];
   return parts.filter((part) => part !== false);
+}
+
+export function readPlace({ read_from: selector }: BenchResult['workload']): string {
+  if (selector === 'all') return 'all nodes';
+  return selector === 'leader' || selector === 'followers' ? `the ${selector}` : selector;
 }
 
 /** Returns a title like `Phases: 3 s per row, on 10 keys`, with only those parts of the workload that all rows share. */

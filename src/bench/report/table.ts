@@ -41,6 +41,7 @@ export interface TableColumn {
 }
 
 export const THIN_MARK = '*';
+export const THIN_NOTE = `${THIN_MARK} too few requests for this percentile, so it is the slowest one`;
 /** Marks a mean that cannot be trusted, in tables without a column for the verdict. */
 export const CAVEAT_MARK = '?';
 const NO_VALUE = '-';

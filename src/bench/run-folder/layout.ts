@@ -15,7 +15,7 @@ import type { KvctlError } from '../../lib/errors.ts';
 
 /**
  * The format of all files of a run's directory together, kept in outcome.json. Directories of another format are refused, so increase
- * this with every change of a file.
+ * this with every change that an older reader would misread.
  */
 export const RUN_FORMAT = 3;
 
@@ -25,6 +25,7 @@ export const RUN_FILES = {
   environment: 'environment.json',
   samples: 'samples.ndjson',
   trace: 'trace.ndjson',
+  lag: 'lag.ndjson',
   staleReads: 'stale-reads.ndjson',
   summary: 'summary.json',
   outcome: 'outcome.json',

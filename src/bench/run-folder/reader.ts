@@ -12,6 +12,7 @@ import { parseJson } from '../../lib/text.ts';
 import { sampleSchema } from '../../store/client/sample.ts';
 import { addTradeoffs } from '../analysis/add-tradeoffs.ts';
 import { type DurabilityTrial, trialSchema } from '../analysis/durability.ts';
+import { lagSampleSchema } from '../analysis/lag.ts';
 import { type Load, withLoads } from '../analysis/loads.ts';
 import { hasMeasurements } from '../analysis/run-verdict.ts';
 import { addTimelines } from '../analysis/timeline.ts';
@@ -21,7 +22,7 @@ import { RUN_FILES, RUN_FORMAT } from './layout.ts';
 import { storedRunSchema, upgradeRun } from './older-runs.ts';
 
 /** The saved results and raw data of a run. */
-export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result'> {
+export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result' | 'lag'> {
   /** The absolute path, in which links such as `runs/latest` are resolved. */
   readonly dir: string;
   readonly ending: z.infer<typeof outcomeSchema>['ending'];
@@ -99,15 +100,29 @@ export async function readRun(dir: string): Promise<SavedRun> {
     throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
   const checked = checkDocument(dir, RUN_FILES.summary, summary, storedRunSchema);
   const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
+  const lag = Map.groupBy(await readRecords(dir, RUN_FILES.lag, rowLagSchema, remarks), ({ row }) => row);
   // No report needs the plan, so a damaged one is no error.
   const upgraded = upgradeRun(checked, await readJson(dir, RUN_FILES.spec).catch(() => null));
   // A run of an older version, or one that was killed, has no stored tradeoffs, timelines and headline, so they are computed here.
-  const result = withHeadline(addTimelines(addTradeoffs(upgraded, samples), samples));
+  const result = withHeadline(addTimelines(addTradeoffs(upgraded, samples), samples, lag));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);
   }
-  return { dir, ending, runsOfSeries, environment, startedAt, command, result, loads: withLoads(result).loads, samples, trials, remarks };
+  return {
+    dir,
+    ending,
+    runsOfSeries,
+    environment,
+    startedAt,
+    command,
+    result,
+    loads: withLoads(result).loads,
+    samples,
+    lag,
+    trials,
+    remarks,
+  };
 }
 
 /** Reads a JSON file that every run has. */
@@ -213,6 +228,8 @@ export function unreadableRunError(path: string, message: string, cause?: unknow
 /** A line of samples.ndjson. `row` names the row that the request belongs to. */
 const rowSampleSchema = sampleSchema.extend({ row: z.string() });
 export type RowSample = z.infer<typeof rowSampleSchema>;
+
+const rowLagSchema = lagSampleSchema.extend({ row: z.string() });
 
 const outcomeSchema = z.object({
   format: z.literal(RUN_FORMAT, { error: ({ input }) => `expected ${RUN_FORMAT}, got ${JSON.stringify(input) ?? 'none'}` }),

@@ -113,9 +113,23 @@ function requestsOf(row: string, beganMs: number, samples: readonly Sample[]): R
   return samples
     .filter((sample) => sample.phase === 'load')
     .map((sample) => {
-      const { quorum, op, key, ok, status, error, isUnreplicated, version } = sample;
+      const { quorum, op, key, ok, status, error, isUnreplicated, isStale, version, node } = sample;
       const atMs = beganMs + sample.intendedMs;
-      return { row, quorum, op, key, at_ms: atMs, latency_ms: latencyOf(sample), ok, status, error, isUnreplicated, version };
+      return {
+        row,
+        quorum,
+        op,
+        key,
+        at_ms: atMs,
+        latency_ms: latencyOf(sample),
+        ok,
+        status,
+        error,
+        isUnreplicated,
+        isStale,
+        version,
+        node,
+      };
     });
 }
 

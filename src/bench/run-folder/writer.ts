@@ -77,9 +77,10 @@ export async function openFolder(plan: ExperimentPlan, { out, runsOfSeries }: Fo
 
 /** Appends the raw data of a step and writes the result so far, so that nothing is lost if the run is killed. */
 export async function keepStep(run: RunDirectory, data: StepData, resultSoFar: RunResult): Promise<void> {
-  const { row, samples = [], trace = [], staleReads = [], trials = [] } = data;
+  const { row, samples = [], trace = [], lag = [], staleReads = [], trials = [] } = data;
   if (samples.length > 0) await run.appendRows(RUN_FILES.samples, withRow(row, samples));
   if (trace.length > 0) await run.appendRows(RUN_FILES.trace, withRow(row, trace));
+  if (lag.length > 0) await run.appendRows(RUN_FILES.lag, withRow(row, lag));
   if (staleReads.length > 0) await run.appendRows(RUN_FILES.staleReads, withRow(row, staleReads));
   if (trials.length > 0) await run.appendRows(RUN_FILES.trials, trials);
   await run.writeJson(RUN_FILES.summary, resultSoFar);

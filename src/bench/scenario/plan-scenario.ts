@@ -19,7 +19,7 @@ import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThreshold } from '../analysis/threshold.ts';
 import { withoutUnits } from '../analysis/threshold-units.ts';
 import { type Condition, kindsBetween } from '../plan/condition.ts';
-import { isOpenLoop, type LoadOptions, WHY_NO_CONCURRENCY } from '../plan/load.ts';
+import { isOpenLoop, type LoadOptions, sharedClientWarnings, WHY_NO_CONCURRENCY } from '../plan/load.ts';
 import {
   type ClusterExperiment,
   changesSettings,
@@ -184,6 +184,7 @@ class ScenarioPlanner {
       this.#requireOk([...path, 'quorum'], this.#planner.act(freeName('quorum', this.#usedNames), { kind: 'quorum', quorum: wanted }));
     const { quorum } = this.#planner;
     const row = { step: name, value: `${quorum}`, label: `${name}, quorum ${quorum}`, load: this.#loadOf(step.load, path) };
+    this.#checkReadNodes(step.load, path);
     const during = this.#timedActions(step.during, path);
     const changes = during.filter(({ action }) => changesSettings(action));
     // If settings change during the load, its table has a row for each period between two changes. The swept parameter is then `from`,
@@ -254,6 +255,7 @@ class ScenarioPlanner {
     else if (previous !== null && config.during !== undefined) this.#requireOk(path, this.#planner.undo(`${row} undo`));
     sweep.previous = values;
     this.#checkSettings(values, [...path, 'sweep']);
+    this.#checkReadNodes(config.load, path);
     return this.#timedActions(config.during, path);
   }
 
@@ -262,7 +264,12 @@ class ScenarioPlanner {
     const load = loadOf(config, path);
     if (config.concurrency !== undefined && isOpenLoop(load))
       this.#warn(path, `concurrency does not limit a load with a rate, ${WHY_NO_CONCURRENCY}`);
+    for (const warning of sharedClientWarnings(load, 'a rate')) this.#warn(path, warning);
     return load;
+  }
+
+  #checkReadNodes({ read_from: selector }: ScenarioLoad, stepPath: Path): void {
+    if (selector !== undefined) this.#requireOk([...stepPath, 'load', 'read_from'], this.#planner.checkReadNodes(selector));
   }
 
   /** Checks each swept setting against the cluster of its row, so that a mistake names its own parameter. */

@@ -109,6 +109,7 @@ const load = z
     read_share: share
       .optional()
       .describe('The share of all requests that are reads (default 0). The reads are sent in addition to `writes`.'),
+    read_from: nodes.optional().describe('The nodes that get the reads in turn (default: leader).'),
     rate: z.number().gt(0).max(MAX_RATE).optional().describe('Requests per second.'),
     duration: duration.optional().describe('How long the load runs.'),
     start: z
@@ -191,7 +192,9 @@ const sweep = z
     message: `expected one of ${SWEEP_PARAMETERS.join(', ')}`,
     when: ({ issues }) => issues.length === 0,
   })
-  .describe('Runs `load` for each value of a parameter, given as a range or a list; `quorum: all` means those of `kvctl bench`. Several parameters run each combination.');
+  .describe(
+    'Runs `load` for each value of a parameter, given as a range or a list; `quorum: all` means those of `kvctl bench`. Several parameters run each combination.',
+  );
 
 const key = z
   .string()

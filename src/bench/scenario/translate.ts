@@ -127,6 +127,9 @@ export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
   if (executor === 'ramping-vus' && config.concurrency !== undefined) {
     throw new ScenarioMistake(path, `${executor}: expected no concurrency, because its stages say how many are in flight`);
   }
+  if (config.read_from !== undefined && config.read_share === undefined) {
+    throw new ScenarioMistake([...path, 'read_from'], 'the load has no reads: add `read_share: 0.5`, for example');
+  }
   const load: LoadOptions = {
     executor,
     writes: config.writes ?? (hasWriteCount ? LAB_LOAD.writes : null),
@@ -135,6 +138,7 @@ export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
     keys: config.keys ?? LAB_LOAD.keys,
     valueBytes: config.value_bytes ?? LAB_LOAD.valueBytes,
     readShare: config.read_share ?? 0,
+    readFrom: config.read_from?.trim() ?? LAB_LOAD.readFrom,
     rate: config.rate ?? null,
     stages: (config.stages ?? []).map(({ duration, target }) => ({ durationMs: msOf(duration), target })),
     start: config.start ?? 0,

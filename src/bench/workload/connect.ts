@@ -4,6 +4,7 @@
  */
 
 import { databasePortOf } from '../../cluster/spec/node-plan.ts';
+import type { NodeAddress } from '../../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { DATABASES } from '../../databases/databases.ts';
 import { type Engine, formatSeq } from '../../databases/engine.ts';
@@ -30,26 +31,42 @@ interface ConnectionSettings {
   readonly quorum: number;
   /** The delays of the followers that are up; none if they change during the load. */
   readonly delays: readonly Distribution[];
+  /** True for a connection that only reads, and may be to a replica. */
+  readonly readsLocally?: boolean;
 }
 
+type Target = Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'nodes' | 'leader'>;
+
 /** Returns the present leader of the cluster as a target. */
-export async function connectorOf(
-  { name, store, access, nodes, leader }: Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'nodes' | 'leader'>,
-  settings: ConnectionSettings,
-): Promise<Connect> {
+export async function connectorOf(cluster: Target, settings: ConnectionSettings): Promise<Connect> {
+  const { leader } = cluster;
+  const toDatabase = await databaseConnectorOf(cluster, leader, settings);
+  return toDatabase === null ? toNode(leader.url) : toDatabase;
+}
+
+/** Returns null for kvctl's own store. */
+async function databaseConnectorOf(cluster: Target, node: NodeAddress, settings: ConnectionSettings): Promise<Connect | null> {
+  const { name, store, access, nodes } = cluster;
   const { engine } = traitsOf(store);
-  if (engine === null) return toNode(leader.url);
+  if (engine === null) return null;
   const ports = nodes.map(({ url }) => databasePortOf(Number(new URL(url).port), nodes.length));
-  const primary = nodes.findIndex(({ id }) => id === leader.id);
+  const server = nodes.findIndex(({ id }) => id === node.id);
   const DatabaseEngine = await DATABASES[engine].engine();
   const owns = ownersIn(clusterPaths(name).stateFile);
-  const isManagedServer = (node: number) => owns(node, ports[node] as number);
+  const isManagedServer = (index: number) => owns(index, ports[index] as number);
   return () =>
-    new DatabaseConnection(new DatabaseEngine({ ports, linkPorts: [], password: access.token ?? '', isManagedServer }), primary, settings);
+    new DatabaseConnection(new DatabaseEngine({ ports, linkPorts: [], password: access.token ?? '', isManagedServer }), server, settings);
 }
 
 export function toNode(url: string): Connect {
   return () => new LoadConnection(url, GIVE_UP_MS);
+}
+
+/** Returns a target for reads, at which the node returns what it has, whatever its role is. */
+export async function readConnectorOf(cluster: Target, node: NodeAddress): Promise<Connect> {
+  const toDatabase = await databaseConnectorOf(cluster, node, { quorum: 0, delays: [], readsLocally: true });
+  const connect = toDatabase ?? (() => new LoadConnection(node.url, GIVE_UP_MS, { readsLocally: true }));
+  return () => Object.assign(connect(), { node: node.id });
 }
 
 /**
@@ -60,8 +77,10 @@ export class MovingTarget {
   /** Moves an open connection. */
   readonly #moves = new Set<() => void>();
   #target: Connect;
+  #node: string;
 
-  constructor(target: Connect) {
+  constructor(target: Connect, node: string) {
+    this.#node = node;
     this.#target = target;
   }
 
@@ -70,9 +89,11 @@ export class MovingTarget {
     const move = () => {
       void current.close();
       current = this.#target();
+      client.node = this.#node;
     };
     this.#moves.add(move);
-    return {
+    const client: LoadClient & { node: string } = {
+      node: this.#node,
       open: () => current.open(),
       put: (key, valueText, quorum) => current.put(key, valueText, quorum),
       get: (key) => current.get(key),
@@ -81,9 +102,11 @@ export class MovingTarget {
         return current.close();
       },
     };
+    return client;
   };
 
-  moveTo(target: Connect): void {
+  moveTo(target: Connect, node: string): void {
+    this.#node = node;
     this.#target = target;
     for (const move of this.#moves) move();
   }
@@ -95,29 +118,29 @@ const NOTHING = { version: null, acks: null, floorMs: null };
 
 class DatabaseConnection implements LoadClient {
   readonly #engine: Engine;
-  readonly #primary: number;
+  readonly #server: number;
   readonly #settings: ConnectionSettings;
   #cutOff = (): void => undefined;
 
-  constructor(engine: Engine, primary: number, settings: ConnectionSettings) {
-    this.#primary = primary;
+  constructor(engine: Engine, server: number, settings: ConnectionSettings) {
+    this.#server = server;
     this.#engine = engine;
     this.#settings = settings;
   }
 
   /**
-   * Deletes a key that cannot exist, because the first write of a connection is slower: PostgreSQL reads its catalogues and
+   * Deletes or reads a key that cannot exist, because the first request of a connection is slower: PostgreSQL reads its catalogues and
    * prepares the statement.
    */
   async open(): Promise<void> {
-    await this.put('', null, 0);
+    await (this.#settings.readsLocally ? this.get('') : this.put('', null, 0));
   }
 
   put(key: string, value: string | null, requested: number | null): Promise<LoadResponse> {
     const quorum = requested ?? this.#settings.quorum;
     const timeoutMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
     return this.#time(async () => {
-      const outcome = await this.#engine.write(this.#primary, { key, value, quorum, timeoutMs });
+      const outcome = await this.#engine.write(this.#server, { key, value, quorum, timeoutMs });
       const { seq, acks, failureReason } = outcome;
       if (failureReason === null) return { error: null, version: formatSeq(seq), acks, floorMs: this.#floorMs(quorum) };
       const failure = { error: 'quorum_not_met', ...NOTHING };
@@ -127,7 +150,7 @@ class DatabaseConnection implements LoadClient {
 
   get(key: string): Promise<LoadResponse> {
     return this.#time(async () => {
-      const row = await this.#engine.read(this.#primary, key, { primary: this.#primary });
+      const row = await this.#engine.read(this.#server, key, { primary: this.#server, isLocal: this.#settings.readsLocally === true });
       return { error: null, ...NOTHING, version: row === null ? null : formatSeq(row.seq) };
     });
   }

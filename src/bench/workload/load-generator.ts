@@ -1,27 +1,29 @@
 /**
- * Sends one load to one node and returns a sample for each request. mix.ts decides what a request is, and pacer.ts when it is due; this
+ * Sends one load and returns a sample for each request. mix.ts decides what a request is, and pacer.ts when it is due; this
  * file has the connections and the clock.
  *
  * In a closed loop each connection sends its next request when it has the response to the last one. In an open loop every request starts
- * on time on its own connection. If MAX_OPEN_LOOP_REQUESTS are in flight, further requests are dropped and counted, as k6 does: sending
- * them late would keep the server overloaded long after the end of the load.
+ * on time on its own connection. If MAX_OPEN_LOOP_REQUESTS are in flight to a node, further requests to it are dropped and counted, as k6
+ * does: sending them late would keep the server overloaded long after the end of the load.
  *
  * The samples contain every request that was answered or that timed out. Requests that an interruption cut off are left out, because
  * their result is unknown.
  */
+
 import { setImmediate as immediate } from 'node:timers/promises';
 import { sleepUntil } from '../../io/clock.ts';
 import { sleep } from '../../io/wait.ts';
 import { NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type LoadClient, type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
+import { type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
 import type { Sample } from '../../store/client/sample.ts';
 import type { LoadOptions } from '../plan/load.ts';
 import { RequestMix } from '../plan/mix.ts';
 import { type Pace, Pacer, type Ramp, rampAt } from '../plan/pacer.ts';
 import type { RequestLimit } from '../plan/request-limit.ts';
 import type { Connect } from './connect.ts';
+import { ConnectionPool } from './connection-pool.ts';
 
 export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
   /** The quorum to record in the samples. The caller must have set it. */
@@ -52,6 +54,8 @@ export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
    * its number of writes.
    */
   readonly readShare?: number;
+  /** The nodes that get the reads in turn. Without any, the reads go where the writes go. */
+  readonly readNodes?: readonly Connect[];
   /** The seed of keys and operations. The same seed makes the same requests. */
   readonly seed: number;
 }
@@ -86,6 +90,8 @@ const FAILURE_BACKOFF_MS = 20;
 const RAMP_STEP_MS = 10;
 /** Number of overdue requests that an open loop sends before it lets the event loop process responses. */
 const MAX_BURST = 64;
+/** Connections to each node of the reads that are opened before the load. A read waits for no follower, so few are in flight. */
+const MAX_OPENED_FOR_READS = 10;
 /** Interval of the timer that detects stalls of this process. */
 const STALL_CHECK_INTERVAL_MS = 100;
 
@@ -99,6 +105,7 @@ const DEFAULTS = {
   inFlight: null,
   isShareFixed: false,
   readShare: 0,
+  readNodes: [],
 } as const;
 
 export async function runLoad(spec: LoadSpec, connect: Connect, hooks: LoadHooks): Promise<LoadOutcome> {
@@ -108,22 +115,24 @@ export async function runLoad(spec: LoadSpec, connect: Connect, hooks: LoadHooks
 
 class Load {
   readonly #spec: Required<LoadSpec>;
-  readonly #newConnection: Connect;
+  readonly #leader: ConnectionPool;
+  readonly #readNodes: readonly ConnectionPool[];
   readonly #hooks: LoadHooks;
   readonly #mix: RequestMix;
   readonly #pacer: Pacer;
-  readonly #connections: LoadClient[] = [];
   readonly #samples: Sample[] = [];
   #originMs = 0;
   /** Time spent polling for the next due time while nothing else happened. */
   #busyWaitMs = 0;
   #dropped = 0;
   #sent = 0;
+  #reads = 0;
   #isAtLimit = false;
 
   constructor(spec: LoadSpec, connect: Connect, hooks: LoadHooks) {
     this.#spec = { ...DEFAULTS, ...spec };
-    this.#newConnection = connect;
+    this.#leader = new ConnectionPool(connect);
+    this.#readNodes = this.#spec.readNodes.map((each) => new ConnectionPool(each));
     this.#hooks = hooks;
     const prng = new Prng(spec.seed).fork(spec.phase);
     const { keyPrefix, keys, valueBytes, readShare, durationMs, rate } = this.#spec;
@@ -139,8 +148,9 @@ class Load {
     const closeOnAbort = () => void this.#close();
     signal.addEventListener('abort', closeOnAbort);
     try {
-      for (let i = 0; i < this.#spec.connections; i++) this.#connect();
-      await Promise.all(this.#connections.map((connection) => connection.open()));
+      const { connections } = this.#spec;
+      const ofReads = this.#readNodes.map((pool) => pool.open(Math.min(connections, MAX_OPENED_FOR_READS)));
+      await Promise.all([this.#leader.open(connections), ...ofReads]);
       const before = performance.eventLoopUtilization();
       const stopStallWatch = watchStalls();
       this.#originMs = performance.now();
@@ -164,7 +174,7 @@ class Load {
     const { durationMs } = this.#spec;
     // Connections that are not in use do not ask the pacer, and learn by this flag that the load is over.
     let isDone = false;
-    const work = async (connection: LoadClient, connectionIndex: number) => {
+    const work = async (connectionIndex: number) => {
       let remainingWrites = this.#writeQuota(connectionIndex);
       while (!signal.aborted && !isDone && remainingWrites > 0) {
         if (!this.#isInUse(connectionIndex)) {
@@ -177,12 +187,12 @@ class Load {
           isDone = true;
           return;
         }
-        const response = await this.#send(connection, pace);
+        const response = await this.#send(this.#poolFor(pace.index), pace);
         if (this.#countsTowardQuota(pace.index)) remainingWrites -= 1;
         if (response.status === 0 || NOT_LEADING_ERRORS.has(response.error)) await sleep(FAILURE_BACKOFF_MS, signal);
       }
     };
-    await Promise.all(this.#connections.map(work));
+    await Promise.all(Array.from({ length: this.#spec.connections }, (_, index) => work(index)));
   }
 
   /** Returns the number of writes that the connection with this index may make. */
@@ -204,7 +214,6 @@ class Load {
 
   async #openLoop(): Promise<void> {
     const { signal } = this.#hooks;
-    const free = [...this.#connections];
     const inFlight = new Set<Promise<void>>();
     for (let burst = 0; !signal.aborted; burst++) {
       // A loop that is behind its rate never waits, so it must let the event loop process responses.
@@ -215,14 +224,13 @@ class Load {
         this.#busyWaitMs += await sleepUntil(performance.now() + pace.ms, signal);
         continue;
       }
-      const connection = free.pop() ?? (this.#connections.length < MAX_OPEN_LOOP_REQUESTS ? this.#connect() : null);
-      if (connection === null) {
+      const pool = this.#poolFor(pace.index);
+      if (pool.inUse >= MAX_OPEN_LOOP_REQUESTS) {
         this.#dropped += 1;
         if (this.#dropped === 1) this.#hooks.onSample?.(this.#samples.length, 1);
         continue;
       }
-      const request = this.#send(connection, pace).then(() => {
-        free.push(connection);
+      const request = this.#send(pool, pace).then(() => {
         inFlight.delete(request);
       });
       inFlight.add(request);
@@ -237,12 +245,21 @@ class Load {
     return this.#isAtLimit ? { kind: 'done' } : pace;
   }
 
-  async #send(connection: LoadClient, pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
+  /** Call it once for each request, in their order. */
+  #poolFor(index: number): ConnectionPool {
+    if (this.#readNodes.length === 0 || this.#mix.isWrite(index)) return this.#leader;
+    return this.#readNodes[this.#reads++ % this.#readNodes.length] as ConnectionPool;
+  }
+
+  async #send(pool: ConnectionPool, pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
     this.#sent += 1;
     const request = this.#mix.at(pace.index);
+    const connection = pool.take();
+    const { node } = connection;
     const response = await (request.op === 'put'
       ? connection.put(request.key, request.valueText, this.#spec.requestQuorum)
       : connection.get(request.key));
+    pool.release(connection);
     if (this.#hooks.signal.aborted) return response;
     const startMs = response.startMs - this.#originMs;
     this.#samples.push({
@@ -255,19 +272,14 @@ class Load {
       ...response,
       startMs,
       endMs: response.endMs - this.#originMs,
+      node,
     });
     this.#hooks.onSample?.(this.#samples.length, this.#dropped);
     return response;
   }
 
-  #connect(): LoadClient {
-    const connection = this.#newConnection();
-    this.#connections.push(connection);
-    return connection;
-  }
-
   async #close(): Promise<void> {
-    await Promise.all(this.#connections.map((connection) => connection.close()));
+    await Promise.all([this.#leader, ...this.#readNodes].map((pool) => pool.close()));
   }
 
   #nowMs(): Ms {

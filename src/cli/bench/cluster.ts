@@ -1,4 +1,5 @@
 import { describePlan, planExperiment, planSizes } from '../../bench/plan/command-plans.ts';
+import { sharedClientWarnings } from '../../bench/plan/load.ts';
 import { type ClusterChoice, type ClusterExperiment, followerCount, rowsOf, storeOfCluster } from '../../bench/plan/plan.ts';
 import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { quorums as quorumsText } from '../../bench/report/format.ts';
@@ -36,7 +37,7 @@ interface ClusterRequest extends ExperimentOptions {
 
 export const CLUSTER_MODE: BenchMode<ClusterRequest> = {
   selectedBy: 'a cluster of kvctl',
-  options: [...LATENCY_OPTIONS, ...CLUSTER_OPTIONS, 'zones', 'initialWarmup'],
+  options: [...LATENCY_OPTIONS, ...CLUSTER_OPTIONS, 'zones', 'initialWarmup', 'readFrom'],
   prepare,
   run,
 };
@@ -58,7 +59,8 @@ async function prepare(context: Context, given: BenchOptions): Promise<ClusterRe
 async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
   const { plan } = experiment;
   if (plan.testbed.kind === 'temporary') warnOfIgnoredVariables(context.out, 'bench');
-  for (const warning of [...unreachableWarnings(plan), ...requestLimitWarnings(plan)]) context.out.warn(warning);
+  const ofLoad = new Set(rowsOf(plan).flatMap(({ load }) => sharedClientWarnings(load, '--rate')));
+  for (const warning of [...ofLoad, ...unreachableWarnings(plan), ...requestLimitWarnings(plan)]) context.out.warn(warning);
   if (isForecast) {
     context.out.result(showForecast(context.out, plan, [...describePlan(plan, runs), ...afterwards(experiment)], runs));
     return EXIT.ok;

@@ -28,7 +28,8 @@ export function chooseMode(context: Context, options: BenchOptions, directory: s
   }
   // `failOn` also has the limits of --expect.
   const flag = (rejected === 'failOn' ? options.failOn[0]?.option : undefined) ?? flagOf(rejected);
-  if (mode !== CLUSTER_MODE) throw usage(`${flag} cannot be used with ${mode.selectedBy}`);
+  const reason = rejected === 'readFrom' ? ', because only a load on a cluster of kvctl can tell which reads are stale' : '';
+  if (mode !== CLUSTER_MODE) throw usage(`${flag} cannot be used with ${mode.selectedBy}${reason}`);
   const selectors = MODES.filter((other) => other.options.includes(rejected)).map((other) => other.selectedBy);
   throw usage(`${flag} requires ${selectors.join(' or ')}`);
 }

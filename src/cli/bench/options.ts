@@ -29,6 +29,7 @@ export interface BenchOptions {
   readonly keys: number;
   readonly valueBytes: number;
   readonly readShare: number;
+  readonly readFrom: string;
   readonly warmup: number;
   readonly initialWarmup?: number;
   readonly runs?: number;
@@ -124,6 +125,7 @@ export function addBenchOptions(command: Command): void {
     .option('--keys <n>', 'number of keys', integer(1), LAB_LOAD.keys)
     .option('--value-bytes <n>', 'size of each value in bytes', integer(0, MAX_VALUE_BYTES), LAB_LOAD.valueBytes)
     .option('--read-share <share>', 'additional reads, as a fraction of all requests, for example 0.5', share, LAB_LOAD.readShare)
+    .option('--read-from <nodes>', 'nodes that get the reads in turn, for example followers', (text) => text.trim(), LAB_LOAD.readFrom)
     .addOption(initialWarmUpOption())
     .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
     .option('--runs <n>', 'repeat the whole benchmark n times and show the spread between runs', integer(1, MAX_RUNS))
@@ -189,6 +191,7 @@ const DEFAULTS: Partial<BenchOptions> = {
   keys: LAB_LOAD.keys,
   valueBytes: LAB_LOAD.valueBytes,
   readShare: LAB_LOAD.readShare,
+  readFrom: LAB_LOAD.readFrom,
   warmup: LAB_LOAD.warmup,
   runs: 1,
 };
@@ -204,7 +207,8 @@ export function givenOptions(options: BenchOptions): BenchOption[] {
 
 /** Returns the workload with which each quorum is measured. Throws `usage`. */
 export function loadOf(options: BenchOptions, defaultConcurrency = LAB_LOAD.concurrency): LoadOptions {
-  const { concurrency = defaultConcurrency, keys, valueBytes, readShare, warmup } = options;
+  const { concurrency = defaultConcurrency, keys, valueBytes, readShare, readFrom, warmup } = options;
+  if (readFrom !== LAB_LOAD.readFrom && readShare === 0) throw usage('--read-from requires reads: add --read-share 0.5, for example');
   const durationMs = options.duration ?? null;
   const writes = options.writes ?? (durationMs === null ? LAB_LOAD.writes : null);
   if (durationMs === null && (writes ?? 0) > MAX_WRITES) {
@@ -212,7 +216,7 @@ export function loadOf(options: BenchOptions, defaultConcurrency = LAB_LOAD.conc
   }
   const rate = options.rate ?? null;
   const executor = executorOf({ rate, writes });
-  return { ...LAB_LOAD, executor, writes, durationMs, concurrency, keys, valueBytes, readShare, rate, warmup };
+  return { ...LAB_LOAD, executor, writes, durationMs, concurrency, keys, valueBytes, readShare, readFrom, rate, warmup };
 }
 
 /** Parses requests per second. Fractions are allowed, for one request every ten seconds. */

@@ -244,6 +244,7 @@ function settingsOf({ result: { durability, seed, lab }, loads }: SavedRun, name
     keys: `${keys}`,
     'value size': `${bytes} bytes`,
     'read share': `${reads}`,
+    'place of the reads': sweep.workload.read_from,
   };
 }
 

@@ -29,6 +29,8 @@ export const MAX_OPEN_LOOP_REQUESTS = 2_000;
 
 /** A connection for a load, to a node or to a database. It makes one request at a time. No call rejects. */
 export interface LoadClient {
+  /** The id of the node that gets the next request, in a cluster of kvctl. */
+  readonly node?: string;
   /** Makes the connection, so that the first measured request does not have to. */
   open(): Promise<void>;
   /** The quorum is null for that of the cluster. */
@@ -41,6 +43,7 @@ export interface LoadClient {
 export class LoadConnection implements LoadClient {
   readonly #client: Client;
   readonly #handler: Dispatcher.DispatchHandler;
+  readonly #readQuery: string;
   #resolve: ((answer: LoadResponse) => void) | null = null;
   #startMs = 0;
   #status = 0;
@@ -48,7 +51,8 @@ export class LoadConnection implements LoadClient {
   #chunks: Buffer[] = [];
 
   /** A request without a response after `timeoutMs` counts as unanswered. This must be longer than the nodes' own quorum timeout. */
-  constructor(url: string, timeoutMs: number) {
+  constructor(url: string, timeoutMs: number, { readsLocally = false } = {}) {
+    this.#readQuery = readsLocally ? '?read=local' : '';
     this.#client = new Client(url, {
       pipelining: 1,
       connectTimeout: timeoutMs,
@@ -76,7 +80,7 @@ export class LoadConnection implements LoadClient {
   }
 
   get(key: string): Promise<LoadResponse> {
-    return this.send('GET', `/kv/${key}`, null);
+    return this.send('GET', `/kv/${key}${this.#readQuery}`, null);
   }
 
   /** Sends a request and never rejects. The caller must wait for the result before it sends the next one. `path` is sent as it is. */

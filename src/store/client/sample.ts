@@ -27,6 +27,8 @@ export const sampleSchema = z.object({
   storeMs: z.number().nullable().describe('how long the leader took to store the write'),
   quorumMs: z.number().nullable().describe('how long the write took to reach its quorum'),
   floorMs: z.number().nullable().describe('the shortest latency that the simulated delays allowed'),
+  node: z.string().optional().describe('the node that got the request, in a load on a cluster of kvctl'),
+  isStale: z.boolean().optional().describe('whether a successful read of such a load was stale'),
 });
 
 export type Sample = Document<z.infer<typeof sampleSchema>>;

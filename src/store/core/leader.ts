@@ -167,6 +167,7 @@ export class Leader implements LinkOwner {
       firstWriteAfter: ({ watermark }) => this.#firstWriteAfter(watermark),
       writesAfter: ({ copiedThrough }) => Math.max(1, writesBetween(copiedThrough, this.#head)),
     };
+    this.trace.pin(this.links.map(({ watermark }) => watermark.seq + 1));
     const followers = this.links.map(({ node, state, isBlank, watermark, inFlight, queued, progress }) => {
       return { node, state, isBlank, watermark, inFlight, queued, ...lagOf(progress, log, now) };
     });

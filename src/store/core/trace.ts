@@ -76,6 +76,8 @@ export class Trace {
   readonly #log: TraceLog | undefined;
   /** The writes of the ring that the log has selected, by their seq. */
   readonly #selected = new Map<number, LoggedWrite>();
+  /** When these writes were accepted, by their seq. */
+  #pinned = new Map<number, Ms | null>();
 
   constructor(opening: Version, followers: readonly NodeId[], capacity: number, log?: TraceLog) {
     this.opening = opening;
@@ -163,13 +165,19 @@ export class Trace {
     for (let seq = Math.max(after + 1, this.#first()); seq <= Math.min(through, this.#last); seq++) this.acked(seq, follower, now);
   }
 
+  /** Keeps the times of these writes after they have left the ring, so that the lag of a follower that is cut off keeps growing. */
+  pin(seqs: readonly number[]): void {
+    this.#pinned = new Map(seqs.map((seq) => [seq, this.admittedAt(seq)]));
+  }
+
   /**
-   * Returns when this write was accepted or, if it is not traced any more,
+   * Returns when this write was accepted or, if it is neither traced nor pinned,
    * the oldest traced one; null if neither it nor a newer one is traced.
    */
   admittedAt(seq: number): Ms | null {
     const known = Math.max(seq, this.#first());
-    return known > this.#last ? null : (this.#cells[this.#rowOf(known) + ADMITTED] as number);
+    if (known > this.#last) return null;
+    return this.#pinned.get(seq) ?? this.#cell(known, ADMITTED);
   }
 
   /** Returns up to `limit` rows newer than `since`, the oldest first, of the writes whose seq is a multiple of `stride`. */

@@ -121,6 +121,7 @@ export function makeSweep(lab: SweptLab): MadeBench {
       keys,
       value_bytes: 16,
       read_share: readShare,
+      read_from: 'leader',
       rate,
       duration_ms: null,
       warmup: 0,

@@ -212,6 +212,25 @@ test('an open loop drops what is due while too many wait for their answers, says
   expect(samples.length + dropped).toBe(writes);
 });
 
+test('the nodes of the reads take turns, and one that does not respond delays only its own reads', async () => {
+  const held: (() => void)[] = [];
+  const leader = await peer(answers);
+  const running = await peer(answers);
+  const paused = await peer((_request, response) => void held.push(() => answerJson(response, 200, WRITTEN)));
+  const readNodes = [toNode(paused.url), toNode(running.url)];
+  const spec = { ...CLOSED, writes: null, durationMs: 200, rate: 500, connections: 1, readShare: 0.5, readNodes };
+  let ended = 0;
+  const load = runLoad(spec, toNode(leader.url), { signal: never, onSample: () => void ended++ });
+  await expect.poll(() => ended + held.length, { timeout: 20_000 }).toBe(100);
+  for (const answer of held) answer();
+  const reads = (await load).samples.filter(({ op }) => op === 'get').length;
+  expect([leader, paused, running].map((node) => dataCalls(node).length)).toEqual([
+    100 - reads,
+    Math.ceil(reads / 2),
+    Math.floor(reads / 2),
+  ]);
+});
+
 test('waiting for due times does not count as being busy', async () => {
   const node = await peer(answers);
   const idle = await runLoad({ ...CLOSED, writes: 8, rate: 10 }, toNode(node.url), { signal: never });

@@ -1,8 +1,10 @@
 /** Holds the title of every chart against the raw data. A title without a check is wrong, too. It shares no code with kvctl. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { labelOf, unsharedParts } from './check-labels.ts';
-import { hasPhases, isFigure, phasesOf } from './check-tables.ts';
+import { staleAmong } from './check-followers.ts';
+import { labelOf, placeOf, unsharedParts } from './check-labels.ts';
+import { hasPhases, isFigure, isPeak, phasesOf } from './check-tables.ts';
 import { failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
 
 interface Spec {
@@ -27,7 +29,7 @@ const PLAIN = [
   FIGURES,
   'Distribution of the write latency',
   'The mean, the model, and the delays that this run drew',
-  'Latency of requests in ms, by the time when they were due',
+  'Latency of requests, by the time when they were due, and lag of followers, in ms',
   'Followers in sync when (?:the last write was acknowledged|they were read after the last write)',
   'Stale reads 0 ms after the acknowledgement, by write quorum',
 ];
@@ -98,21 +100,35 @@ function isTrue(title: string, drawn: Drawn): boolean {
 /** Returns the subtitle without the legend that ends it. */
 function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
-  return text.replace(/(?: ·)? (?:[?×△]|rings:).*/, '').replace(/(?<=\d,) (?=n\d=)/, '');
+  return text.replace(/(?: ·)? (?:[?×△]|rings:|A line of lag).*/, '').replace(/(?<=\d,) (?=n\d=)/, '');
 }
 
-/** Each load has two views: one with its heading, and one whose first layer has its events. */
+/** Each plot has two views: one with its heading, and one whose first layer has its events. */
 function checkTimelines({ vconcat: views = [] }: Spec, { loads, run }: Drawn): string[] {
-  if (views.length !== 2 * loads.length) return [`${views.length} views for ${loads.length} loads`];
-  return loads.flatMap((load, index) => {
+  const plots = loads.flatMap((load) => headingsOf(load, run).map((isHeading) => ({ load, isHeading })));
+  if (views.length !== 2 * plots.length) return [`${views.length} views for ${plots.length} plots`];
+  return plots.flatMap(({ load, isHeading }, index) => {
     const [headings = [], events = []] = views.slice(2 * index).map(({ layer }) => layer[0]?.data.values);
     const { steps, values } = labelOf(load, run);
-    const heading = `${[...steps, ...values].join(', ') || load.name}: ${outcomeOf(load.writes)}`;
+    const [, heading = ''] = headings[0]?.text.split(`${[...steps, ...values].join(', ') || load.name}: `) ?? [];
     const [, ...phases] = phasesOf(load);
     const isOnTime =
       events.length === phases.length && phases.every(({ fromMs }, i) => Math.abs(1000 * (events[i]?.s ?? 0) - fromMs) < 0.01);
-    return isOnTime && headings[0]?.text.split(';')[0] === heading ? [] : [`${JSON.stringify([headings, events])} is not ${heading}`];
+    return isOnTime && isHeading(heading) ? [] : [`${JSON.stringify([headings, events])} is not true of ${load.name}`];
   });
+}
+
+function headingsOf(load: RawLoad, run: RawRun): ((text: string) => boolean)[] {
+  const { writes, reads, lag, readFrom } = load;
+  const ofReads = `${outcomeOf(reads, 'read')} at ${placeOf(readFrom)}`;
+  const ofLanes = `Reads at each node; ${staleAmong(reads, load, run) || 0} stale, marked by rings`;
+  const checks: readonly (readonly [isDrawn: boolean, check: (text: string) => boolean])[] = [
+    [true, (text) => text.split(';')[0] === outcomeOf(writes)],
+    [true, (text) => isPeak(text.replace('Lag of each follower; most: ', ''), lag)],
+    [reads.length > 0 && readFrom !== 'leader', (text) => text === ofLanes],
+    [reads.length > 0, (text) => text.split(';')[0] === ofReads],
+  ];
+  return checks.flatMap(([isDrawn, check]) => (isDrawn ? [check] : []));
 }
 
 /** Returns the loads that the chart with this name shows. */
@@ -138,10 +154,11 @@ function parameterOf({ writes }: RawLoad): string | undefined {
   return / (\w+)=\S+$/.exec(writes[0]?.row ?? '')?.[1]?.replace('from', 'time');
 }
 
-function outcomeOf(writes: readonly Write[]): string {
-  const failed = failuresIn(writes);
-  if (failed === 0) return `All ${writes.length} writes succeeded`;
-  return failed === writes.length ? `All ${failed} writes failed` : `${failed} of ${writes.length} writes failed`;
+function outcomeOf(requests: readonly Write[], noun = 'write'): string {
+  const failed = failuresIn(requests);
+  const all = requests.length === 1 ? `1 ${noun}` : `${requests.length} ${noun}s`;
+  if (failed === 0) return requests.length === 1 ? `The ${noun} succeeded` : `All ${all} succeeded`;
+  return failed === requests.length ? `All ${all} failed` : `${failed} of ${all} failed`;
 }
 
 /** NaN for a load with phases, whose mean no title may state. */

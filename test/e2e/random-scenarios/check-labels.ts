@@ -22,10 +22,12 @@ export function unsharedParts(text: string, loads: readonly RawLoad[], run: RawR
   return unshared.map((part) => `"${part}" of "${text}" does not hold for ${loads.map(({ name }) => name)}`);
 }
 
-function settingsOf({ during, duration, concurrency, quorum, delay, down }: RawLoad, { followers }: RawRun): string[] {
+function settingsOf({ during, duration, concurrency, quorum, delay, down, keys, readFrom }: RawLoad, { followers }: RawRun): string[] {
   const seconds = Number.parseFloat(duration) / (duration.endsWith('ms') ? 1000 : 1);
   return [
-    ...(during.length === 0 ? ['12 writes', 'on 10 keys'] : [`${seconds} s`, 'on 500 keys']),
+    during.length === 0 ? '12 writes' : `${seconds} s`,
+    `on ${keys} keys`,
+    `50 % reads at ${placeOf(readFrom)}`,
     concurrency === undefined ? '20 requests per second' : `${concurrency} at a time`,
     `quorum ${quorum}`,
     `delay ${delay} ms`,
@@ -36,4 +38,8 @@ function settingsOf({ during, duration, concurrency, quorum, delay, down }: RawL
     'store sqlite',
     'sqlite without fsync',
   ];
+}
+
+export function placeOf(readFrom = ''): string {
+  return { all: 'all nodes', followers: 'the followers', leader: 'the leader' }[readFrom] ?? readFrom;
 }

@@ -1,5 +1,7 @@
 /** Holds a run against its file, and its CSV files against its raw data. Each function returns what is wrong. It shares no code with kvctl. */
+
 import { parse } from 'csv-parse/sync';
+import { peakOf, staleAmong } from './check-followers.ts';
 import { endOf, failuresIn, meanOf, percentileOf, provenLosses, type RawLoad, type RawRun, silencesOf, type Write } from './raw-run.ts';
 
 /** Checks that every load began as written, and that each of its actions took place. */
@@ -44,7 +46,8 @@ function isSame(cell: string | undefined, value: number): boolean {
   return Number.isNaN(value) ? cell === '' : cell !== '' && Math.abs(Number(cell) - value) < 0.002;
 }
 
-export function checkSummaryCsv({ loads, staleReads }: RawRun, text: string): string[] {
+export function checkSummaryCsv(run: RawRun, text: string): string[] {
+  const { loads, staleReads } = run;
   const rows: CsvRow[] = parse(text, { columns: true });
   const names = new Set(loads.flatMap(({ writes }) => writes.map(({ row }) => row)));
   const absent = [...names].filter((name) => !rows.some(({ row }) => row === name)).map((name) => `summary.csv lacks ${name}`);
@@ -52,19 +55,20 @@ export function checkSummaryCsv({ loads, staleReads }: RawRun, text: string): st
     const load = loads.find(({ name }) => name === row['row']?.replace(/ from=.*/, ''));
     const reads = staleReads.filter((read) => read.row === row['sweep'] && read.isStale !== null);
     const figures =
-      load === undefined ? { reads: reads.length, stale: reads.filter(({ isStale }) => isStale).length } : figuresOf(load, row);
+      load === undefined ? { reads: reads.length, stale: reads.filter(({ isStale }) => isStale).length } : figuresOf(load, row, run);
     const problems = Object.entries(figures).filter(([column, value]) => !isSame(row[column], value));
     return problems.map(([column, value]) => `summary.csv: ${column} of ${row['row']} is ${row[column]}, and not ${value}`);
   });
   return [...absent, ...wrong];
 }
 
-function figuresOf(load: RawLoad, row: CsvRow): Record<string, number> {
+function figuresOf(load: RawLoad, row: CsvRow, run: RawRun): Record<string, number> {
   const writes = load.writes.filter((write) => write.row === row['row']);
+  const reads = load.reads.filter((read) => read.row === row['row']);
   const isWhole = row['row'] === load.name;
   // The time after the last success does not count if the last write succeeded, and no action followed it.
   const last = load.writes.toSorted((a, b) => a.intendedMs - b.intendedMs).at(-1);
-  const actions = load.events.filter(({ kind, beganMs }) => kind !== 'takeover' && beganMs <= endOf(load));
+  const actions = load.events.filter(({ kind, beganMs }) => kind !== 'takeover' && beganMs <= endOf(load.writes));
   const endsWell = last?.ok && actions.every(({ beganMs }) => beganMs < last.intendedMs - 0.001);
   const silences = silencesOf(load).filter(({ isOpen }) => !isOpen || !endsWell);
   const longest = Math.max(...silences.map(({ fromMs, toMs }) => toMs - fromMs));
@@ -77,6 +81,8 @@ function figuresOf(load: RawLoad, row: CsvRow): Record<string, number> {
     median_latency_ms: percentileOf(writes, 50),
     p95_latency_ms: percentileOf(writes, 95),
     max_latency_ms: percentileOf(writes, 100),
+    reads_stale: staleAmong(reads, load, run),
+    ...(isWhole && { lag_max_ms: peakOf(load.lag) }),
     ...(isWhole && { quorum: load.quorum, gap_ms: failuresIn(writes) === writes.length ? Number.NaN : longest }),
     // Without a later write, the raw data cannot show a loss.
     ...(row['lost'] && { lost: isForced ? Math.max(provenLosses(load), Number(row['lost'])) : 0 }),
@@ -86,7 +92,7 @@ function figuresOf(load: RawLoad, row: CsvRow): Record<string, number> {
 /** A write that overlaps a change of the quorum may have either one. */
 export function checkRequestsCsv({ loads }: RawRun, text: string): string[] {
   const rows: CsvRow[] = parse(text, { columns: true });
-  const all = loads.flatMap((load) => load.writes.map((write) => ({ load, write })));
+  const all = loads.flatMap((load) => load.requests.map((write) => ({ load, write })));
   if (rows.length !== all.length) return [`requests.csv has ${rows.length} requests, and not ${all.length}`];
   const wrong = all.filter(({ load, write }, index) => {
     const row = rows[index] as CsvRow;
@@ -94,9 +100,11 @@ export function checkRequestsCsv({ loads }: RawRun, text: string): string[] {
       ({ kind, beganMs, doneMs }) => kind === 'quorum' && write.startMs <= doneMs && write.endMs >= beganMs,
     );
     const changed = load.events.findLast(({ kind, doneMs }) => kind === 'quorum' && doneMs < write.startMs)?.text.split(' ')[1];
-    const quorum = load.traced.get(write.version ?? '')?.need ?? Number(changed ?? load.quorum);
+    const traced = write.op === 'put' ? load.traced.get(write.version ?? '') : undefined;
+    const quorum = traced?.need ?? Number(changed ?? load.quorum);
     const isRight =
       row['row'] === write.row &&
+      Object.values(row).at(-1) === write.node &&
       row['error'] === (write.error ?? '') &&
       isSame(row['started_ms'], load.beganMs + write.intendedMs) &&
       isSame(row['latency_ms'], meanOf([write])) &&

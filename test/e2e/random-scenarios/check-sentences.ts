@@ -1,4 +1,6 @@
 /** Holds the headline of a scenario against the raw data: its figure, both extremes, and their labels. It shares no code with kvctl. */
+
+import { staleAmong } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
 import { hasPhases, isFigure, loadOf, OUTAGE, type PrintedTable, phasesOf, silenceOf } from './check-tables.ts';
 import { failuresIn, meanOf, type RawLoad, type RawRun } from './raw-run.ts';
@@ -12,9 +14,17 @@ interface Reading {
 
 const SENTENCE = /^The (.*?) (?:ranges from (.*?) to (.*)|is (.*?)(?: in each of (\d+) measurements)?)\.$/;
 
-/** A second sentence is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
+/** A further sentence is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
 export function checkSentences(run: RawRun, conclusion: string, tables: readonly PrintedTable[]): string[] {
-  const [subject, readings] = leadingFigure(run, tables);
+  const figures = leadingFigures(run, tables);
+  const sentences = conclusion.split(/(?<=\.) (?=[A-Z])/);
+  if (sentences.length !== figures.length) return [`"${conclusion}" does not give the ${figures.map(([subject]) => subject)}`];
+  return figures.flatMap((figure, index) => checkSentence(sentences[index] ?? '', figure));
+}
+
+type Figure = readonly [subject: string, readings: Reading[]];
+
+function checkSentence(conclusion: string, [subject, readings]: Figure): string[] {
   const values = readings.map(({ value }) => value);
   const isNamed = (text: string, value: number): boolean =>
     readings.some((reading) => reading.value === value && says(text, reading, reading.where));
@@ -32,8 +42,8 @@ function says(text: string, { value, words }: Reading, where: string): boolean {
   return isFigure(figure, value) && text === words.replace('#', figure) + where;
 }
 
-/** Returns the first figure that the run has. */
-function leadingFigure(run: RawRun, tables: readonly PrintedTable[]): readonly [subject: string, readings: Reading[]] {
+/** Returns the worst harm to writes and the stale reads of loads, or else the first figure that the run has. */
+function leadingFigures(run: RawRun, tables: readonly PrintedTable[]): Figure[] {
   const phased = run.loads.filter(hasPhases);
   const outageRows = tables.find(({ title }) => title.startsWith('Outages'))?.rows ?? [];
   const rowsOf = (load: RawLoad) => outageRows.filter((row) => loadOf(row, phased) === load);
@@ -59,8 +69,14 @@ function leadingFigure(run: RawRun, tables: readonly PrintedTable[]): readonly [
     'longest outage': hasOtherFailures ? [] : outages,
     'number of failed writes': failed,
   });
-  const harm = harms.find(([, readings]) => readings.some(({ value }) => value > 0));
-  return harm ?? (run.staleQuorums.length > 0 ? ['share of stale reads', staleShares(run)] : ['mean latency', means(run)]);
+  const stale = run.loads.flatMap((load) => {
+    const served = load.reads.length - failuresIn(load.reads);
+    return served === 0 ? [] : { value: staleAmong(load.reads, load, run), words: `# of ${served}`, where: whereOf(load, run) };
+  });
+  const isHarm = ([, readings]: Figure): boolean => readings.some(({ value }) => value > 0);
+  const found = [...harms.filter(isHarm).slice(0, 1), ['number of stale reads', stale] as const].filter(isHarm);
+  if (found.length > 0) return found;
+  return [run.staleQuorums.length > 0 ? ['share of stale reads', staleShares(run)] : ['mean latency', means(run)]];
 }
 
 function staleShares({ staleQuorums, staleReads }: RawRun): Reading[] {

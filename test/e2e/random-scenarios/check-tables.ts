@@ -1,10 +1,12 @@
 /** Holds each cell of a scenario's tables against the raw data and the file. It shares no code with kvctl. */
 
+import { peakOf, staleAmong } from './check-followers.ts';
 import { unsharedParts } from './check-labels.ts';
 import {
   type Event,
   endOf,
   failuresIn,
+  type Lag,
   meanOf,
   percentileOf,
   provenLosses,
@@ -50,22 +52,31 @@ interface RawPhase {
   readonly events: readonly Event[];
   readonly fromMs: number;
   readonly writes: readonly Write[];
+  readonly reads: readonly Write[];
+  readonly lag: readonly Lag[];
 }
 
 /** Actions of the same planned time begin one phase. */
 export function phasesOf(load: RawLoad): RawPhase[] {
   const starts: { events: Event[]; fromMs: number }[] = [{ events: [], fromMs: 0 }];
-  for (const event of load.events.filter(({ beganMs }) => beganMs <= endOf(load))) {
+  for (const event of load.events.filter(({ beganMs }) => beganMs <= endOf(load.requests))) {
     const last = starts.at(-1) as (typeof starts)[number];
     if (starts.length > 1 && event.beganMs === last.fromMs) last.events.push(event);
     else starts.push({ events: [event], fromMs: event.beganMs });
   }
-  return starts.map((phase, index) => ({
-    ...phase,
-    writes: load.writes.filter(
-      ({ intendedMs: ms }) => (index === 0 || ms + 0.001 >= phase.fromMs) && ms + 0.001 < (starts[index + 1]?.fromMs ?? Infinity),
-    ),
-  }));
+  return starts.map((phase, index) => {
+    const has = (ms: number): boolean =>
+      (index === 0 || ms + 0.001 >= phase.fromMs) && ms + 0.001 < (starts[index + 1]?.fromMs ?? Infinity);
+    const isDue = ({ intendedMs }: Write): boolean => has(intendedMs);
+    return { ...phase, writes: load.writes.filter(isDue), reads: load.reads.filter(isDue), lag: load.lag.filter(({ atMs }) => has(atMs)) };
+  });
+}
+
+/** Accepts a text like `≥3.1 s, n4`. */
+export function isPeak(text: string, lag: readonly Lag[]): boolean {
+  const [, bound, figure = '', node] = /^(≥)?(.*?)(?:, (n\d))?$/.exec(text) ?? [];
+  const isOfNode = node === undefined || peakOf(lag.filter((each) => each.node === node)) === peakOf(lag);
+  return isFigure(figure, peakOf(lag)) && isOfNode && (text === '-' || (bound !== undefined) === lag.some(({ lagMs }) => lagMs === null));
 }
 
 export function hasPhases(load: RawLoad): boolean {
@@ -115,8 +126,10 @@ function mustReport(load: RawLoad): Silence[] {
   return [...byEnd.values()].flatMap((alike) => alike.slice(0, 1));
 }
 
-function labelsOf({ step, quorum, delay, concurrency, down }: RawLoad): Cells {
+function labelsOf({ step, quorum, delay, concurrency, down, keys, readFrom }: RawLoad): Cells {
   return {
+    keys,
+    'read share': readFrom === undefined ? 0 : 0.5,
     load: step,
     quorum,
     'delay ms': delay,
@@ -181,6 +194,45 @@ function phaseCells(load: RawLoad, index: number): Cells {
   };
 }
 
+function followerCells(load: RawLoad, index: number, run: RawRun): Cells {
+  const { reads = [], lag = [] } = phasesOf(load)[index] ?? {};
+  return {
+    'most lag': (cell) => isPeak(cell, lag),
+    reads: reads.length,
+    'reads failed': failuresIn(reads),
+    stale: staleAmong(reads, load, run),
+  };
+}
+
+/** The table has a line for each row and node that got reads, in their order. */
+function checkReads(run: RawRun, rows: readonly Row[]): string[] {
+  const lines = run.loads.flatMap((load) => {
+    const byRow = [...Map.groupBy(load.reads, ({ row }) => row).values()];
+    const byNode = byRow.flatMap((own) => [...Map.groupBy(own, ({ node }) => node)].sort());
+    return byNode.map(([node, reads]): Cells => {
+      const share = (100 * staleAmong(reads, load, run)) / (reads.length - failuresIn(reads));
+      const lag = load.lag.filter((each) => each.node === node);
+      return {
+        node,
+        reads: reads.length,
+        failed: failuresIn(reads),
+        mean: meanOf(reads),
+        median: percentileOf(reads, 50),
+        p95: percentileOf(reads, 95),
+        p99: percentileOf(reads, 99),
+        stale: (cell) => isFigure(cell.replace(' %', ''), share),
+        'most lag': (cell) => reads[0]?.row !== load.name || isPeak(cell, lag),
+      };
+    });
+  });
+  if (rows.length !== lines.length) return [`the table of reads has ${rows.length} lines, and not ${lines.length}`];
+  return rows.flatMap((row, index) => {
+    const [, ...headings] = Object.keys(row);
+    const wrong = headings.filter((heading) => !isCell(row[heading], lines[index]?.[heading]));
+    return wrong.map((heading) => `Reads: ${heading} of ${JSON.stringify(row)}`);
+  });
+}
+
 function outageCells(load: RawLoad, isFirst: boolean, row: Row): Cells {
   const silence = silenceOf(load, row[OUTAGE]);
   const earlier = phasesOf(load).filter(({ fromMs }) => silence !== undefined && fromMs <= silence.fromMs);
@@ -204,7 +256,7 @@ function staleCells({ staleReads }: RawRun, quorum: number): Cells {
 
 /** Also checks that no load, phase, long outage or quorum of stale reads is missing. The parity tables have their own test. */
 export function checkTables(run: RawRun, tables: readonly PrintedTable[]): string[] {
-  const problems: string[] = [];
+  const problems = checkReads(run, tables.find(({ title }) => title.startsWith('Reads by node'))?.rows ?? []);
   const shown = new Set<RawLoad>();
   const outages = new Set<string>();
   for (const { title, rows } of tables.filter((table) => /^(Latency|Phases|Outages|Stale reads:)/.test(table.title))) {
@@ -220,7 +272,7 @@ export function checkTables(run: RawRun, tables: readonly PrintedTable[]): strin
         shown.add(load);
         lines.set(load, line + 1);
         if (row[OUTAGE] !== undefined) outages.add(`${load.name} ${silenceOf(load, row[OUTAGE])?.fromMs}`);
-        if (title.startsWith('Phases')) return phaseCells(load, line);
+        if (title.startsWith('Phases')) return { ...phaseCells(load, line), ...followerCells(load, line, run) };
         return title.startsWith('Outages') ? outageCells(load, line === 0, row) : latencyCells(load, run);
       };
       const cells = cellsOf();

@@ -18,7 +18,7 @@ const VERDICTS: Readonly<Record<number, string>> = { 0: 'ok', 5: 'inconclusive',
 export function checkVerdict(run: RawRun, stored: StoredVerdict, exitCode: number | null, outputs: readonly string[]): string[] {
   const rows = stored.sweeps.flatMap(({ results }) => results);
   const judged = run.loads.map((load) => judgeLoad(load, rows, run.thresholds));
-  const isInconclusive = !run.acceptsInconclusive && judged.some(({ isFailing, isUnreliable }) => isFailing || isUnreliable);
+  const isInconclusive = !run.acceptsInconclusive && judged.some((each) => each.isFailing || each.hasFailingReads || each.isUnreliable);
   const code = Math.max(judged.some(({ isMissed }) => isMissed) ? 99 : 0, isInconclusive ? 5 : 0);
   if (exitCode !== code) return [`the exit code is ${exitCode}, but the raw data give ${code}: ${JSON.stringify(judged)}`];
 
@@ -27,7 +27,7 @@ export function checkVerdict(run: RawRun, stored: StoredVerdict, exitCode: numbe
   if (stored.verdict !== VERDICTS[code] || !outputs.every((text) => line.test(text))) problems.push('an output has another verdict');
   const advice = /^ {2}expect: \{ (.*) \}$/m.exec(outputs[0] ?? '')?.[1] ?? '';
   for (const [index, { name, sweep }] of run.loads.entries()) {
-    const isAdvised = [name, sweep].some((each) => `, ${advice}`.includes(`, ${each}: [failed>0]`));
+    const isAdvised = [name, sweep].some((each) => `, ${advice}`.includes(`, ${each}: [failed>0`));
     if (isAdvised !== (code === 5 && judged[index]?.isFailing)) problems.push(`wrong or missing advice for the failures of ${name}`);
   }
   return problems;
@@ -36,13 +36,16 @@ export function checkVerdict(run: RawRun, stored: StoredVerdict, exitCode: numbe
 function judgeLoad(load: RawLoad, allRows: readonly StoredRow[], all: readonly WrittenThreshold[]) {
   const rows = allRows.filter(({ row }) => row.replace(/ from=.*/, '') === load.name);
   const writesOf = (row: string): Write[] => load.writes.filter((write) => write.row === row);
+  const readsOf = (row: string): Write[] => load.reads.filter((read) => read.row === row);
   const ofLoad = all.filter(({ selector }) => ['all', load.step, load.name].includes(selector));
   const ofParts = all.filter(({ selector }) => selector.startsWith(`${load.name} from=`));
   const thresholdsOf = (row: string): WrittenThreshold[] => [...ofLoad, ...ofParts.filter(({ selector }) => selector === row)];
 
   const holdsForLoad = ({ about, holds }: WrittenThreshold): boolean =>
-    about === 'latency' ? rows.every(({ row }) => holds(writesOf(row)) || holds(sentAfterChange(load, row))) : holds(load.writes);
-  const isMissed = !ofLoad.every(holdsForLoad) || !ofParts.every(({ selector, holds }) => holds(writesOf(selector)));
+    about === 'latency'
+      ? rows.every(({ row }) => holds(writesOf(row)) || holds(sentAfterChange(load, row)))
+      : holds(load.writes, load.reads);
+  const isMissed = !ofLoad.every(holdsForLoad) || !ofParts.every(({ selector, holds }) => holds(writesOf(selector), readsOf(selector)));
 
   const limitsLatency = [...ofLoad, ...ofParts].some(({ about }) => about === 'latency');
   const isCovered = (row: string): boolean => thresholdsOf(row).some(({ about }) => about === 'failures');
@@ -58,9 +61,13 @@ function judgeLoad(load: RawLoad, allRows: readonly StoredRow[], all: readonly W
     return !isTolerated(row) && !isAccepted(row) && !isAccepted(origin);
   });
 
+  const expectsFailures = (row: string): boolean => withOwnFailures.some((each) => each.row === row) && isCovered(row);
+  const failingReads = rows.filter(({ row }) => failuresIn(readsOf(row)) > readsOf(row).length / 100);
+  const hasFailingReads = failingReads.some(({ row }) => !isPlanned(row) && !expectsFailures(row));
+
   const hasExpectedFailures = withOwnFailures.some(({ row }) => isCovered(row));
   const isDisturbed = rows.some(({ caveats }) => caveats.some(({ code }) => code !== 'failed_writes'));
-  return { isMissed, isFailing, isUnreliable: isDisturbed && (limitsLatency || !hasExpectedFailures) };
+  return { isMissed, isFailing, hasFailingReads, isUnreliable: isDisturbed && (limitsLatency || !hasExpectedFailures) };
 }
 
 /** Returns the writes of a row that were sent when the change of the quorum or the network that begins it had taken effect. */

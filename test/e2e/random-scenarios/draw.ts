@@ -18,6 +18,9 @@ export interface WrittenLoad {
   /** The nodes that earlier steps have killed. */
   readonly down: readonly string[];
   readonly during: readonly TimedEntry[];
+  readonly keys: number;
+  /** Undefined for a load without reads. Otherwise half of its requests are reads. */
+  readonly readFrom: string | undefined;
 }
 
 export interface DrawnScenario {
@@ -34,6 +37,7 @@ export interface WrittenThreshold extends KnownThreshold {
   readonly selector: string;
 }
 
+const READ_FROM = [undefined, undefined, undefined, 'followers', 'followers', 'n4', 'all', 'leader'];
 const DELAYS = ['0-40', '60-120', '150-200'];
 /** The delays of a file that names none. */
 const DEFAULT_DELAY = '0-1000';
@@ -51,6 +55,7 @@ export async function drawScenario(seed: number): Promise<DrawnScenario> {
   const pick = <T>(...choices: readonly T[]): T => choices[(numbers.pop() as number) % choices.length] as T;
   const story = pick(followerStory, followerStory, leaderStory, leaderStory, noStory)(pick);
   const cluster = { followers: 3, ...pick<{ delay?: string }>({}, {}, ...DELAYS.map((delay) => ({ delay }))), ...story.cluster };
+  const lastReadFrom = READ_FROM[(numbers.shift() as number) % READ_FROM.length];
   const steps: object[] = [];
   const loads: WrittenLoad[] = [];
   const state = { quorum: 3, delay: cluster.delay ?? DEFAULT_DELAY, down: [] as string[] };
@@ -61,9 +66,12 @@ export async function drawScenario(seed: number): Promise<DrawnScenario> {
     { during, duration = '2s' }: Story,
   ): void => {
     const isTimed = during.length > 0;
-    const load = isTimed
+    const readFrom = name === 'last' ? lastReadFrom : undefined;
+    const writing = isTimed
       ? { duration, keys: 500, ...pick<object>({ rate: 20 }, { rate: 20 }, { concurrency: 2 }) }
-      : { writes: 12, concurrency: 4 };
+      : { writes: 12, keys: 10, concurrency: 4 };
+    // Reads are stale only if their keys are written often.
+    const load = readFrom === undefined ? writing : { ...writing, keys: 2, read_share: 0.5, read_from: readFrom };
     const parameters = Object.entries(sweep);
     if (!('quorum' in sweep)) {
       state.quorum = pick(1, 2);
@@ -87,6 +95,8 @@ export async function drawScenario(seed: number): Promise<DrawnScenario> {
         concurrency: concurrency as number | undefined,
         duration,
         during,
+        keys: load.keys,
+        readFrom,
       });
     }
   };

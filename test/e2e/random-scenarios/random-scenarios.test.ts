@@ -10,6 +10,7 @@ import { stringify } from 'yaml';
 import { selectedSeeds } from '../../support/seeds.ts';
 import { homeOfTest } from '../home-per-test.ts';
 import { checkCharts } from './check-charts.ts';
+import { checkFollowers } from './check-followers.ts';
 import { checkExperiment, checkRequestsCsv, checkSummaryCsv } from './check-run.ts';
 import { checkSentences } from './check-sentences.ts';
 import { checkTables, type PrintedTable, tablesOf } from './check-tables.ts';
@@ -50,6 +51,7 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
   const conclusion = markdown.slice(2, markdown.indexOf('\nScenario ')).replaceAll('\\', '').replace(/\n+/g, ' ').trim();
   const problems = [
     ...checkExperiment(run),
+    ...checkFollowers(run),
     ...checkSummaryCsv(run, read('summary.csv')),
     ...checkRequestsCsv(run, read('requests.csv')),
     // A missed threshold is the headline.

@@ -3,8 +3,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DrawnScenario, WrittenLoad } from './draw.ts';
 
+/** A read has the same members. */
 export interface Write {
   readonly row: string;
+  readonly op: 'put' | 'get';
+  readonly index: number;
+  readonly node: string;
   readonly key: string;
   readonly ok: boolean;
   readonly error: string | null;
@@ -26,6 +30,13 @@ export interface Event {
   readonly doneMs: number;
 }
 
+export interface Lag {
+  readonly row: string;
+  readonly node: string;
+  readonly atMs: number;
+  readonly lagMs: number | null;
+}
+
 interface Traced {
   readonly need: number;
   readonly admittedAtMs: number;
@@ -34,7 +45,11 @@ interface Traced {
 
 export interface RawLoad extends WrittenLoad {
   readonly beganMs: number;
+  /** The writes and the reads, in the order of their file. */
+  readonly requests: readonly Write[];
   readonly writes: readonly Write[];
+  readonly reads: readonly Write[];
+  readonly lag: readonly Lag[];
   /** All events of its step, also those after the last response. */
   readonly events: readonly Event[];
   /** The quorum and the delays with which the last leader replicated each write, by version. */
@@ -64,7 +79,7 @@ export function readRawRun(folder: string, scenario: DrawnScenario): RawRun {
     const isOwn = ({ row }: { readonly row: string }): boolean => row.replace(/ from=.*/, '') === load.name;
     const beganMs = beginnings.get(load.name) ?? beginnings.get(`${load.name} from=0s`) ?? Number.NaN;
     const endedMs = steps.find(({ step }) => step === load.name)?.ended_ms ?? Number.NaN;
-    const writes = samples.filter(isOwn).map((write) => {
+    const requests = samples.filter(isOwn).map((write) => {
       const shift = (beginnings.get(write.row) ?? Number.NaN) - beganMs;
       return { ...write, intendedMs: write.intendedMs + shift, startMs: write.startMs + shift, endMs: write.endMs + shift };
     });
@@ -78,7 +93,9 @@ export function readRawRun(folder: string, scenario: DrawnScenario): RawRun {
         doneMs: at - beganMs,
       }));
     events.sort((a, b) => a.beganMs - b.beganMs);
-    return { ...load, beganMs, writes, events, traced: new Map(trace.filter(isOwn).map((write) => [write.version, write])) };
+    const { put: writes = [], get: reads = [] } = Object.groupBy(requests, ({ op }) => op);
+    const traced = new Map(trace.filter(isOwn).map((write) => [write.version, write]));
+    return { ...load, beganMs, requests, writes, reads, events, traced, lag: linesOf<Lag>('lag.ndjson').filter(isOwn) };
   });
   return { ...scenario, loads, staleReads: linesOf('stale-reads.ndjson') };
 }
@@ -102,12 +119,12 @@ export function percentileOf(writes: readonly Write[], p: number): number {
   return latencies[Math.ceil((p * latencies.length) / 100) - 1] ?? Number.NaN;
 }
 
-export function endOf({ writes }: RawLoad): number {
-  return writes.reduce((last, { endMs }) => Math.max(last, endMs), 0);
+export function endOf(requests: readonly Write[]): number {
+  return requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
 }
 
 export function throughputOf(load: RawLoad): number {
-  return (1000 * (load.writes.length - failuresIn(load.writes))) / endOf(load);
+  return (1000 * (load.writes.length - failuresIn(load.writes))) / endOf(load.requests);
 }
 
 /** Counts the acknowledged writes whose numbers a later leader has used again, so that it cannot have had them. */
@@ -133,6 +150,8 @@ export function silencesOf(load: RawLoad): Silence[] {
       Infinity,
     );
     const toMs = successes[index];
-    return wantedMs === Infinity ? [] : [{ fromMs: Math.max(afterMs, wantedMs), toMs: toMs ?? endOf(load), isOpen: toMs === undefined }];
+    return wantedMs === Infinity
+      ? []
+      : [{ fromMs: Math.max(afterMs, wantedMs), toMs: toMs ?? endOf(load.writes), isOpen: toMs === undefined }];
   });
 }

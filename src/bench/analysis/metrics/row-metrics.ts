@@ -4,6 +4,7 @@
  * To add a metric, compute it in summarize-row.ts, store it in an optional member of the row in sweep-schema.ts, and append an entry.
  * `npm run test:update test/docs/readme` then adds it to the manual.
  */
+
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { percentile } from '../../../lib/quantile.ts';
@@ -11,6 +12,7 @@ import { count } from '../../../lib/text.ts';
 import { measured, type Sample } from '../../../store/client/sample.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { summarise } from '../../stats/statistics.ts';
+import { greatestLag } from '../lag.ts';
 import { totalOf } from '../loads.ts';
 import type { RowFigures } from '../result-schema.ts';
 import { hasOnlyFailures, throughputIn } from '../row-figures.ts';
@@ -271,6 +273,24 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'unreplicated',
     isMeasured: hasWrites,
     value: ({ row }) => row.unreplicated ?? null,
+  },
+  {
+    names: ['reads_stale'],
+    meaning: 'number of [stale reads](scenarios.md#read-at-followers)',
+    column: 'reads_stale',
+    needs: 'successful reads',
+    value: ({ row }) => row.reads?.stale ?? null,
+  },
+  {
+    names: ['lag_max'],
+    meaning: 'greatest age of a write that a follower lacked; a lower bound if the lag has gaps',
+    column: 'lag_max_ms',
+    needs: 'followers, and a leader that reports their lag',
+    whenSlow: 'higher',
+    value: ({ row }) => {
+      const greatest = greatestLag(row.lag);
+      return greatest?.has_gaps ? { atLeast: greatest.max_ms } : (greatest?.max_ms ?? null);
+    },
   },
 ];
 

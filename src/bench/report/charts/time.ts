@@ -9,7 +9,7 @@ import type { Run } from '../../analysis/loads.ts';
 import { ms } from '../format.ts';
 import type { RawRequest as TimePoint } from '../input.ts';
 import { roundUp, ticksTo } from './axes.ts';
-import { type Chart, type ChartSpec, COLORS, onAxis, stackViews, TEXT, UPRIGHT_TITLE } from './chart.ts';
+import { type Chart, type ChartSpec, COLOR, COLORS, onAxis, stackViews, TEXT, UPRIGHT_TITLE } from './chart.ts';
 import { markStrip, marksInOrder, type TimeScale } from './time-marks.ts';
 
 /** Sizes in px. */
@@ -71,8 +71,21 @@ interface RequestsPanel {
   readonly layer: readonly ChartSpec[];
 }
 
-/** Draws the latencies, and above the end of their axis the failed requests. `most` limits the points of each kind. */
-export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, axis: LatencyAxis, most = MAX_POINTS): RequestsPanel {
+interface PanelOptions {
+  /** Limits the points of each kind. */
+  readonly most?: number;
+  /** Gives each successful request the colour of its node. */
+  readonly colorOf?: ((node: string) => string) | undefined;
+}
+
+/** Draws the latencies, and above the end of their axis the failed requests. */
+export function requestsPanel(
+  points: readonly TimePoint[],
+  scale: TimeScale,
+  axis: LatencyAxis,
+  options: PanelOptions = {},
+): RequestsPanel {
+  const { most = MAX_POINTS, colorOf } = options;
   const { height } = axis;
   const title = axis.title === null ? null : withScale(axis.title, axis);
   const successful = points.filter((point) => point.ok);
@@ -81,6 +94,7 @@ export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, ax
   const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.share(point.latency_ms) * height], most);
   const shownFailed = thinOut(failed, (point) => [xOf(point), point.isUnreplicated ? height : 0], most);
   const at = (point: TimePoint, value: number) => ({ s: point.at_ms / 1000, ms: value });
+  const dotOf = (point: TimePoint) => ({ ...at(point, point.latency_ms), ...(colorOf && { color: colorOf(point.node ?? '') }) });
   const failedAt = axis.at(1 - FAILED_ROW_PX / height);
   const { crosses = [], triangles } = Object.groupBy(shownFailed, (point) => (point.isUnreplicated ? 'triangles' : 'crosses'));
   const y = {
@@ -97,9 +111,9 @@ export function requestsPanel(points: readonly TimePoint[], scale: TimeScale, ax
   };
   const layer = [
     {
-      data: { values: shownSuccessful.map((point) => at(point, point.latency_ms)) },
+      data: { values: shownSuccessful.map(dotOf) },
       mark: { type: 'point', filled: true, color: COLORS.measured, opacity: 0.6, size: 14 },
-      encoding: { y },
+      encoding: colorOf === undefined ? { y } : { y, color: COLOR },
     },
     {
       data: { values: crosses.map((point) => at(point, failedAt)) },

@@ -1,4 +1,6 @@
 /** The report of `bench` on a cluster that kvctl has started. */
+
+import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
@@ -10,6 +12,8 @@ import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
+import { explainStaleReads } from '../scenario/headline.ts';
+import { labelledLoads } from '../scenario/labels.ts';
 import { workloadParts } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { loadVerdict } from '../verdict.ts';
@@ -18,10 +22,11 @@ import { mainChart, measuredSweeps, raceSection, readsBlocks, sweepSection } fro
 import { sweepParts } from './parts.ts';
 import { settingBlocks } from './settings.ts';
 
-export function benchReport(result: RunResult): ReportKind {
+export function benchReport(result: Run): ReportKind {
   const [sweep] = measuredSweeps(result);
   const sentences = sweep === undefined ? [] : [...explainConclusion(factsOf(sweep)), ...explainSlowFollower(sweep.answer)];
-  return { headline: headlineFrom(sentences), body: (input) => ({ ...frameOf(result), ...(sweep && measurementsOf(input, sweep)) }) };
+  const headline = headlineFrom([...sentences, ...explainStaleReads(labelledLoads(result))]);
+  return { headline, body: (input) => ({ ...frameOf(result), ...(sweep && measurementsOf(input, sweep)) }) };
 }
 
 function frameOf(result: RunResult): ReportBody {
@@ -43,22 +48,23 @@ function measurementsOf(
   const { result } = input;
   const { answer } = sweep;
   const shown = mainChart(input, sweep);
-  const showsProtection = answer === undefined || !hasSettingsTable(answer);
+  // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
+  const comparesSettings = answer !== undefined && hasSettingsTable(answer);
   const sentences = explainDetails(sweep);
   const chances = factsOf(sweep).measured.flatMap((row) => explainChance(row, `Quorum ${row.quorum}`, '--runs 5'));
   const legend = [...quorumLegend(sweep), ...chances.slice(0, 1)];
-  const failover = answer === undefined || !showsProtection ? [] : [failoverTable(answer)];
+  const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
   return {
     parts: sweepParts(result, sweep, [
       ...chartBlocks([shown]),
-      ...titledBlocks(latencyTable(sweep, { marks: result.marks, showsProtection, legend })),
+      ...titledBlocks(latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, legend })),
       ...readsBlocks(result),
     ]),
-    summary: [...expectationBlocks(result), ...(showsProtection ? [] : settingBlocks(answer))],
+    summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
     advice: recommendationLines(sweep),
     isAdviceAsked: isRecommendationAsked(answer),
     sections: [
-      { title: 'Setting', level: 'detail', blocks: showsProtection ? settingBlocks(answer) : [] },
+      { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
       raceSection(result, { isExplained: true }),
       sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [shown] }),
       ...failover.map(({ title, table }): Section => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),

@@ -1,6 +1,7 @@
 /** The report of `bench` with several engines. */
+
 import { list } from '../../../lib/text.ts';
-import type { RunResult } from '../../analysis/result-schema.ts';
+import type { Run } from '../../analysis/loads.ts';
 import { enginesChart } from '../charts/engines.ts';
 import { chartBlocks, headlineFrom, titledBlocks } from '../document.ts';
 import { enginesTable } from '../engines-table.ts';
@@ -10,12 +11,15 @@ import type { RunInput } from '../input.ts';
 import { latencyTable, loadsTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
+import { explainStaleReads } from '../scenario/headline.ts';
+import { labelledLoads } from '../scenario/labels.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
 
-export function enginesReport(result: RunResult, names: readonly string[]): ReportKind {
-  const headline = headlineFrom([`${engineFinding(comparedEngines(result))}.`, ...explainSteps(result)]);
+export function enginesReport(result: Run, names: readonly string[]): ReportKind {
+  const stale = explainStaleReads(labelledLoads(result));
+  const headline = headlineFrom([`${engineFinding(comparedEngines(result))}.`, ...stale, ...explainSteps(result)]);
   return { headline, body: (input) => bodyOf(input, names) };
 }
 

@@ -6,9 +6,10 @@ import type { Chart } from '../charts/chart.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { type Block, chartBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
-import { detailsTable, readsTable } from '../latency-tables.ts';
+import { detailsTable } from '../latency-tables.ts';
 import { parityStepsTable, parityTable } from '../parity-table.ts';
 import { explainRace, explainWrongValues, raceChart, raceOf, raceTable } from '../race.ts';
+import { readsTable } from '../reads-table.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { terminalChart } from '../terminal-chart.ts';
 
@@ -34,12 +35,8 @@ export function mainChart(input: RunInput, sweep: BenchResult): Chart | null {
   return all.find(({ name }) => name === chartPrefix(input.result, sweep) + mainChartName(sweep)) ?? all[0] ?? null;
 }
 
-export function readsBlocks({ sweeps }: RunResult): Block[] {
-  return sweeps.flatMap((sweep) => {
-    const table = readsTable(sweep);
-    const title = sweeps.length === 1 ? 'Reads at the leader' : `Reads of ${sweep.name} at the leader`;
-    return table === null ? [] : titledBlocks({ title, table });
-  });
+export function readsBlocks(result: RunResult): Block[] {
+  return titledBlocks(readsTable(result));
 }
 
 /** A parity table has a column for each follower, and none of them may be left out. */

@@ -14,28 +14,40 @@ import { failureSentences, hasShownClaim } from './verdict.ts';
 export function scenarioHeadline(result: RunResult, loads: readonly LabelledLoad[]): Headline {
   const { shows, steps, verdict } = result;
   const failures = failureSentences(result);
-  if (failures.length > 0) return { ...headlineFrom(failures), isBad: verdict !== 'interrupted' };
-  if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows]);
-  const measured = measuredHeadline(loads, staleShares(result));
-  if (measured !== null) return headlineFrom([measured, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
+  const stale = explainStaleReads(loads);
+  if (failures.length > 0) return { ...headlineFrom([...failures, ...stale]), isBad: verdict !== 'interrupted' };
+  if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows, ...stale]);
+  const harms = [...explainHarmToWrites(loads), ...stale];
+  if (harms.length > 0) return headlineFrom(harms);
+  const measured = extremesOf('The share of stale reads', staleShares(result)) ?? extremesOf('The mean latency', loads.flatMap(means));
+  if (measured !== null) return headlineFrom([measured]);
   if (steps.length === 0) return headlineFrom([]);
   return headlineFrom(['The scenario ran to its end.']);
 }
 
-/** Names the two extremes of one figure, and no cause. Returns null if the scenario has no figure. */
-function measuredHeadline(loads: readonly LabelledLoad[], stale: readonly Reading[]): string | null {
+/** Returns a sentence if a read of a load was stale. */
+export function explainStaleReads(loads: readonly LabelledLoad[]): string[] {
+  return harmSentences('The number of stale reads', loads.flatMap(staleReads));
+}
+
+/** Names the worst kind of harm that occurred. */
+function explainHarmToWrites(loads: readonly LabelledLoad[]): string[] {
   // A load without events has no outage, even if all its writes failed.
   const doOutagesCoverFailures = loads.every(({ rows, timeline }) => totalOf(rows, 'fails') === 0 || timeline?.outages.length);
   const harms = [
-    { subject: 'The number of lost writes', readings: loads.flatMap(lostWrites) },
-    { subject: 'The longest outage', readings: doOutagesCoverFailures ? loads.flatMap(longestOutage) : [] },
-    { subject: 'The number of failed writes', readings: loads.flatMap(failedWrites) },
+    ...harmSentences('The number of lost writes', loads.flatMap(lostWrites)),
+    ...harmSentences('The longest outage', doOutagesCoverFailures ? loads.flatMap(longestOutage) : []),
+    ...harmSentences('The number of failed writes', loads.flatMap(failedWrites)),
   ];
-  const harm = harms.find(({ readings }) => readings.some(({ value }) => value > 0));
-  if (harm !== undefined) return extremesOf(harm.subject, harm.readings);
-  return extremesOf('The share of stale reads', stale) ?? extremesOf('The mean latency', loads.flatMap(means));
+  return [...harms.slice(0, 1), ...explainUnreplicated(loads.flatMap(({ rows }) => rows))];
 }
 
+function harmSentences(subject: string, readings: readonly Reading[]): string[] {
+  const sentence = extremesOf(subject, readings);
+  return sentence !== null && readings.some(({ value }) => value > 0) ? [sentence] : [];
+}
+
+/** Names the two extremes of one figure, and no cause. Returns null without a reading. */
 function extremesOf(subject: string, readings: readonly Reading[]): string | null {
   const [lowest, ...others] = readings.toSorted((a, b) => a.value - b.value);
   const highest = others.at(-1);
@@ -63,6 +75,13 @@ function failedWrites(load: LabelledLoad): Reading[] {
   const failed = totalOf(load.rows, 'fails');
   const writes = totalOf(load.rows, 'requests');
   return writes === 0 ? [] : [{ value: failed, text: `${failed} of ${writes}`, where: whereOf(load) }];
+}
+
+function staleReads(load: LabelledLoad): Reading[] {
+  const judged = load.rows.flatMap(({ reads }) => (reads?.stale === undefined ? [] : { stale: reads.stale, reads: reads.successes }));
+  const stale = judged.reduce((sum, row) => sum + row.stale, 0);
+  const reads = judged.reduce((sum, row) => sum + row.reads, 0);
+  return reads === 0 ? [] : [{ value: stale, text: `${stale} of ${reads}`, where: whereOf(load) }];
 }
 
 /** A load with phases has a mean for each, because the mean of the whole load describes none of them. */

@@ -22,13 +22,13 @@ interface Measurements {
   readonly details: readonly Block[];
 }
 
-export function measurementsOf({ result, requests }: ReportInput, loads: readonly LabelledLoad[]): Measurements {
+export function measurementsOf({ result, requests, lag }: ReportInput, loads: readonly LabelledLoad[]): Measurements {
   const timed = timedLoads(result, loads);
   const compared = loads.filter((load) => !timed.includes(load));
   const steady = loads.filter(({ timeline }) => timeline === undefined);
   const tables = eventTables(loads);
   const shown = [
-    ...chartBlocks([timelineChart(timed, requests)]),
+    ...chartBlocks([timelineChart(timed, requests, lag)]),
     ...tables.shown,
     ...staleBlocks(result),
     ...latencyCharts(result, compared).flatMap((chart) => chartBlocks([chart])),

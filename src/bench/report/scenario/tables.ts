@@ -4,10 +4,10 @@ import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { BenchResult, Outage, Phase } from '../../analysis/result-schema.ts';
 import type { TableLine } from '../columns.ts';
 import { explainChance } from '../explain/model.ts';
-import { latencyCell } from '../format.ts';
+import { LAG_GAP_NOTE, lagWithNode, latencyCell } from '../format.ts';
 import { buildLatencyTable, loadNotes } from '../latency-tables.ts';
 import { QUORUM_COLUMN, quorumLegend } from '../quorum-tables.ts';
-import { sharedWorkload, titleWithWorkload } from '../sweep.ts';
+import { readPlace, sharedWorkload, titleWithWorkload } from '../sweep.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
 import { eventsText, type LabelledLoad, labelColumns, lostText, ofStep, sharedCluster, startNote, sweepsOf, whereOf } from './labels.ts';
 import { isSwept } from './settings.ts';
@@ -114,6 +114,7 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
   const numeric = (heading: string, unit: string, value: Column['value']): Column => ({ heading, unit, isNumber: true, wrapAt: 6, value });
   const counted = (heading: string, member: keyof Phase): Column => numeric(heading, '', (line) => `${line[member] ?? 0}`);
   const done = numeric('done', 's', (line) => (line.events.length === 0 ? null : seconds(line.done_ms)));
+  const stale = numeric('stale', '', (line) => line.reads_stale?.toString() ?? null);
   const columns: readonly Column[] = [
     ...labelColumns(loads, (line: PhaseLine) => line.load),
     numeric('from', 's', (line) => seconds(line.from_ms)),
@@ -127,13 +128,21 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
     ...ifAny((line) => line.unreplicated !== undefined, counted('unreplicated', 'unreplicated')),
     { ...numeric('mean', 'ms', (line) => latencyCell(line.mean_ms)), isBrief: true, isUnreliable: (line) => isUnreliable(line.load, line) },
     { ...numeric('p95', 'ms', (line) => latencyCell(line.p95_ms)), priority: 'lowest' },
-    ...ifAny((line) => line.reads > 0, { ...counted('reads', 'reads'), priority: 'low' }),
+    ...ifAny((line) => line.lag !== undefined, {
+      ...numeric('most lag', '', (line) => lagWithNode(line.lag)),
+      wrapAt: 8,
+      priority: 'high',
+    }),
+    ...ifAny((line) => line.reads > 0, { ...counted('reads', 'reads'), priority: 'medium' }),
+    ...ifAny((line) => line.reads_stale !== undefined, { ...stale, isBrief: true }),
     ...ifAny((line) => line.reads_failed > 0, { ...counted('reads failed', 'reads_failed'), priority: 'high' }),
   ];
   const hasFailures = lines.some((line) => line.failed > 0);
   const hasUnexplainedMark = lines.some((line) => line.is_unreliable && isRowReliable(line.load, line));
-  const notes = [...onlyIf(hasFailures, DUE_NOTE), ...onlyIf(hasUnexplainedMark, OVERHEAD_NOTE)];
-  const reads = lines.some((line) => line.reads > 0) ? ', with reads at the leader' : '';
+  const hasGaps = lines.some((line) => line.lag?.has_gaps);
+  const notes = [...onlyIf(hasFailures, DUE_NOTE), ...onlyIf(hasGaps, LAG_GAP_NOTE), ...onlyIf(hasUnexplainedMark, OVERHEAD_NOTE)];
+  const places = new Set(lines.flatMap((line) => (line.reads > 0 ? readPlace(line.load.sweep.workload) : [])));
+  const reads = places.size === 1 ? `, with reads at ${[...places]}` : '';
   return { title: titleWithWorkload(`Phases${ofStep(loads)}${reads}`, sweepsOf(loads)), table: tableOf(columns, lines, notes) };
 }
 

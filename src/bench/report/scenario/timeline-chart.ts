@@ -1,10 +1,17 @@
-/** One small timeline for each load, with its events and its requests. All have the same axes, which begin with the load. */
+/** One small timeline for each load, with its events, its requests and the lag of its followers. All have the same axes, which begin with the load. */
+
+import { greatestLag, knownByLag, type LagSample, type LagSamples, peakLags } from '../../analysis/lag.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import { type Chart, type ChartSpec, COLORS, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
+import { countStale } from '../../analysis/staleness.ts';
+import { AT_LEADER } from '../../plan/load.ts';
+import { roundUp } from '../charts/axes.ts';
+import { type Chart, type ChartSpec, COLORS, lineColor, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
 import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } from '../charts/time.ts';
 import { lanesOf, type TimeScale } from '../charts/time-marks.ts';
-import { short } from '../format.ts';
+import { lagWithNode, short } from '../format.ts';
 import type { RawRequest } from '../input.ts';
+import { readPlace } from '../sweep.ts';
+import { GAP_LEGEND, lagPlot, type Plot, readLanes } from './follower-panels.ts';
 import { eventsText, type LabelledLoad, labelOf, networkNotes, startNote } from './labels.ts';
 
 /** Sizes in px. The timelines share `TOTAL_HEIGHT` until each is down to `MIN_HEIGHT`. */
@@ -20,57 +27,116 @@ const MAX_LABEL_LENGTH = 50;
 /** The timelines share `MAX_POINTS` until each is down to `MIN_POINTS`. */
 const MAX_POINTS = 2_500;
 const MIN_POINTS = 400;
+const MIN_TOP_LAG_MS = 10;
 
 const TITLE = 'Latency of requests in ms, by the time when they were due';
+const TITLE_WITH_LAG = 'Latency of requests, by the time when they were due, and lag of followers, in ms';
 const FAILED_LEGEND = '× marks when a failed request was due. A fault also hits earlier requests that still wait for their response.';
 
-/** The writes or the reads of one load. Their times count from its beginning. */
-interface Strip {
+/** What a load has recorded. Its times count from its beginning. */
+interface Recording {
   readonly load: LabelledLoad;
-  readonly op: RawRequest['op'];
+  readonly writes: readonly RawRequest[];
+  readonly reads: readonly RawRequest[];
+  readonly lag: readonly LagSample[];
+}
+
+/** What the strips of all loads share. */
+interface Axes {
+  readonly time: TimeScale;
+  readonly writes: LatencyAxis;
+  readonly reads: LatencyAxis;
+  readonly topLagMs: number;
+  readonly maxPoints: number;
+}
+
+interface Strip extends Plot {
   readonly heading: string;
-  readonly requests: readonly RawRequest[];
 }
 
 /** Returns null without requests. */
-export function timelineChart(loads: readonly LabelledLoad[], requests: readonly RawRequest[]): Chart | null {
+export function timelineChart(loads: readonly LabelledLoad[], requests: readonly RawRequest[], lag?: LagSamples): Chart | null {
   const byRow = Map.groupBy(requests, ({ row }) => row);
-  const strips = loads.flatMap((load) => stripsOf(load, byRow));
-  if (strips.length === 0) return null;
-  const all = strips.flatMap((strip) => strip.requests);
-  const lastEventMs = Math.max(1, ...loads.map(({ timeline }) => timeline?.phases.at(-1)?.from_ms ?? 0));
-  const scale = { endMs: all.reduce((last, request) => Math.max(last, request.at_ms), lastEventMs), width: WIDTH };
-  const height = Math.max(MIN_HEIGHT, TOTAL_HEIGHT / strips.length);
-  const { put = [], get = [] } = Object.groupBy(all, ({ op }) => op);
-  const axes = { put: sparseAxis(put, height), get: sparseAxis(get, height) };
-  const views = strips.flatMap((strip) => {
-    const { layer } = requestsPanel(strip.requests, scale, axes[strip.op], Math.max(MIN_POINTS, MAX_POINTS / strips.length));
-    const events = (strip.load.timeline?.phases.slice(1) ?? []).map((phase) => ({ s: phase.from_ms / 1000, text: eventsText(phase) }));
-    const rules = { data: { values: events }, mark: { type: 'rule', color: COLORS.text } };
-    const title = strip === strips.at(-1) ? 'time since the load began, s' : null;
-    const x = onAxis('s', [0, scale.endMs / 1000], { title, tickCount: 10, labelPadding: 3 });
-    const heading = withScale(strip.heading, axes[strip.op]);
-    return [headerView(heading, events, scale), { height, spec: { encoding: { x }, layer: [rules, ...layer] } }];
+  const recordings = loads.map((load) => recordingOf(load, byRow, lag?.get(load.name) ?? []));
+  const all = recordings.flatMap(({ writes, reads }) => [...writes, ...reads]);
+  if (all.length === 0) return null;
+  const axes = axesOf(recordings);
+  const strips = recordings.flatMap((recording) => {
+    const phases = recording.load.timeline?.phases.slice(1) ?? [];
+    const events = phases.map((phase) => ({ s: phase.from_ms / 1000, text: eventsText(phase) }));
+    // Only the first strip of a load names its events.
+    return stripsOf(recording, axes).map((strip, index) => ({ ...strip, events, named: index === 0 ? events : [] }));
   });
-  const alt = `${TITLE}. ${strips.map(({ heading }) => heading).join('; ')}.`;
+  const views = strips.flatMap(({ heading, height, layer, events, named }, index) => {
+    const rules = { data: { values: events }, mark: { type: 'rule', color: COLORS.text } };
+    const title = index === strips.length - 1 ? 'time since the load began, s' : null;
+    const x = onAxis('s', [0, axes.time.endMs / 1000], { title, tickCount: 10, labelPadding: 3 });
+    return [headerView(heading, named, axes.time), { height, spec: { encoding: { x }, layer: [rules, ...layer] } }];
+  });
+  const lagSamples = recordings.flatMap((recording) => recording.lag);
+  const title = lagSamples.length === 0 ? TITLE : TITLE_WITH_LAG;
+  const alt = `${title}. ${strips.map(({ heading }) => heading).join('; ')}.`;
   const notes = networkNotes(loads);
   if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
   if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
+  if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);
   const subtitle = notes.length === 0 ? startNote(loads) : [startNote(loads), ...notes];
-  return { name: 'timeline', alt, spec: stackViews({ title: TITLE, subtitle, alt }, WIDTH, views, 0) };
+  return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
 }
 
-function stripsOf(load: LabelledLoad, byRow: ReadonlyMap<string, readonly RawRequest[]>): Strip[] {
+function recordingOf(load: LabelledLoad, byRow: ReadonlyMap<string, readonly RawRequest[]>, lag: readonly LagSample[]): Recording {
   const own = load.rows.flatMap(({ row }) => byRow.get(row) ?? []);
   const sinceStart = own.map((request) => ({ ...request, at_ms: request.at_ms - load.row.began_ms }));
   const { put: writes = [], get: reads = [] } = Object.groupBy(sinceStart, ({ op }) => op);
-  const label = labelOf(load) || load.name;
-  const lost = lostIn(load) ? `; acknowledged but lost: at least ${lostIn(load)}` : '';
-  const strips: Strip[] = [
-    { load, op: 'put', requests: writes, heading: `${label}: ${outcomeText(writes, 'write')}${lost}` },
-    { load, op: 'get', requests: reads, heading: `${label}: ${outcomeText(reads, 'read')} at the leader` },
+  return { load, writes, reads, lag };
+}
+
+function axesOf(recordings: readonly Recording[]): Axes {
+  const writes = recordings.flatMap((each) => each.writes);
+  const reads = recordings.flatMap((each) => each.reads);
+  const lagging = knownByLag(recordings.flatMap((each) => each.lag)).filter(({ lagMs }) => lagMs > 0);
+  const times = [
+    ...recordings.map(({ load }) => load.timeline?.phases.at(-1)?.from_ms ?? 0),
+    ...[...writes, ...reads].map((request) => request.at_ms),
+    ...lagging.map(({ atMs }) => atMs),
   ];
-  return strips.filter((strip) => strip.requests.length > 0);
+  const plots = recordings.flatMap((each) => [each.writes, each.reads]).filter((requests) => requests.length > 0).length;
+  const height = Math.max(MIN_HEIGHT, TOTAL_HEIGHT / plots);
+  return {
+    time: { endMs: times.reduce((last, atMs) => Math.max(last, atMs), 1), width: WIDTH },
+    writes: sparseAxis(writes, height),
+    reads: sparseAxis(reads, height),
+    topLagMs: roundUp(Math.max(MIN_TOP_LAG_MS, lagging.at(-1)?.lagMs ?? 0)),
+    maxPoints: Math.max(MIN_POINTS, MAX_POINTS / plots),
+  };
+}
+
+function stripsOf({ load, writes, reads, lag }: Recording, axes: Axes): Strip[] {
+  const { time, maxPoints: most } = axes;
+  const label = labelOf(load) || load.name;
+  const ids = load.sweep.cluster.nodes.map(({ id }) => id);
+  const nodes = [...new Set([...ids, ...lag.map(({ node }) => node)])];
+  const colorOf = (node: string): string => lineColor(Math.max(0, nodes.indexOf(node)));
+  const strips: Strip[] = [];
+  if (writes.length > 0) {
+    const lost = lostIn(load) ? `; acknowledged but lost: at least ${lostIn(load)}` : '';
+    const heading = withScale(`${label}: ${outcomeText(writes, 'write')}${lost}`, axes.writes);
+    strips.push({ heading, ...requestsPanel(writes, time, axes.writes, { most }) });
+  }
+  if (lag.length > 0) {
+    const greatest = lagWithNode(greatestLag(peakLags(lag))) ?? 'unknown';
+    strips.push({ heading: `${label}: Lag of each follower; most: ${greatest}`, ...lagPlot(lag, axes.topLagMs, { ...time, colorOf }) });
+  }
+  if (reads.length === 0) return strips;
+  const { workload } = load.sweep;
+  const stale = countStale(reads) ?? 0;
+  const hasLanes = workload.read_from !== AT_LEADER || stale > 0;
+  if (hasLanes) {
+    const heading = `${label}: Reads at each node; ${stale} stale, marked by rings`;
+    strips.push({ heading, ...readLanes(reads, { ...time, colorOf }) });
+  }
+  const heading = withScale(`${label}: ${outcomeText(reads, 'read')} at ${readPlace(workload)}`, axes.reads);
+  return [...strips, { heading, ...requestsPanel(reads, time, axes.reads, { most, colorOf: hasLanes ? colorOf : undefined }) }];
 }
 
 /** Keeps only the first and the last tick if the others have no room. */

@@ -29,7 +29,10 @@ export async function runDataStep(context: StepContext, step: DataStep): Promise
   const client = step.kind === 'get' ? new KvClient({ timeoutMs: READ_MS }) : context.cluster.client;
   const fits = (answer: DataAnswer) => meets(answer, step.expect) || context.signal.aborted;
   const answer = await pollFor(() => ask(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
-  const [isMet, got] = [meets(answer, step.expect), describeAnswer(answer)];
+  if (step.kind === 'del') context.writtenKeys.forgetVersion(step.key);
+  if (answer.ok && answer.version !== undefined) context.writtenKeys.add([{ op: 'put', ok: true, key: step.key, version: answer.version }]);
+  const isMet = meets(answer, step.expect);
+  const got = describeAnswer(answer);
   context.recorder.recordExpectation(step.step, describeExpectation(step.expect), got, isMet);
   return { isMet, detail: got };
 }
@@ -40,18 +43,23 @@ export function describeExpectation(expect: DataExpectation): string {
   return expect.kind === 'value' ? `value==${expect.valueText}` : `error==${expect.codes.join('|')}`;
 }
 
-type DataAnswer = { readonly ok: true; readonly valueText: string | null } | { readonly ok: false; readonly code: string };
+/** Only a `put` has `version`. */
+type DataAnswer =
+  { readonly ok: true; readonly valueText: string | null; readonly version?: string } | { readonly ok: false; readonly code: string };
 
 async function ask(client: KvClient, step: DataStep, { url }: NodeAddress): Promise<DataAnswer> {
   const options = { quorum: step.quorum ?? undefined, timeoutMs: step.timeoutMs ?? undefined };
   try {
-    if (step.kind === 'put') await client.put(url, step.key, step.valueText ?? 'null', options);
-    else if (step.kind === 'del') await client.del(url, step.key, options);
-    else {
-      const answer = await client.get(url, step.key, { read: step.read ?? undefined, timeoutMs: step.timeoutMs ?? undefined });
-      return { ok: true, valueText: JSON.stringify(answer.value) };
+    if (step.kind === 'put') {
+      const { version } = await client.put(url, step.key, step.valueText ?? 'null', options);
+      return { ok: true, valueText: null, version };
     }
-    return { ok: true, valueText: null };
+    if (step.kind === 'del') {
+      await client.del(url, step.key, options);
+      return { ok: true, valueText: null };
+    }
+    const answer = await client.get(url, step.key, { read: step.read ?? undefined, timeoutMs: step.timeoutMs ?? undefined });
+    return { ok: true, valueText: JSON.stringify(answer.value) };
   } catch (error) {
     if (error instanceof KvctlError) return { ok: false, code: error.code };
     throw error;

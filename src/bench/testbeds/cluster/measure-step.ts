@@ -1,7 +1,7 @@
 /**
  * Measures one row of a table, in this order:
  * 1. Read the write quorum and the network from the leader. The row's model uses the delays that are really in force.
- * 2. Warm up, and send the load while the planned actions happen.
+ * 2. Warm up, and send the load while the planned actions happen and the lag of the followers is observed.
  * 3. Compare the replicas at once, and again when they are in sync (row-parity.ts).
  * 4. Fetch the leader's trace, and compute the row from the samples and the trace.
  *
@@ -20,16 +20,20 @@ import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import type { Caveat } from '../../analysis/caveats.ts';
+import { type LagSample, lagInPart, thinLag } from '../../analysis/lag.ts';
 import type { RowEvidence } from '../../analysis/metrics/row-metrics.ts';
 import { withQuorumsInForce } from '../../analysis/quorum-in-force.ts';
 import type { RowFigures } from '../../analysis/result-schema.ts';
+import { withStaleness } from '../../analysis/staleness.ts';
 import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
-import { cutLoad, shifted } from '../../analysis/timeline.ts';
+import { cutLoad, eventsSince, shifted } from '../../analysis/timeline.ts';
 import { parityFromTrace } from '../../analysis/trace-parity.ts';
+import type { StepData } from '../../execute/execute-plan.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, nameSegment } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
 import { countLost, type Losses } from './count-lost.ts';
+import { LagObserver } from './lag-observer.ts';
 import { lateActions, lateFaults } from './late-actions.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
@@ -61,6 +65,7 @@ interface Segment extends RowData, ChangedSettings {
   readonly value: string;
   readonly fromMs: Ms;
   readonly toMs: Ms;
+  readonly lag: readonly LagSample[];
 }
 
 /** The state right before the load, to be compared with that after it. */
@@ -108,16 +113,19 @@ export async function measureRow(context: StepContext, step: MeasureStep): Promi
     return await measurement.measure(watching.signal);
   } finally {
     watching.abort();
+    await measurement.lagObserver.stop();
     for (const data of measurement.rawData()) await context.keep(data);
   }
 }
 
 class RowMeasurement {
+  readonly lagObserver: LagObserver;
   readonly #context: StepContext;
   readonly #step: MeasureStep;
   /** The requests of the warm-up and of the load. */
   #samples: readonly Sample[] = [];
   #trace: readonly WriteTrace[] = [];
+  #lag: readonly LagSample[] = [];
   /** The same data split by row, if the settings changed during the load. Empty otherwise. */
   #segments: readonly RowData[] = [];
   #isBeyondModel = false;
@@ -125,6 +133,7 @@ class RowMeasurement {
   constructor(context: StepContext, step: MeasureStep) {
     this.#context = context;
     this.#step = step;
+    this.lagObserver = new LagObserver(context);
   }
 
   /** @param watching ends the watch for new leaders, which continues after the load */
@@ -137,11 +146,12 @@ class RowMeasurement {
     const { connect, leaders } = await connectToLeader(context, step, settings, watching);
 
     this.#samples = await warmUp(context, step, settings.quorum, connect);
-    context.noteWrites(this.#samples);
+    context.writtenKeys.add(this.#samples);
     if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
     const before = await reseedAndReadState(context, settings);
-    const load = await runTimedLoad(context, step, settings, connect);
-    this.#samples = [...this.#samples, ...load.samples];
+    const load = await runTimedLoad(context, step, settings, { target: connect, lag: this.lagObserver });
+    const ofWarmUp = this.#samples;
+    this.#samples = [...ofWarmUp, ...load.samples];
     this.#isBeyondModel = isBeyondModel(context, settings);
     if (load.isInterrupted) {
       // No action may still be under way when the cluster is removed.
@@ -151,6 +161,15 @@ class RowMeasurement {
 
     const hasNewLeader = leaders.length > 1;
     let after = await readStateAfter(context, step, { settings, leaders, before, load });
+    await this.lagObserver.stop();
+    const events = eventsSince(context.recorder.marks.list(context.nowMs()), load.beganMs);
+    const eventsMs = events.map(({ atMs }) => atMs);
+    this.#lag = thinLag(this.lagObserver.samples(load.sendingMs), eventsMs);
+    if (step.load.readShare > 0) {
+      const changes = events.flatMap(({ atMs, leader }) => (leader === undefined ? [] : { atMs, leader }));
+      const earlier = context.writtenKeys.versionsIn(before.status.epoch);
+      this.#samples = [...ofWarmUp, ...withStaleness(load.samples, { earlier, changes })];
+    }
     this.#trace = await traceSince(cluster, before.status.head);
     if (context.otherClients !== null) {
       this.#trace = ownTrace(this.#trace, this.#samples);
@@ -166,7 +185,7 @@ class RowMeasurement {
     const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
     const traced = hasRestart ? null : parityFromTrace(this.#samples, this.#trace);
     const parity = rowParity(context, { load, ...after.readings, traced });
-    context.noteWrites(load.samples);
+    context.writtenKeys.add(load.samples);
 
     // An action can replace the leader after the last response.
     const isReplacedByAction = step.during.length > 0 && leaders.length > 1;
@@ -174,11 +193,12 @@ class RowMeasurement {
   }
 
   /** Returns what has been measured so far. */
-  rawData(): readonly RowData[] {
-    const rows = this.#segments.length > 0 ? this.#segments : [{ row: this.#step.step, samples: this.#samples, trace: this.#trace }];
-    if (!this.#isBeyondModel) return rows;
+  rawData(): readonly StepData[] {
+    const { step: name } = this.#step;
+    const rows = this.#segments.length > 0 ? this.#segments : [{ row: name, samples: this.#samples, trace: this.#trace }];
     // A floor covers only the first network delay of a record. Retransmissions and a slow disk add others.
-    return rows.map((data) => ({ ...data, samples: data.samples.map((sample) => ({ ...sample, floorMs: null })) }));
+    const withoutFloors = (data: RowData): RowData => ({ ...data, samples: data.samples.map((sample) => ({ ...sample, floorMs: null })) });
+    return [...(this.#isBeyondModel ? rows.map(withoutFloors) : rows), { row: name, lag: this.#lag }];
   }
 
   #traceFacts({ up }: RowSettings, { changes }: StateAfter): { trace: readonly WriteTrace[]; followersUp: string[]; isSteady: boolean } {
@@ -198,6 +218,7 @@ class RowMeasurement {
       beganMs: load.beganMs,
       actionsMs: step.during.map(({ atMs }) => atMs),
       samples: this.#samples,
+      lag: this.#lag,
       elapsedMs: load.elapsedMs,
       offeredMs: load.offeredMs,
       dropped: load.dropped,
@@ -229,6 +250,7 @@ class RowMeasurement {
     const all = cutLoad(this.#samples, changes);
     const reached = all.slice(0, all.findLastIndex(({ requests }) => requests.length > 0) + 1);
     if (reached.every(({ settings }) => settings === initial)) return [];
+    const startsMs = reached.map(({ fromMs }) => fromMs);
     return reached.map(({ fromMs, doneMs, settings, requests }, index) => {
       const versions = new Set(requests.map(({ version }) => version));
       return {
@@ -238,6 +260,7 @@ class RowMeasurement {
         doneMs,
         toMs: reached[index + 1]?.fromMs ?? load.elapsedMs,
         samples: requests.map((request) => shifted(request, -fromMs)),
+        lag: lagInPart(this.#lag, startsMs, index),
         trace: this.#trace.filter(({ version }) => versions.has(version)),
       };
     });
@@ -246,7 +269,7 @@ class RowMeasurement {
   /** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
   #summarizeSegment(observed: Observations, segment: Segment, isLast: boolean): RowFigures {
     const { load, after, lost } = observed;
-    const { row, settings, fromMs, toMs, samples, trace } = segment;
+    const { row, settings, fromMs, toMs, samples, trace, lag } = segment;
     const step = this.#step;
     return summarizeRow({
       ...this.#commonInput(observed),
@@ -259,6 +282,7 @@ class RowMeasurement {
       actionsMs: step.during.map(({ atMs }) => atMs - fromMs),
       samples,
       trace,
+      lag,
       changes: [...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
       elapsedMs: toMs - fromMs,
       offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, toMs) - fromMs,
@@ -328,13 +352,14 @@ async function connectToLeader(
     },
     delays: [],
   };
-  const target = new MovingTarget(await connectorOf(cluster, hasActions ? changing : { quorum, delays: [...up.values()] }));
+  const initial = hasActions ? changing : { quorum, delays: [...up.values()] };
+  const target = new MovingTarget(await connectorOf(cluster, initial), cluster.leader.id);
   if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leaders: [] };
   const leaders = [cluster.leader.id];
   const onChange = async ({ id }: NodeAddress, isFailover: boolean) => {
     leaders.push(id);
     if (isFailover) recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
-    await target.moveTo(await connectorOf(cluster, changing));
+    target.moveTo(await connectorOf(cluster, changing), id);
   };
   control.leadership.watch(watching, onChange, hasActions ? undefined : IDLE_WATCH_INTERVAL_MS);
   return { connect: target.connect, leaders };

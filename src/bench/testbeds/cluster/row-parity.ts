@@ -6,17 +6,18 @@
  * always late, so the leader's trace replaces its counts where it covers the load.
  */
 
-import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { namedKeys, parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { QuorumResult } from '../../analysis/result-schema.ts';
+import type { Mark, QuorumResult } from '../../analysis/result-schema.ts';
 import { isCompared } from '../../analysis/row-figures.ts';
+import { downNodes, faultsAt } from '../../analysis/timeline.ts';
 import type { LackedKey, TraceParity } from '../../analysis/trace-parity.ts';
 import type { StepContext } from './step-context.ts';
 import type { TimedLoad } from './timed-load.ts';
+import type { WrittenKeys } from './written-keys.ts';
 
 /** How long a follower may take to catch up in addition to its simulated delay. */
 const SETTLE_MS = 10_000;
@@ -79,13 +80,10 @@ export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext
   const acknowledged = load.samples.filter(({ op, ok }) => op === 'put' && ok);
   const lastResponseMs = load.beganMs + load.elapsedMs;
   const lastAckMs = acknowledged.length === 0 ? lastResponseMs : load.beganMs + (acknowledged.at(-1)?.endMs ?? 0);
-  // The marks of killed and paused nodes.
-  const stops = recorder.marks.list(nowMs()).filter(({ kind }) => TRAITS[kind as MarkKind].isSilent);
-  const wentDownLater = (node: string): boolean => {
-    const notYetOver = stops.filter(({ nodes, until_ms: untilMs }) => nodes.includes(node) && (untilMs ?? 0) > lastAckMs);
-    return notYetOver.length > 0 && notYetOver.every(({ at_ms: atMs }) => atMs > lastAckMs);
-  };
-  const atLastAck = first.rows.map((row) => (traced === null ? row : tracedRow(row, traced, writtenKeys, wentDownLater(row.node))));
+  const marks = recorder.marks.list(nowMs());
+  const atLastAck = first.rows.map((row) => {
+    return traced === null ? row : tracedRow(row, traced, writtenKeys, wentDownAfter(lastAckMs, row.node, marks));
+  });
   const totals = parityTotals(atLastAck);
   const observedMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
   // If the trace lacks an acknowledgement, only the final reading shows by when the followers were in sync.
@@ -106,13 +104,20 @@ export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext
   };
 }
 
+/** Returns true if the node was up at this time of the run, and was killed or paused later. */
+function wentDownAfter(atMs: Ms, node: string, marks: readonly Mark[]): boolean {
+  const later = marks.filter((mark) => mark.at_ms > atMs);
+  return downNodes(later).includes(node) && !downNodes(faultsAt(marks, atMs)).includes(node);
+}
+
 /**
  * Returns the row with the counts of the trace. A reading that found wrong data stays as it is, and so does that of an unreachable
  * follower, unless the follower is known to have been up at the last acknowledgement.
  */
-function tracedRow(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: ReadonlySet<string>, wentDownLater: boolean): ParityRow {
+function tracedRow(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: WrittenKeys, wentDownLater: boolean): ParityRow {
   const { why, unverified_keys, ...read } = row;
   const lackedKeys = lacked.get(read.node);
+  // A follower that has confirmed every write was up long enough, even if it is unreachable now.
   const wasDown = read.status === 'unreachable' && lackedKeys?.length !== 0 && !wentDownLater;
   if (lackedKeys === undefined || read.status === 'mismatch' || wasDown) return row;
   const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !earlierKeys.has(key);

@@ -11,8 +11,8 @@ import { sleepUntil } from '../../../io/clock.ts';
 import { formatDelayMap } from '../../../lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import { LoadConnection } from '../../../store/client/load-client.ts';
-import { isNewer, parseVersion, ZERO } from '../../../store/core/version.ts';
 import { type StaleRead, stalePoints } from '../../analysis/stale-reads.ts';
+import { staleReadsAmong } from '../../analysis/staleness.ts';
 import { staleFindings } from '../../analysis/verdict/stale-findings.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { traceSince } from './measure-step.ts';
@@ -95,7 +95,7 @@ function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: n
   const leader = new LoadConnection(cluster.leader.url, GIVE_UP_MS);
   const followers = readNodes(cluster, step).map(({ id, url }) => ({
     id,
-    connections: step.afterMs.map(() => new LoadConnection(url, GIVE_UP_MS)),
+    connections: step.afterMs.map(() => new LoadConnection(url, GIVE_UP_MS, { readsLocally: true })),
   }));
   let made = 0;
   return {
@@ -112,8 +112,12 @@ function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: n
       const { version, endMs } = written;
       const reads = step.afterMs.map(async (afterMs, at): Promise<StaleRead> => {
         await sleepUntil(endMs + afterMs, signal);
-        const read = await (follower.connections[at] as LoadConnection).send('GET', `/kv/${key}?read=local`, null);
-        const isStale = read.ok && !signal.aborted ? isOlder(read.version, version) : null;
+        const read = await (follower.connections[at] as LoadConnection).get(key);
+        const requests = [
+          { ...written, op: 'put', key },
+          { ...read, op: 'get', key },
+        ] as const;
+        const isStale = read.ok && !signal.aborted ? staleReadsAmong(requests).size > 0 : null;
         return { version, follower: follower.id, afterMs, sentMs: read.startMs - endMs, isStale };
       });
       return Promise.all(reads);
@@ -131,9 +135,4 @@ function readNodes(cluster: StepContext['cluster'], { nodes }: StaleStep): StepC
 
 function writersOf({ keys, writes }: StaleStep): number {
   return Math.min(WRITERS, keys, writes);
-}
-
-/** Returns whether version `seen` is older than `written`. Null means that the follower did not have the key. */
-function isOlder(seen: string | null, written: string): boolean {
-  return isNewer(parseVersion(written) ?? ZERO, parseVersion(seen ?? '') ?? ZERO);
 }

@@ -10,23 +10,20 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf, promotionOf } from '../../../lib/majority.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { StoreName } from '../../../store/api/store.ts';
-import type { Sample } from '../../../store/client/sample.ts';
 import { runFinding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
 import type { ActStep } from '../../plan/plan.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import type { OtherClients } from './other-clients.ts';
 import type { RowSettings } from './row-settings.ts';
+import type { WrittenKeys } from './written-keys.ts';
 
 export interface StepContext extends PlanRun {
   readonly cluster: ExperimentCluster;
   readonly control: ClusterControl;
   /** Null for a temporary cluster. */
   readonly otherClients: OtherClients | null;
-  /** The keys that earlier loads of this run have written to this cluster. */
-  readonly writtenKeys: ReadonlySet<string>;
-  /** Adds the keys of the acknowledged writes to `writtenKeys`. */
-  noteWrites(samples: readonly Sample[]): void;
+  readonly writtenKeys: WrittenKeys;
 }
 
 /** How long a promotion is tried again that is refused. */

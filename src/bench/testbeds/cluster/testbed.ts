@@ -8,9 +8,9 @@ import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.
 import { assert } from '../../../lib/assert.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
-import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { Condition } from '../../plan/condition.ts';
+import { AT_LEADER } from '../../plan/load.ts';
 import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
 import { warmUpOf } from '../../plan/warm-up.ts';
 import { runChaosStep } from './chaos-step.ts';
@@ -19,12 +19,14 @@ import { runDurabilityStep } from './durability-step.ts';
 import { applySettings, measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
+import { requireReadNodes } from './read-nodes.ts';
 import { rehearse } from './rehearse.ts';
 import { readRowSettings } from './row-settings.ts';
 import { runStaleStep } from './stale-reads-step.ts';
 import { noteBadNetwork, runActStep, type StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
 import { warmUpCluster } from './warm-up.ts';
+import { WrittenKeys } from './written-keys.ts';
 
 /** Opens the cluster of the plan, or for a step of the kind `cluster` the one that replaces it. */
 export type OpenCluster = (instead: RebuildStep | null) => Promise<ExperimentCluster>;
@@ -44,7 +46,7 @@ export class ClusterTestbed implements Testbed {
   #rowStart: Condition | null = null;
   /** What could not be removed of clusters that were replaced. */
   readonly #failures: string[] = [];
-  readonly #writtenKeys = new Set<string>();
+  #writtenKeys = new WrittenKeys();
 
   static async open(plan: ExperimentPlan, openCluster: OpenCluster): Promise<ClusterTestbed> {
     return new ClusterTestbed(plan, await openCluster(null), openCluster);
@@ -65,6 +67,7 @@ export class ClusterTestbed implements Testbed {
     if (lease?.isStored === false) run.warn(NO_BACKUP);
     await this.#withFirstLeader(cluster, signal, async () => {
       this.#control ??= await ClusterControl.open(cluster, signal);
+      if (!this.isDisposable) await requireReadNodes(cluster, plan);
       await this.#otherClients?.watchForWriters();
       if (plan.delay !== null) await this.#control.settings.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
       const network = await cluster.client.network(cluster.leader.url);
@@ -88,7 +91,9 @@ export class ClusterTestbed implements Testbed {
     const outcome = await this.#runStep(step, context).catch((error: unknown) => {
       if (!isLeaderDown || !(error instanceof KvctlError) || error.code !== 'unreachable') throw error;
       const message = `the leader ${leader.id} is down: add a step before this one that brings it back, or that promotes a follower`;
-      throw new KvctlError(error.code, message, error.detail, error);
+      const readsElsewhere = step.kind === 'measure' && step.load.readFrom !== AT_LEADER;
+      const hint = readsElsewhere ? '. A load begins with a leader: to read without one, kill or pause it in `during`' : '';
+      throw new KvctlError(error.code, message + hint, error.detail, error);
     });
     noteBadNetwork(context);
     return outcome && { ...outcome, detail: [outcome.detail, ...change].filter(Boolean).join('; ') };
@@ -101,7 +106,6 @@ export class ClusterTestbed implements Testbed {
       control: this.#control as ClusterControl,
       otherClients: this.#otherClients,
       writtenKeys: this.#writtenKeys,
-      noteWrites: (samples) => this.#noteWrites(samples),
     };
   }
 
@@ -183,13 +187,9 @@ export class ClusterTestbed implements Testbed {
     // The samples lack the writes that Ctrl-C has cut off.
     if (!run.signal.aborted) await this.#otherClients?.checkWrites(samples.length);
     run.recorder.recordWarmUp(samples.length);
-    this.#writtenKeys.clear();
-    this.#noteWrites(samples);
+    this.#writtenKeys = new WrittenKeys();
+    this.#writtenKeys.add(samples);
     if (warmUp.rehearsal !== null) await rehearse(this.#contextOf(run), warmUp.rehearsal, samples.length);
-  }
-
-  #noteWrites(samples: readonly Sample[]): void {
-    for (const { op, ok, key } of samples) if (op === 'put' && ok) this.#writtenKeys.add(key);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Sends the load of a row, and carries out the planned actions meanwhile. */
+
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -10,6 +11,8 @@ import { requestLimitOf } from '../../plan/request-limit.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import type { Connect } from '../../workload/connect.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
+import type { LagObserver } from './lag-observer.ts';
+import { connectToReadNodes } from './read-nodes.ts';
 import { type RowSettings, readRowSettings } from './row-settings.ts';
 import { perform, type StepContext } from './step-context.ts';
 
@@ -21,6 +24,8 @@ export interface ChangedSettings {
 
 export interface TimedLoad extends LoadOutcome {
   readonly beganMs: Ms;
+  /** `elapsedMs` without the wait for the last responses. */
+  readonly sendingMs: Ms;
   /** The settings after each change of the quorum or the network, by the time of the change in the load. */
   readonly settings: ReadonlyMap<Ms, ChangedSettings>;
   /** Resolves when all actions have ended, also those that come after the end of the load. Rejects with the first failure. */
@@ -48,7 +53,7 @@ export async function runTimedLoad(
   context: StepContext,
   step: MeasureStep,
   { quorum, up }: RowSettings,
-  target: Connect,
+  { target, lag }: { readonly target: Connect; readonly lag: LagObserver },
 ): Promise<TimedLoad> {
   const { load } = step;
   const failure = new AbortController();
@@ -63,6 +68,7 @@ export async function runTimedLoad(
   };
   const onBegin = () => {
     beganMs = context.nowMs();
+    lag.start(beganMs);
     actions = execute(context, step, signal, { beganMs, onChange, onFailure: () => failure.abort() });
     // The caller awaits this promise only after the load, so a failure before that must not count as unhandled.
     actions.catch(() => undefined);
@@ -81,6 +87,7 @@ export async function runTimedLoad(
     keys: load.keys,
     valueBytes: load.valueBytes,
     readShare: load.readShare,
+    readNodes: await connectToReadNodes(context, load),
     seed: context.plan.seed,
   } as const;
   let isWarned = false;
@@ -94,7 +101,10 @@ export async function runTimedLoad(
     context.progress({ phase: 'load', done, dropped });
   };
   const outcome = await runLoad(spec, target, { signal, onBegin, onSample });
-  return { ...outcome, beganMs, settings, actions };
+  const lastSentMs = outcome.samples.reduce((last, { startMs }) => Math.max(last, startMs), 0);
+  // The clients of a closed loop may wait for responses until its time is over.
+  const sendingMs = Math.max(lastSentMs, Math.min(spec.durationMs ?? 0, outcome.elapsedMs));
+  return { ...outcome, beganMs, sendingMs, settings, actions };
 }
 
 interface Timing {

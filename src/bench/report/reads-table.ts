@@ -1,0 +1,75 @@
+/** The reads of all loads of a run: a line for each row and node. */
+import type { PeakLag } from '../analysis/lag.ts';
+import type { BenchResult, QuorumResult, ReadResult, RunResult } from '../analysis/result-schema.ts';
+import { isThinPercentile, LATENCY_PERCENTILES } from '../analysis/row-reliability.ts';
+import { AT_LEADER } from '../plan/load.ts';
+import { LAG_GAP_NOTE, lagText, latencyCell, percent } from './format.ts';
+import { sweptHeading } from './sweep.ts';
+import { type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
+
+interface Line extends ReadResult {
+  readonly row: QuorumResult;
+  readonly node: string;
+  /** Undefined for the leader. */
+  readonly lag: PeakLag | undefined;
+}
+
+type Column = ColumnDefinition<Line>;
+
+const STALE_NOTE = 'A read is stale if a newer write of its key was acknowledged before it was sent.';
+const MACHINE_NOTE = 'All nodes share one machine, so reads per second do not show how reads scale.';
+
+const COLUMNS: readonly Column[] = [
+  { heading: 'node', isBrief: true, value: ({ node }) => node },
+  { heading: 'reads', isNumber: true, value: ({ requests }) => `${requests}` },
+  { heading: 'failed', isNumber: true, isBad: ({ fails }) => fails > 0, value: ({ fails }) => `${fails}` },
+  { heading: 'mean', isNumber: true, isBrief: true, value: (line) => latencyCell(line.avg_latency_ms) },
+  { heading: 'median', isNumber: true, priority: 'lowest', value: (line) => latencyCell(line.median_latency_ms) },
+  { ...percentileColumn('p95_latency_ms'), priority: 'medium' },
+  { ...percentileColumn('p99_latency_ms'), priority: 'lowest' },
+  { ...percentileColumn('p999_latency_ms'), priority: 'wide' },
+];
+/** These are left out if they have no value. */
+const STALE: Column = { heading: 'stale', isNumber: true, isBrief: true, value: staleShare };
+const LAG: Column = { heading: 'most lag', isNumber: true, priority: 'high', value: ({ lag }) => (lag ? lagText(lag) : null) };
+
+/** Returns null if there were no reads. */
+export function readsTable({ sweeps }: RunResult): TitledTable | null {
+  const lines = sweeps.flatMap(({ results }) => results.flatMap(linesOf));
+  if (lines.length === 0) return null;
+  const measured = [STALE, LAG].filter(({ value }) => lines.some((line) => value(line) !== null));
+  const notes: string[] = [];
+  if (measured.includes(STALE)) notes.push(STALE_NOTE);
+  if (lines.some(({ lag }) => lag?.has_gaps && lag.max_ms !== null)) notes.push(LAG_GAP_NOTE);
+  if (sweeps.some(spreadsReadsOnOneMachine)) notes.push(MACHINE_NOTE);
+  if (lines.some((line) => COLUMNS.some(({ isThin }) => isThin?.(line)))) notes.push(THIN_NOTE);
+  return { title: 'Reads by node, with their latency in ms', table: tableOf([labelColumn(sweeps), ...COLUMNS, ...measured], lines, notes) };
+}
+
+function linesOf(row: QuorumResult): Line[] {
+  if (row.reads === null) return [];
+  const byNode = row.reads_by_node ?? [{ ...row.reads, node: AT_LEADER }];
+  return byNode.map((reads) => ({ ...reads, row, lag: row.lag?.find(({ node }) => node === reads.node) }));
+}
+
+function labelColumn([first, other]: readonly BenchResult[]): Column {
+  if (first === undefined || other !== undefined) return { heading: 'load', value: ({ row }) => row.row };
+  return { ...sweptHeading(first), value: ({ row }) => row.value };
+}
+
+function percentileColumn(member: keyof typeof LATENCY_PERCENTILES): Column {
+  const rank = LATENCY_PERCENTILES[member];
+  const isThin = ({ successes }: Line): boolean => isThinPercentile(rank, successes);
+  return { heading: `p${rank}`, isNumber: true, isThin, value: (line) => latencyCell(line[member]) };
+}
+
+/** Of the successful reads. A share that is rounded to 0 would deny a stale read. */
+function staleShare({ stale, successes }: Line): string | null {
+  if (stale === undefined) return null;
+  return stale > 0 && stale < successes / 1000 ? '<0.1 %' : percent(stale / successes);
+}
+
+function spreadsReadsOnOneMachine({ workload, cluster }: BenchResult): boolean {
+  const hosts = new Set(cluster.nodes.map(({ url }) => URL.parse(url)?.hostname));
+  return workload.read_from !== AT_LEADER && hosts.size === 1;
+}

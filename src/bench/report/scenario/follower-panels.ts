@@ -1,0 +1,117 @@
+/** The plots of a timeline that show the followers: their lag, and what the reads at each node returned. The time is in the field `s`. */
+import { type LagSample, peakLags } from '../../analysis/lag.ts';
+import { compareNodeIds } from '../../analysis/row-figures.ts';
+import { type ChartSpec, COLOR, COLORS, onAxis, TEXT } from '../charts/chart.ts';
+import { thinOut } from '../charts/time.ts';
+import type { TimeScale } from '../charts/time-marks.ts';
+import { lagText } from '../format.ts';
+import type { RawRequest } from '../input.ts';
+
+export interface Plot {
+  readonly height: number;
+  readonly layer: readonly ChartSpec[];
+}
+
+interface Frame extends TimeScale {
+  readonly colorOf: (node: string) => string;
+}
+
+/** Sizes in px. */
+const LAG_HEIGHT = 80;
+const LINE_HEIGHT = 15;
+const MAX_NAMES = 5;
+const MAX_MARKS_PER_LANE = 300;
+
+export const GAP_LEGEND = 'A line of lag has a gap where the lag is unknown. In a grey area, no leader reported any.';
+
+/** Draws a line for each follower, and names them from the greatest lag down. `topMs` is the upper end of the axis. */
+export function lagPlot(samples: readonly LagSample[], topMs: number, { width, endMs, colorOf }: Frame): Plot {
+  const y = onAxis('ms', [0, topMs], { title: null, values: [0, topMs / 2, topMs], format: ',.6~f' });
+  const pieces = [...Map.groupBy(samples, ({ node }) => node).values()].flatMap(betweenGaps);
+  const points = pieces.flatMap((own, piece) =>
+    own.map(({ node, atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs, color: colorOf(node), piece })),
+  );
+  const peaks = peakLags(samples).sort((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
+  const names = peaks.slice(0, MAX_NAMES).map((peak, place) => ({
+    text: `${peak.node}: ${lagText(peak) ?? 'unknown'}`,
+    color: colorOf(peak.node),
+    dy: place * LINE_HEIGHT,
+  }));
+  const layer = [
+    {
+      data: { values: unobserved(samples, pieces, endMs) },
+      mark: { type: 'rect', color: COLORS.quiet, opacity: 0.15 },
+      encoding: { x2: { field: 'to' } },
+    },
+    {
+      data: { values: points },
+      // The round cap shows a piece that has a single point.
+      mark: { type: 'line', strokeWidth: 1.75, strokeCap: 'round', clip: true },
+      encoding: { y, color: COLOR, detail: { field: 'piece' } },
+    },
+    {
+      data: { values: names },
+      mark: { type: 'text', align: 'left', baseline: 'top', fontWeight: 'bold', dx: 8, dy: { expr: 'datum.dy' } },
+      encoding: { x: { value: width }, y: { value: 0 }, color: COLOR, ...TEXT },
+    },
+  ];
+  return { height: LAG_HEIGHT, layer };
+}
+
+/** Splits the samples of one follower at its gaps. */
+function betweenGaps(own: readonly LagSample[]): LagSample[][] {
+  const pieces: LagSample[][] = [[]];
+  for (const sample of own) {
+    if (sample.lagMs === null) pieces.push([]);
+    else pieces.at(-1)?.push(sample);
+  }
+  return pieces;
+}
+
+/** Returns the times, in seconds, that no piece of any line covers. */
+function unobserved(samples: readonly LagSample[], pieces: readonly (readonly LagSample[])[], endMs: number): { s: number; to: number }[] {
+  const spans = pieces.map((piece) => ({ fromMs: piece[0]?.atMs ?? 0, toMs: piece.at(-1)?.atMs ?? 0 }));
+  const lastMs = samples.at(-1)?.atMs ?? 0;
+  const periods: { s: number; to: number }[] = [];
+  let coveredMs = samples[0]?.atMs ?? 0;
+  for (const { fromMs, toMs } of [...spans.sort((a, b) => a.fromMs - b.fromMs), { fromMs: lastMs, toMs: lastMs }]) {
+    if (fromMs > coveredMs && coveredMs < endMs) periods.push({ s: coveredMs / 1000, to: Math.min(fromMs, endMs) / 1000 });
+    coveredMs = Math.max(coveredMs, toMs);
+  }
+  return periods;
+}
+
+const READ_MARKS = {
+  current: { type: 'point', filled: true, color: COLORS.quiet, opacity: 0.6, size: 6 },
+  stale: { type: 'point', color: COLORS.model, opacity: 1, strokeWidth: 1.3, size: 42 },
+  failed: { type: 'point', shape: 'cross', angle: 45, filled: true, color: COLORS.bad, opacity: 0.8, size: 50 },
+} as const;
+
+/** Draws a lane for each node, with a mark for each read. */
+export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf }: Frame): Plot {
+  const byNode = [...Map.groupBy(reads, ({ node }) => node ?? '')].sort(([a], [b]) => compareNodeIds(a, b));
+  const y = onAxis('lane', [byNode.length - 0.5, -0.5], null);
+  const marks = Object.entries(READ_MARKS).map(([outcome, mark]) => {
+    const values = byNode.flatMap(([, own], lane) => {
+      const alike = own.filter((read) => outcomeOf(read) === outcome);
+      const shown = thinOut(alike, (read) => [(read.at_ms / endMs) * width, 0], MAX_MARKS_PER_LANE);
+      return shown.map((read) => ({ s: read.at_ms / 1000, lane }));
+    });
+    return { data: { values }, mark, encoding: { y } };
+  });
+  const names = byNode.map(([node, own], lane) => {
+    const stale = own.filter(({ isStale }) => isStale).length;
+    return { lane, text: `${node}: ${stale} stale`, color: colorOf(node) };
+  });
+  const labels = {
+    data: { values: names },
+    mark: { type: 'text', align: 'left', baseline: 'middle', fontWeight: 'bold', dx: 8 },
+    encoding: { x: { value: width }, y, color: COLOR, ...TEXT },
+  };
+  return { height: byNode.length * LINE_HEIGHT, layer: [...marks, labels] };
+}
+
+function outcomeOf({ ok, isStale }: RawRequest): keyof typeof READ_MARKS {
+  if (!ok) return 'failed';
+  return isStale ? 'stale' : 'current';
+}

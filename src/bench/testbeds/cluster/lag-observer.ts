@@ -1,0 +1,92 @@
+/**
+ * Asks the present leader for its record of each follower (store/core/progress.ts), from the beginning of a load until the replicas
+ * are compared. A load can be shorter than a delay, so a follower without a fault is followed until it has the last write.
+ */
+import { sleep } from '../../../io/wait.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { knownLagMs } from '../../../store/api/lag.ts';
+import { KvClient } from '../../../store/client/kv-client.ts';
+import type { LagSample } from '../../analysis/lag.ts';
+import { hasFault, type StepContext } from './step-context.ts';
+
+/** A gateway asks all its servers. So that this does not slow the load, the interval grows with the response time, within these limits. */
+const INTERVAL_PER_RESPONSE_TIME = 20;
+const SHORTEST_INTERVAL_MS: Ms = 100;
+const LONGEST_INTERVAL_MS: Ms = 500;
+/** A longer time between two observations is a gap. */
+const GAP_MS: Ms = 1_000;
+
+/** Its time is on the clock of the run. */
+interface Observation extends LagSample {
+  readonly isFollowing: boolean;
+}
+
+export class LagObserver {
+  readonly #context: StepContext;
+  readonly #observations: Observation[] = [];
+  readonly #stopping = new AbortController();
+  #observing: Promise<void> = Promise.resolve();
+  #beganMs: Ms = 0;
+
+  constructor(context: StepContext) {
+    this.#context = context;
+  }
+
+  /** @param beganMs when the load began, on the clock of the run */
+  start(beganMs: Ms): void {
+    this.#beganMs = beganMs;
+    this.#observing = this.#observeUntilStopped();
+  }
+
+  /** Waits for one last observation, so that even the shortest load has one. */
+  stop(): Promise<void> {
+    this.#stopping.abort();
+    return this.#observing;
+  }
+
+  /** @param sendingMs for how long the load was sending requests */
+  samples(sendingMs: Ms): LagSample[] {
+    const byNode = Map.groupBy(this.#observations, ({ node }) => node);
+    const kept = [...byNode.values()].flatMap((own) => untilCaughtUp(own, this.#beganMs + sendingMs));
+    const samples = kept.map(({ node, atMs, lagMs }) => ({ node, atMs: Math.round(atMs - this.#beganMs), lagMs }));
+    return samples.sort((a, b) => a.atMs - b.atMs);
+  }
+
+  async #observeUntilStopped(): Promise<void> {
+    const { cluster, nowMs } = this.#context;
+    const { signal } = this.#stopping;
+    const client = new KvClient({ ...cluster.access, timeoutMs: GAP_MS });
+    let pauseMs = SHORTEST_INTERVAL_MS;
+    do {
+      await sleep(pauseMs, signal);
+      const askedMs = nowMs();
+      await this.#observe(client, askedMs);
+      const tookMs = nowMs() - askedMs;
+      const intervalMs = Math.min(LONGEST_INTERVAL_MS, Math.max(SHORTEST_INTERVAL_MS, INTERVAL_PER_RESPONSE_TIME * tookMs));
+      pauseMs = Math.max(0, intervalMs - tookMs);
+    } while (!signal.aborted);
+    await client.close();
+  }
+
+  async #observe(client: KvClient, askedMs: Ms): Promise<void> {
+    const context = this.#context;
+    const { leader, followers } = context.cluster;
+    const previousMs = this.#observations.at(-1)?.atMs ?? this.#beganMs;
+    const response = await client.replicaStatus(leader.url).catch(() => null);
+    const atMs = context.nowMs();
+    for (const { id: node } of followers) {
+      const replica = response?.replicas.find((each) => each.node === node);
+      const lagMs = replica === undefined ? null : knownLagMs(replica);
+      const isFollowing = replica?.is_up === true && !hasFault(context, node);
+      if (atMs - previousMs > GAP_MS) this.#observations.push({ node, atMs: askedMs, lagMs: null, isFollowing });
+      this.#observations.push({ node, atMs, lagMs: lagMs === null ? null : Math.round(lagMs), isFollowing });
+    }
+  }
+}
+
+/** Ends the observations of a follower with the first one after `endMs` that shows a fault, or from which it stays in sync. */
+function untilCaughtUp(own: readonly Observation[], endMs: Ms): readonly Observation[] {
+  const lastBehind = own.findLastIndex(({ lagMs }) => (lagMs ?? 0) > 0);
+  const last = own.findIndex(({ atMs, isFollowing }, index) => atMs > endMs && (!isFollowing || index > lastBehind));
+  return last === -1 ? own : own.slice(0, last + 1);
+}

@@ -1,0 +1,40 @@
+/** Loads that read at followers, for every store. Their expected values follow from the delays, and from the recorded times of the actions. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import type { QuorumResult, RunResult } from '../../src/bench/analysis/result-schema.ts';
+import { homeOfTest } from './home-per-test.ts';
+import { IS_TIMED } from './scenario-result.ts';
+
+export const READING = { rate: 60, keys: 2, read_share: 0.6, read_from: 'followers' };
+/** The lag is observed at least this often, and a database's age is right within 200 ms. */
+const RESOLUTION_MS = 500 + 200;
+
+interface Finished {
+  readonly result: RunResult;
+  readonly rows: readonly QuorumResult[];
+  linesOf<Line>(file: string): Line[];
+}
+
+export async function runSteps(cluster: object, steps: readonly object[], more: object = {}): Promise<Finished> {
+  const home = homeOfTest();
+  const file = join(home.path, 'reads.yaml');
+  const folder = join(home.path, 'run');
+  writeFileSync(file, JSON.stringify({ name: 'reads', accept_inconclusive: true, cluster, steps, ...more }));
+  const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--no-report', '--out', folder, '--json']);
+  expect([0, 99], stderr).toContain(exitCode);
+  const result: RunResult = JSON.parse(stdout);
+  const linesOf = <Line>(name: string): Line[] => JSON.parse(`[${readFileSync(join(folder, name), 'utf8').trim().split('\n')}]`);
+  return { result, rows: result.sweeps.flatMap(({ results }) => results), linesOf };
+}
+
+export function atNode(row: QuorumResult | undefined, id: string) {
+  return { ...row?.reads_by_node?.find(({ node }) => node === id), ...row?.lag?.find(({ node }) => node === id) };
+}
+
+/** A busy machine adds lag and gaps, so the upper limit is checked only on an idle one. */
+export function expectLag(row: QuorumResult | undefined, id: string, expectedMs: number, { moreMs = 0 } = {}): void {
+  const { max_ms: maxMs, has_gaps: hasGaps } = atNode(row, id);
+  expect(maxMs).toBeGreaterThan(hasGaps && !IS_TIMED ? 0 : expectedMs - RESOLUTION_MS);
+  if (IS_TIMED) expect(maxMs).toBeLessThan(expectedMs + 300 + moreMs);
+}
