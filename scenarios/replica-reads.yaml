@@ -19,12 +19,11 @@ steps:
   - name: no-leader
     load: { rate: 100, duration: 7s, read_share: 0.7, read_from: followers }
     during:
-      - { at: 2s, kill: n1 }
-      - { at: 4s, restart: n1 }
+      - { at: 4s, kill: leader }
 expect:
   all: [reads_failed==0]
   steady quorum=1: [reads_stale>0]
   # At quorum 3, every follower has a write before it is acknowledged.
   steady quorum=3: [reads_stale==0]
   cut-off: [failed==0, reads_stale>30, lag_max>2s]
-  no-leader: [failed>0, lost==0]
+  no-leader: [failed>0]

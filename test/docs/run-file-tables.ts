@@ -1,6 +1,8 @@
 /** Generates the tables of docs/run-files.md. A field without a description is an error, here or in the type check. */
+
 import type { z } from 'zod';
 import { trialSchema } from '../../src/bench/analysis/durability.ts';
+import { lagSampleSchema } from '../../src/bench/analysis/lag.ts';
 import type { StaleRead } from '../../src/bench/analysis/stale-reads.ts';
 import { REQUEST_COLUMNS } from '../../src/bench/report/csv.ts';
 import type { WriteTrace } from '../../src/cluster/model/write-trace.ts';
@@ -35,6 +37,7 @@ export function runFileTables(): { name: string; source: string; table: string[]
     { name: 'samples', source: 'src/store/client/sample.ts', table: schemaTable(sampleSchema.shape) },
     { name: 'requests', source: 'src/bench/report/csv.ts', table: requestTable() },
     { name: 'trace', source: thisFile, table: fieldTable(Object.entries(TRACE)) },
+    { name: 'lag', source: 'src/bench/analysis/lag.ts', table: schemaTable(lagSampleSchema.shape) },
     { name: 'stale-reads', source: thisFile, table: fieldTable(Object.entries(STALE_READ)) },
     { name: 'trials', source: 'src/bench/analysis/durability.ts', table: schemaTable(trialSchema.shape) },
   ];

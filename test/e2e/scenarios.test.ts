@@ -57,7 +57,7 @@ const CASES: readonly Case[] = [
       'steps.steady.load.duration=1s',
       'steps.cut-off.load.duration=4s',
       'steps.no-leader.load.duration=2s',
-      'steps.no-leader.during=[{ at: 500ms, kill: n1 }, { at: 1s, restart: n1 }]',
+      'steps.no-leader.during.0.at=500ms',
     ],
   },
   { scenario: 'anomalies', shorter: [] },

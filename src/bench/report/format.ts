@@ -30,11 +30,14 @@ export function latencyText(value: number): string {
   return `${figure(value)} ms`;
 }
 
+export const BOUND_MARK = '≥';
+export const LAG_GAP_NOTE = `${BOUND_MARK} The leader did not report the lag of a follower for some of this time.`;
+
 /** Formats the greatest lag of a follower. With gaps, it is a lower bound. */
 export function lagText({ max_ms: maxMs, has_gaps: hasGaps }: PeakLag): string | null {
   if (maxMs === null) return null;
   const time = maxMs < 1000 ? `${Math.round(maxMs)} ms` : `${(maxMs / 1000).toFixed(1)} s`;
-  return hasGaps ? `≥${time}` : time;
+  return hasGaps ? BOUND_MARK + time : time;
 }
 
 /** Adds the follower, unless none lagged. */
@@ -42,8 +45,6 @@ export function lagWithNode(peak: PeakLag | undefined): string | null {
   if (peak === undefined) return null;
   return peak.max_ms ? `${lagText(peak)}, ${peak.node}` : lagText(peak);
 }
-
-export const LAG_GAP_NOTE = '≥ The leader did not report the lag of a follower for some of this time.';
 
 /** Formats a difference with its sign and no unit. Smaller ones than 10 have a decimal. */
 export function signed(difference: number): string {

@@ -3,7 +3,7 @@
  *
  * All numbers of a column get the same number of decimals, so that their decimal points are aligned.
  */
-import { decimalsFor } from './format.ts';
+import { BOUND_MARK, decimalsFor } from './format.ts';
 
 export interface Table {
   readonly columns: readonly TableColumn[];
@@ -154,15 +154,15 @@ function widthsOf({ columns, rows }: Table, gap: number): number[] {
   );
 }
 
-/** The note that explains the mark is kept only if a marked cell is left. */
+/** A note that explains a mark is kept only if a marked cell is left. */
 function selectColumns(table: Table, kept: readonly number[] = [...table.columns.keys()]): Table {
   const rows = table.rows.map((row) => kept.map((i) => row[i] as string));
-  const isMarked = rows.some((row) => row.some((cell) => cell.endsWith(THIN_MARK)));
+  const unused = [THIN_MARK, BOUND_MARK].filter((mark) => !rows.flat().some((cell) => cell.includes(mark)));
   return {
     ...table,
     columns: kept.map((i) => table.columns[i] as TableColumn),
     rows,
-    notes: table.notes.filter((note) => isMarked || !note.startsWith(THIN_MARK)),
+    notes: table.notes.filter((note) => !unused.some((mark) => note.startsWith(mark))),
   };
 }
 

@@ -1,4 +1,5 @@
 /** `kvctl scenarios`: lists the scenarios that come with kvctl. */
+
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { readScenario, SCENARIO_SCHEMA, scenarioNames } from '../../bench/scenario/files.ts';
@@ -7,6 +8,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { oneLine } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
+import { withInitialWarmUp } from '../options/warm-up.ts';
 
 const GROUPS = ['Begin with', 'Experiments of the lab assignment', 'Faults and anomalies'] as const;
 
@@ -24,7 +26,7 @@ export async function run({ out }: Context): Promise<void> {
       why: oneLine(description),
       target,
       steps: steps.length,
-      expected_ms: plan.ok ? Math.round(plan.value.expectedMs) : null,
+      expected_ms: plan.ok ? Math.round(withInitialWarmUp(plan.value, undefined).expectedMs) : null,
       file: loaded.file,
     };
   });

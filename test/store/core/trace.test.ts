@@ -120,3 +120,14 @@ test('the log gets the steps of the selected writes, as long as the ring has the
   trace.requestFailed(2, 0);
   expect(lines).toEqual(['1 accepted 1', '2 accepted 1', '2 lost n3,8,200', '2 sent n3,true', '2 confirmed n3,298', '2 no response n2']);
 });
+
+test('a pinned write keeps its time after it has left the ring, until it is no longer pinned', () => {
+  const trace = new Trace({ epoch: 3, seq: 0 }, FOLLOWERS, 4);
+  for (let seq = 1; seq <= 10; seq++) {
+    trace.admit(recordOf(seq), 100 * seq, new Float64Array(2));
+    trace.pin([2]);
+  }
+  expect(trace.admittedAt(2)).toBe(200);
+  trace.pin([]);
+  expect(trace.admittedAt(2)).toBe(700);
+});

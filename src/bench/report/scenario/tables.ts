@@ -1,7 +1,9 @@
 /** The tables of a scenario's loads: outages and phases of the loads during which something happened, and latencies of the others. */
+
 import { partAt } from '../../analysis/boundary.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { BenchResult, Outage, Phase } from '../../analysis/result-schema.ts';
+import { AT_LEADER } from '../../plan/load.ts';
 import type { TableLine } from '../columns.ts';
 import { explainChance } from '../explain/model.ts';
 import { LAG_GAP_NOTE, lagWithNode, latencyCell } from '../format.ts';
@@ -111,7 +113,7 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
   type Column = ColumnDefinition<PhaseLine>;
   const ifAny = (holds: (line: PhaseLine) => boolean, column: Column): Column[] => onlyIf(lines.some(holds), column);
   const ifVaries = (column: Column): Column[] => onlyIf(new Set(lines.map(column.value)).size > 1, column);
-  const numeric = (heading: string, unit: string, value: Column['value']): Column => ({ heading, unit, isNumber: true, wrapAt: 6, value });
+  const numeric = (heading: string, unit: string, value: Column['value']): Column => ({ heading, unit, isNumber: true, wrapAt: 4, value });
   const counted = (heading: string, member: keyof Phase): Column => numeric(heading, '', (line) => `${line[member] ?? 0}`);
   const done = numeric('done', 's', (line) => (line.events.length === 0 ? null : seconds(line.done_ms)));
   const stale = numeric('stale', '', (line) => line.reads_stale?.toString() ?? null);
@@ -119,7 +121,7 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
     ...labelColumns(loads, (line: PhaseLine) => line.load),
     numeric('from', 's', (line) => seconds(line.from_ms)),
     { heading: 'after', isBrief: true, value: (line) => eventsText(line) || 'start' },
-    ...ifAny((line) => line.done_ms - line.from_ms >= SLOW_ACTION_MS, { ...done, priority: 'high' }),
+    ...ifAny((line) => line.done_ms - line.from_ms >= SLOW_ACTION_MS, { ...done, priority: 'medium' }),
     ...ifAny((line) => line.quorum !== line.load.row.quorum, { ...counted('quorum in force', 'quorum'), wrapAt: 8, priority: 'high' }),
     ...ifVaries({ heading: 'leader', priority: 'low', value: (line) => line.leader }),
     ...ifVaries({ heading: 'down', priority: 'medium', value: (line) => line.down.join(' ') || null }),
@@ -133,8 +135,8 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
       wrapAt: 8,
       priority: 'high',
     }),
-    ...ifAny((line) => line.reads > 0, { ...counted('reads', 'reads'), priority: 'medium' }),
-    ...ifAny((line) => line.reads_stale !== undefined, { ...stale, isBrief: true }),
+    ...ifAny((line) => line.reads > 0, { ...counted('reads', 'reads'), priority: 'high' }),
+    ...ifAny(mayHaveStaleReads, { ...stale, isBrief: true }),
     ...ifAny((line) => line.reads_failed > 0, { ...counted('reads failed', 'reads_failed'), priority: 'high' }),
   ];
   const hasFailures = lines.some((line) => line.failed > 0);
@@ -144,6 +146,10 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
   const places = new Set(lines.flatMap((line) => (line.reads > 0 ? readPlace(line.load.sweep.workload) : [])));
   const reads = places.size === 1 ? `, with reads at ${[...places]}` : '';
   return { title: titleWithWorkload(`Phases${ofStep(loads)}${reads}`, sweepsOf(loads)), table: tableOf(columns, lines, notes) };
+}
+
+function mayHaveStaleReads({ load, reads_stale: stale = 0 }: PhaseLine): boolean {
+  return load.sweep.workload.read_from !== AT_LEADER || stale > 0;
 }
 
 /** Adds the notes that concern both outages and phases to the first of their tables. */

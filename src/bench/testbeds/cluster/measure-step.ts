@@ -195,10 +195,13 @@ class RowMeasurement {
   /** Returns what has been measured so far. */
   rawData(): readonly StepData[] {
     const { step: name } = this.#step;
-    const rows = this.#segments.length > 0 ? this.#segments : [{ row: name, samples: this.#samples, trace: this.#trace }];
+    // The lag belongs to the whole load.
+    const whole = { row: name, lag: this.#lag };
+    const rows: StepData[] =
+      this.#segments.length > 0 ? [...this.#segments, whole] : [{ ...whole, samples: this.#samples, trace: this.#trace }];
+    if (!this.#isBeyondModel) return rows;
     // A floor covers only the first network delay of a record. Retransmissions and a slow disk add others.
-    const withoutFloors = (data: RowData): RowData => ({ ...data, samples: data.samples.map((sample) => ({ ...sample, floorMs: null })) });
-    return [...(this.#isBeyondModel ? rows.map(withoutFloors) : rows), { row: name, lag: this.#lag }];
+    return rows.map((data) => ({ ...data, samples: (data.samples ?? []).map((sample) => ({ ...sample, floorMs: null })) }));
   }
 
   #traceFacts({ up }: RowSettings, { changes }: StateAfter): { trace: readonly WriteTrace[]; followersUp: string[]; isSteady: boolean } {
