@@ -38,6 +38,7 @@ const OF_BENCH: Readonly<Record<string, readonly string[]>> = {
   '--keys': ['7'],
   '--value-bytes': ['99'],
   '--read-share': ['0.5'],
+  '--read-from': ['followers'],
   '--initial-warmup': ['0'],
   '--warmup': ['3'],
   '--followers': ['2', '2,4'],

@@ -31,8 +31,8 @@ interface ConnectionSettings {
   readonly quorum: number;
   /** The delays of the followers that are up; none if they change during the load. */
   readonly delays: readonly Distribution[];
-  /** True for a connection that only reads, and may be to a replica. */
-  readonly readsLocally?: boolean;
+  /** True for a connection that may be to a replica. */
+  readonly onlyReads?: boolean;
 }
 
 type Target = Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'nodes' | 'leader'>;
@@ -64,7 +64,9 @@ export function toNode(url: string): Connect {
 
 /** Returns a target for reads, at which the node returns what it has, whatever its role is. */
 export async function readConnectorOf(cluster: Target, node: NodeAddress): Promise<Connect> {
-  const toDatabase = await databaseConnectorOf(cluster, node, { quorum: 0, delays: [], readsLocally: true });
+  // A new client cannot sign in at a member of etcd that is cut off, because that needs a majority. The gateway stays signed in.
+  const isDirect = cluster.store !== 'etcd';
+  const toDatabase = isDirect ? await databaseConnectorOf(cluster, node, { quorum: 0, delays: [], onlyReads: true }) : null;
   const connect = toDatabase ?? (() => new LoadConnection(node.url, GIVE_UP_MS, { readsLocally: true }));
   return () => Object.assign(connect(), { node: node.id });
 }
@@ -133,7 +135,7 @@ class DatabaseConnection implements LoadClient {
    * prepares the statement.
    */
   async open(): Promise<void> {
-    await (this.#settings.readsLocally ? this.get('') : this.put('', null, 0));
+    await (this.#settings.onlyReads ? this.get('') : this.put('', null, 0));
   }
 
   put(key: string, value: string | null, requested: number | null): Promise<LoadResponse> {
@@ -150,7 +152,7 @@ class DatabaseConnection implements LoadClient {
 
   get(key: string): Promise<LoadResponse> {
     return this.#time(async () => {
-      const row = await this.#engine.read(this.#server, key, { primary: this.#server, isLocal: this.#settings.readsLocally === true });
+      const row = await this.#engine.read(this.#server, key, { primary: this.#server });
       return { error: null, ...NOTHING, version: row === null ? null : formatSeq(row.seq) };
     });
   }

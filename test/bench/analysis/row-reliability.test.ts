@@ -18,6 +18,12 @@ const SLOW = { model_ms: 0.55, generator_busy: 0.91, leader_busy: 0.97 };
 test.each<[string, Partial<typeof HEALTHY>, readonly RegExp[]]>([
   ['a wait of five times the cost of a request', { model_ms: 5 }, []],
   ['a shorter wait', { model_ms: 4.9 }, [/^the overhead of a write is more than a fifth/]],
+  [
+    'clients that queue',
+    { ...SLOW, generator_busy: 0, inFlight: 19 },
+    [/their queue: use fewer clients, or longer delays$/, /^the leader/],
+  ],
+  ['one client and a busy leader', { ...SLOW, generator_busy: 0, inFlight: 0.99 }, [/: use longer delays$/, /^the leader/]],
   ['quorum 0, which waits for no follower', { quorum: 0, model_ms: 0 }, []],
   ['a generator and a leader that are busy at most 80 % of the time', { generator_busy: 0.8, leader_busy: 0.8 }, []],
   ['more than that', { generator_busy: 0.81, leader_busy: 0.81 }, [/^the load generator was busy/, /^the leader was busy/]],

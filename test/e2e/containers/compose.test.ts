@@ -1,8 +1,10 @@
 /** Clusters of containers: the same commands as for processes, with real containers, volumes and networks. */
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import type { BenchResult } from '../../../src/bench/analysis/result-schema.ts';
 import { imageName } from '../../../src/cluster/drivers/compose/image.ts';
 import { kill, pause, resume } from '../../../src/cluster/faults/process-faults.ts';
 import { type ClusterStatus, clusterStatus } from '../../../src/cluster/inspect/status.ts';
@@ -130,6 +132,13 @@ describe('a cluster of containers', () => {
     const refusal = (await (await write(follower, 'a')).json()) as { error: string; detail: { leader_url: string } };
     expect(refusal).toMatchObject({ error: 'not_leader', detail: { leader: 'n1' } });
     expect((await write(refusal.detail.leader_url, 'a')).status).toBe(200);
+  });
+
+  test('serves the reads of a load at its followers, and reports their lag', async () => {
+    const load = '--quorums 2 --writes 20 --rate 100 --read-share 0.5 --read-from followers --initial-warmup 0 --expect reads_stale==0';
+    const { results } = await json<BenchResult>(['bench', ...load.split(' ')]);
+    const followers = [{ node: 'n2' }, { node: 'n3' }];
+    expect(results).toMatchObject([{ reads: { fails: 0, stale: 0 }, reads_by_node: followers, lag: followers }]);
   });
 
   test('loses a killed node, gets it back with its data by restart, and shows its log across its death', async () => {
