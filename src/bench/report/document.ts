@@ -75,7 +75,7 @@ export type Block =
   | { readonly kind: 'command'; readonly label: string; readonly command: string }
   /** Lines of configuration. A terminal shows `text`, in which nothing else is on the lines that are copied. */
   | { readonly kind: 'configuration'; readonly text: string; readonly title: string; readonly table: Table }
-  | { readonly kind: 'judgement'; readonly judgement: Judgement };
+  | { readonly kind: 'judgement'; readonly title: string; readonly judgement: Judgement };
 
 export interface ChartBlock {
   readonly kind: 'charts';

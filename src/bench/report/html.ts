@@ -4,7 +4,7 @@
  * All text from outside passes escapeHtml. The policy also forbids all scripts and requests, in case something was forgotten.
  */
 import type { Picture } from './charts/chart.ts';
-import type { Table, TableColumn } from './table.ts';
+import { headingOf, type Table, type TableColumn } from './table.ts';
 
 /** Forbids every request. `data:` is allowed for images because some browsers treat the download link as one. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; form-action 'none'; base-uri 'none'";
@@ -87,7 +87,7 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
     const unitText = unit === '' || unit.startsWith('/') ? unit : ` <span class="unit">${unit}</span>`;
     return `<th scope="col"${classes}>${escapeHtml(heading)}${unitText}</th>`;
   });
-  const labels = columns.map(({ heading, unit }) => escapeHtml(unit === '' ? heading : `${heading}, ${unit}`));
+  const labels = columns.map((column) => escapeHtml(headingOf(column)));
   const body = rows.map((row, index) => {
     const cells = row.map((cell, i) => {
       const classes = classAttribute([...classesOf(cell, columns[i] as TableColumn, index), ...(minor[i] ?? [])]);
@@ -107,6 +107,8 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
 
 /** A longer text gets several lines. */
 const MAX_UNWRAPPED_LENGTH = 45;
+/** A phone breaks lines within a word only in cells that have such a long one, for example a key or a list of nodes. */
+const LONG_WORD = /\S{15}/;
 
 function classesOf(cell: string, { isNumber, isList, badRows }: TableColumn, row: number): string[] {
   return [
@@ -114,6 +116,7 @@ function classesOf(cell: string, { isNumber, isList, badRows }: TableColumn, row
     ...(badRows?.includes(row) ? ['bad'] : []),
     ...(isList ? ['items'] : []),
     ...(cell.length > MAX_UNWRAPPED_LENGTH ? ['long'] : []),
+    ...(LONG_WORD.test(cell) ? ['unbroken'] : []),
   ];
 }
 
@@ -221,8 +224,8 @@ code { font-size: .9em; overflow-wrap: anywhere; }
   .figures svg { max-width: 100%; }
   .figures.phone { display: grid; }
   th, td { padding: .28rem .2rem; white-space: normal; }
-  td, dt { overflow-wrap: anywhere; }
-  .number { white-space: nowrap; }
+  .unbroken, dt { overflow-wrap: anywhere; }
+  td.number { white-space: nowrap; }
   .long { min-width: 0; }
   .brief { width: 100%; }
   .more { display: block; padding: .4rem 0; font-size: .84rem; }

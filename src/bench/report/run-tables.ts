@@ -74,17 +74,16 @@ function tookSeconds({ began_ms, ended_ms }: StepResult): string | null {
   return began_ms === null || ended_ms === null ? null : seconds(ended_ms - began_ms);
 }
 
-/** Returns what was done to the cluster. The numbers are those of the chart over time. */
+/** Returns what was done to the cluster. */
 export function marksBlocks({ marks }: RunResult): Block[] {
-  const rows = marksInOrder(marks).map((mark, i) => ({ ...mark, number: i + 1 }));
-  const columns: readonly ColumnDefinition<Mark & { readonly number: number }>[] = [
-    { heading: 'no.', isNumber: true, value: (row) => `${row.number}` },
+  const rows = marksInOrder(marks);
+  const columns: readonly ColumnDefinition<Mark>[] = [
     { heading: 'what', value: (row) => row.text },
     { heading: 'at', unit: 's', isNumber: true, value: (row) => seconds(row.at_ms) },
     { heading: 'until', unit: 's', isNumber: true, value: (row) => seconds(row.until_ms) },
     { heading: 'nodes', priority: 'high', value: (row) => row.nodes.join(' ') || null },
   ];
-  return rows.length === 0 ? [] : [tableBlock(tableOf(columns, rows), 'What was done to the cluster, numbered as on the chart')];
+  return rows.length === 0 ? [] : [tableBlock(tableOf(columns, rows), 'What was done to the cluster')];
 }
 
 export function staleTable({ points }: StaleReads): Table {

@@ -55,6 +55,6 @@ export function blockText(out: Output, block: Block): string | null {
     case 'command':
       return `${block.label}: \`${block.command}\``;
     case 'judgement':
-      return judgementText(out, block.judgement);
+      return titled(block.title, judgementText(out, block.judgement));
   }
 }

@@ -101,6 +101,19 @@ describe('the time chart', () => {
     expect(JSON.stringify(spec)).toContain('{"s":0.2,"to":2,');
   });
 
+  test('names each kind of fault if the marks are too many for their whole texts', () => {
+    const kills = Array.from({ length: 10 }, (_, i) => markOf('kill', `kill n${i}`, 100 + i, 900));
+    const marks = [
+      ...kills,
+      markOf('pause', 'pause n6', 200, 500),
+      markOf('resume', 'resume n6', 500),
+      markOf('restart', 'restart n2', 700),
+    ];
+    const { spec } = timeOf({ sweeps: [singleLoad('up')], marks });
+    const labels = JSON.stringify(spec).match(/(?<="text":")[^"]+(?=","color")/g);
+    expect(new Set(labels)).toEqual(new Set(['kill', 'pause', 'n6', 'restart', 'n2']));
+  });
+
   test('says when its axis is logarithmic', () => {
     const { result, input } = makeRun({ sweeps: [singleLoad('load')] });
     const withOutlier = input.requests.with(0, { ...input.requests[0]!, latency_ms: 100_000 });

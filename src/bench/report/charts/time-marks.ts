@@ -1,6 +1,6 @@
 /**
  * The strip above the chart over time. It shows what was done to the cluster, and below that the loads that ran. If the labels do not fit,
- * the marks have the numbers of the table beside the chart.
+ * each kind of mark gets its own lanes, with its name at the left.
  *
  * A `Mark` is an action or a fault of the run. The member `mark` of a vega-lite layer is unrelated: it is the shape that the layer draws.
  */
@@ -31,19 +31,20 @@ const FONT_SIZE = 10.5;
 /** Heights in px. */
 const LANE_PX = 17;
 const LOADS_ROW_PX = 18;
-/** With more lanes of labels than this, numbers are easier to read. */
+/** With more lanes of labels than this, lanes by kind are easier to read. */
 const MAX_TEXT_LANES = 6;
-const MAX_LANES = 10;
+const MAX_LANES_OF_KIND = 3;
 const MAX_LABEL_LENGTH = 34;
 
 interface PlacedMark extends Placed {
   readonly mark: Mark;
   readonly label: string;
+  /** The name at the left of its lane; only the first mark of a kind has one. */
+  readonly heading?: string;
 }
 
 /**
- * Dates each mark by the beginning of its action, and ends a fault at the beginning of the action that undid it. The chart and the
- * table beside it number the marks in this order.
+ * Dates each mark by the beginning of its action, and ends a fault at the beginning of the action that undid it.
  */
 export function marksInOrder(marks: readonly Mark[]): readonly Mark[] {
   const beginnings = new Map<number | null, number>(marks.map((mark) => [mark.at_ms, beginningOf(mark)]));
@@ -55,12 +56,33 @@ export function markStrip(result: Run, scale: TimeScale): MarkStrip {
   const marks = marksInOrder(result.marks);
   const withText = placeMarks(marks, scale, (mark) => short(mark.text, MAX_LABEL_LENGTH), MAX_TEXT_LANES);
   const doTextsFit = withText.every((each) => each.lane !== null);
-  const placed = doTextsFit ? withText : placeMarks(marks, scale, (_, i) => `${i + 1}`, MAX_LANES);
+  const placed = doTextsFit ? withText : placeByKind(marks, scale);
   const periods = periodsOf(result);
   return { strip: stripOf(placed, periods, scale), lines: linesOf(marks, periods, scale) };
 }
 
-function placeMarks(marks: readonly Mark[], scale: TimeScale, labelOf: (mark: Mark, i: number) => string, maxLanes: number): PlacedMark[] {
+/** Leaves out the actions that only end a fault, because the end of its bar shows them. A crowded kind has no labels. */
+function placeByKind(marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
+  const isRecovery = ({ kind, at_ms: atMs, until_ms: untilMs }: Mark): boolean =>
+    untilMs === null &&
+    marks.some((fault) => fault.until_ms === atMs && TRAITS[fault.kind as MarkKind]?.endedBy.includes(kind as MarkKind));
+  const faults = marks.filter((mark) => !isRecovery(mark));
+  const placed: PlacedMark[] = [];
+  for (const [kind, own] of Map.groupBy(faults, (mark) => mark.kind)) {
+    const firstLane = countLanes(placed);
+    const labelled = placeMarks(own, scale, ({ text }) => short(text.replace(`${kind} `, ''), MAX_LABEL_LENGTH), MAX_LANES_OF_KIND);
+    const doLabelsFit = labelled.every(({ lane }) => lane !== null);
+    const inLanes = doLabelsFit ? labelled : labelled.map((each) => ({ ...each, label: '', lane: 0 }));
+    placed.push(...inLanes.map((each, i) => ({ ...each, lane: firstLane + (each.lane ?? 0), ...(i === 0 && { heading: kind }) })));
+  }
+  return placed;
+}
+
+function countLanes(placed: readonly PlacedMark[]): number {
+  return Math.max(0, ...placed.map((each) => (each.lane ?? -1) + 1));
+}
+
+function placeMarks(marks: readonly Mark[], scale: TimeScale, labelOf: (mark: Mark) => string, maxLanes: number): PlacedMark[] {
   const labels = marks.map(labelOf);
   const spans = marks.map((mark, i) => ({
     from: toPx(mark.at_ms, scale),
@@ -99,21 +121,20 @@ function periodsOf({ loads, steps }: Run): readonly Period[] {
 
 /** Draws the lanes of marks, and below them the loads. The vertical axis counts px from the top and is not shown. */
 function stripOf(placed: readonly PlacedMark[], periods: readonly Period[], scale: TimeScale): MarkStrip['strip'] {
-  const lanes = Math.max(0, ...placed.map((each) => (each.lane ?? -1) + 1));
+  const lanes = countLanes(placed);
   const loadsTop = lanes * LANE_PX + (lanes === 0 ? 0 : 4);
   const height = loadsTop + (periods.length === 0 ? 0 : LOADS_ROW_PX);
   if (height === 0) return null;
   const toSeconds = (px: number) => ((px / scale.width) * scale.endMs) / 1000;
-  const shown = placed.filter((each) => each.lane !== null);
   const laneTop = (each: PlacedMark) => (each.lane ?? 0) * LANE_PX;
-  const bars = shown.map((each) => ({
+  const bars = placed.map((each) => ({
     s: each.mark.at_ms / 1000,
     to: (each.mark.until_ms ?? each.mark.at_ms) / 1000,
     top: laneTop(each),
     bottom: laneTop(each) + LANE_PX - 3,
     color: tintOf(each.mark),
   }));
-  const labels = shown.map((each) => ({
+  const labels = placed.map((each) => ({
     s: toSeconds(each.labelFrom),
     top: laneTop(each) + (LANE_PX - 3) / 2,
     text: each.label,
@@ -131,9 +152,22 @@ function stripOf(placed: readonly PlacedMark[], periods: readonly Period[], scal
     height,
     spec: {
       encoding: { x: onAxis('s', [0, scale.endMs / 1000], null), y: onAxis('top', [height, 0], null) },
-      layer: layersOf(rows, bars, labels),
+      layer: [...headingLayers(placed, scale), ...layersOf(rows, bars, labels)],
     },
   };
+}
+
+/** Draws the name of each kind, and a line above its lanes. */
+function headingLayers(placed: readonly PlacedMark[], { endMs }: TimeScale): ChartSpec[] {
+  const values = placed.flatMap(({ heading, lane, mark }) =>
+    heading === undefined ? [] : [{ s: 0, to: endMs / 1000, top: (lane ?? 0) * LANE_PX - 1.5, text: heading, color: tintOf(mark) }],
+  );
+  if (values.length === 0) return [];
+  const name = { type: 'text', align: 'right', baseline: 'middle', dx: -8, dy: LANE_PX / 2, fontSize: FONT_SIZE, fontWeight: 'bold' };
+  return [
+    { data: { values }, mark: { type: 'rule', color: COLORS.grid }, encoding: { x2: { field: 'to' } } },
+    { data: { values }, mark: name, encoding: { ...TEXT, color: COLOR } },
+  ];
 }
 
 /** What is drawn between two times and two heights. */

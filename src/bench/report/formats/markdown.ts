@@ -64,7 +64,7 @@ function blockParts(block: Block, level: string, isWide: boolean): string[] {
     case 'command':
       return [`${markdownText(block.label)}: ${codeSpan(block.command)}`];
     case 'judgement':
-      return [markdownTable(judgesTable(block.judgement), isWide)];
+      return [...heading(block.title), markdownTable(judgesTable(block.judgement), isWide)];
   }
 }
 

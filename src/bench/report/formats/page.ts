@@ -91,7 +91,7 @@ function blockHtml(block: Block, pictures: Pictures, level: 'h2' | 'h3'): string
     case 'command':
       return `<p>${escapeHtml(block.label)}: <code>${escapeHtml(block.command)}</code></p>`;
     case 'judgement':
-      return table(judgesTable(block.judgement), 'One row per check') + judgementDetails(block.judgement);
+      return heading(block.title) + table(judgesTable(block.judgement), block.title) + judgementDetails(block.judgement);
   }
 }
 

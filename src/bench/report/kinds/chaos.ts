@@ -17,35 +17,41 @@ export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
 
 function bodyOf({ result, requests }: RunInput, chaos: ChaosResult): ReportBody {
   const { faults, judgement } = chaos;
-  const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', judgement }];
+  const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', title: 'Consistency checks', judgement }];
   return {
     title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${clusterText(chaos)}`,
     headlineAt: 'verdict',
     summary: [
-      ...chartBlocks([timeChart(result, requests)]),
-      tableBlock(operationsTable(chaos), 'One row per kind of request'),
-      tableBlock(faultsTable(chaos), 'One row per kind of fault'),
-      ...listBlocks(observationsOf(result, chaos)),
-      ...titledBlocks(mismatchTable(result)),
       ...judged,
+      ...listBlocks(replicaLines(result, chaos)),
+      ...titledBlocks(mismatchTable(result)),
+      ...chartBlocks([timeChart(result, requests)]),
+      ...titledBlocks({ title: 'Faults by kind', table: faultsTable(chaos) }),
+      ...listBlocks(faultLines(result, chaos)),
+      ...titledBlocks({ title: 'Requests by kind', table: operationsTable(chaos) }),
     ],
     verdict: verdictLine(result),
     circumstances: clusterCircumstances(result),
     sections: [
-      { title: 'What was done to the cluster', level: 'reference', blocks: marksBlocks(result), isOpen: true },
+      { title: 'What was done to the cluster', level: 'reference', blocks: marksBlocks(result) },
       { title: 'Faults', level: 'detail', blocks: [tableBlock(everyFaultTable(chaos), 'Every fault, in the order of its time')] },
     ],
     method: TIME_TERMS,
   };
 }
 
-function observationsOf({ marks, parity }: RunResult, { faults, local_reads: local, settle_ms: settleMs }: ChaosResult): string[] {
+function faultLines({ marks }: RunResult, { faults }: ChaosResult): string[] {
   const successors = marks.filter(({ kind }) => kind === 'takeover').flatMap(({ nodes }) => nodes);
-  const replicas = parity.at(-1)?.rows.map(({ node, status }) => `${node} ${status}`) ?? [];
-  const settled = settleMs === null ? '' : ` (equal ${formatMs(settleMs)} after healing)`;
   const withoutEffect = faults.filter((fault) => !fault.took_effect);
   const lines = withoutEffect.map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`);
   if (successors.length > 0) lines.push(`took over by themselves: ${successors.join(', ')}`);
+  return lines;
+}
+
+function replicaLines({ parity }: RunResult, { local_reads: local, settle_ms: settleMs }: ChaosResult): string[] {
+  const replicas = parity.at(-1)?.rows.map(({ node, status }) => `${node} ${status}`) ?? [];
+  const settled = settleMs === null ? '' : ` (equal ${formatMs(settleMs)} after healing)`;
+  const lines: string[] = [];
   if (replicas.length > 0) lines.push(`replicas: ${replicas.join(', ')}${settled}`);
   if (local !== null) lines.push(localReadsText(local));
   return lines;

@@ -8,7 +8,7 @@ spacing: 30
 bounds: flush
 vconcat:
   - width: 880
-    height: 175
+    height: 39
     encoding:
       x:
         field: s
@@ -24,7 +24,7 @@ vconcat:
         type: quantitative
         scale:
           domain:
-            - 175
+            - 39
             - 0
           nice: false
         axis: null
@@ -32,15 +32,51 @@ vconcat:
       - data:
           values:
             - s: 0
+              to: 7.06524
+              top: -1.5
+              text: pause
+              color: "#EE7733"
+        mark:
+          type: rule
+          color: "#E6E6E6"
+        encoding:
+          x2:
+            field: to
+      - data:
+          values:
+            - s: 0
+              to: 7.06524
+              top: -1.5
+              text: pause
+              color: "#EE7733"
+        mark:
+          type: text
+          align: right
+          baseline: middle
+          dx: -8
+          dy: 8.5
+          fontSize: 10.5
+          fontWeight: bold
+        encoding:
+          text:
+            field: text
+            type: nominal
+          color:
+            field: color
+            type: nominal
+            scale: null
+      - data:
+          values:
+            - s: 0
               to: 0.25
-              top: 157
-              bottom: 170
+              top: 21
+              bottom: 34
               color: "#ECECEC"
               text: wait
             - s: 0.3
               to: 7.06524
-              top: 157
-              bottom: 170
+              top: 21
+              bottom: 34
               color: "#DFDFDF"
               text: mixed
         mark:
@@ -64,19 +100,19 @@ vconcat:
               color: "#EE7733"
             - s: 0.3
               to: 5
-              top: 17
-              bottom: 31
+              top: 0
+              bottom: 14
               color: "#EE7733"
             - … 5 more
             - s: 2.1
               to: 5
-              top: 119
-              bottom: 133
+              top: 0
+              bottom: 14
               color: "#EE7733"
             - s: 2.4
               to: 5
-              top: 136
-              bottom: 150
+              top: 0
+              bottom: 14
               color: "#EE7733"
         mark:
           type: rect
@@ -99,19 +135,19 @@ vconcat:
               color: "#EE7733"
             - s: 0.3
               to: 5
-              top: 17
-              bottom: 31
+              top: 0
+              bottom: 14
               color: "#EE7733"
             - … 5 more
             - s: 2.1
               to: 5
-              top: 119
-              bottom: 133
+              top: 0
+              bottom: 14
               color: "#EE7733"
             - s: 2.4
               to: 5
-              top: 136
-              bottom: 150
+              top: 0
+              bottom: 14
               color: "#EE7733"
         mark:
           type: rule
@@ -127,20 +163,20 @@ vconcat:
           values:
             - s: 0
               top: 7
-              text: "1"
+              text: ""
               color: "#222222"
             - s: 0.3
-              top: 24
-              text: "2"
+              top: 7
+              text: ""
               color: "#222222"
             - … 5 more
             - s: 2.1
-              top: 126
-              text: "8"
+              top: 7
+              text: ""
               color: "#222222"
             - s: 2.4
-              top: 143
-              text: "9"
+              top: 7
+              text: ""
               color: "#222222"
         mark:
           type: text
@@ -160,14 +196,14 @@ vconcat:
           values:
             - s: 0.125
               to: 0.25
-              top: 163.5
-              bottom: 170
+              top: 27.5
+              bottom: 34
               color: "#666666"
               text: wait
             - s: 3.68262
               to: 7.06524
-              top: 163.5
-              bottom: 170
+              top: 27.5
+              bottom: 34
               color: "#666666"
               text: mixed
         mark:
