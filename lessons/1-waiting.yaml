@@ -9,13 +9,15 @@ steps:
     answers: [as long as before, about a third longer, the full second]
     right: 2
     do: [quorum 4]
+    pause_after: 4.1s
     look: >-
-      A write waits for the fourth fastest of five messages, not for the slowest one. The list on the right compares the latency of all quorums.
+      A write waits for the fourth fastest of five messages, not for the slowest one. The list of quorums compares their latencies.
   - say: n6 moves to another continent. Each message to it will take 2 seconds.
     ask: The quorum is still 4. How long does a write take now?
     answers: [2 seconds, a little longer than before, as long as before]
     right: 2
     do: [network --delay 2000 --node n6]
+    pause_after: 7s
     look: >-
       No write waits for n6, because the other four followers are enough. But all four of them are needed now, including the slowest, so a write takes a little longer.
   - say: To be safe, an administrator now requires all five followers.
@@ -23,12 +25,14 @@ steps:
     answers: [2 seconds, a fifth longer than with quorum 4, as long as with quorum 4]
     right: 1
     do: [quorum 5]
+    pause_after: 4s
     look: Each write waits for the slowest follower, however fast the others are.
   - say: Now n6 crashes. The leader and the other four followers are running.
     ask: What happens to the writes?
     answers: [they become fast again, they fail, they continue as before]
     right: 2
     do: [kill n6]
+    pause_after: 2s
     look: >-
       Five followers must store a write, but only four are running. So every write fails. The highest quorum has the lowest availability: it keeps six copies of a write, but no follower
-      may be down. Click on quorum 4, and writes succeed again.
+      may be down. With quorum 4, writes would succeed again.

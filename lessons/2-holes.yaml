@@ -8,14 +8,16 @@ steps:
     answers: [in the order in which they were written, sometimes the newer one first, always the newer one first]
     right: 2
     do: [network --delay 0-2000]
+    pause_after: 4.1s
     look: >-
-      Follow the dots from the leader: some overtake others. So a follower can have a newer write while an older one is still missing. That is a gap: an empty square
+      Some messages overtake others. So a follower can have a newer write while an older one is still missing. That is a gap: an empty square
       between filled ones.
   - say: The clients stop writing. Messages in transit still arrive.
     ask: What happens to the gaps?
     answers: [they stay, they close within two seconds, they close with the next write]
     right: 2
     do: [dashboard --rate 0]
+    pause_after: 2.5s
     look: >-
       After two seconds the last message has arrived, and all squares are filled: each follower has the same data as the leader. Gaps are not a fault. They are writes in transit.
   - say: The clients write again. Each message now takes exactly one second, to every follower.
@@ -23,5 +25,6 @@ steps:
     answers: [behind and with gaps, behind but without gaps, in sync with the leader]
     right: 2
     do: [network --delay 1000, dashboard --rate 5]
+    pause_after: 3.1s
     look: >-
-      The dots keep their order. Each follower lacks exactly the writes of the last second, at the right end of its row. So slow messages do not cause gaps. Messages with different delays do.
+      The messages keep their order. Each follower lacks exactly the writes of the last second, at the right end of its row. So slow messages do not cause gaps. Messages with different delays do.

@@ -8,6 +8,7 @@ steps:
     answers: [all six, most of them, only n1 and n2]
     right: 3
     do: [put]
+    pause_after: 100ms
     look: >-
       The write was acknowledged after a few ms, when n2 had stored it. It reaches the other four followers 2 seconds later. They always lack about 10 writes.
   - say: n1 and n2 are in the same room, which now loses power.
@@ -15,6 +16,7 @@ steps:
     answers: ['the other four, too', only the two failed nodes, none]
     right: 2
     do: [kill leader, kill n2]
+    pause_after: 1s
     look: >-
       Look at the columns on the right: below each ✓, only n1 and n2 have the write. The messages to the other nodes waited at the leader, so they failed with it.
   - say: Without a leader, every write fails. An administrator forces the promotion of n3.
@@ -22,6 +24,7 @@ steps:
     answers: [their last write, an older value, an error]
     right: 2
     do: [promote n3 --force]
+    pause_after: 600ms
     look: >-
       The cluster works again, but about 10 acknowledged writes are lost: the ✓ above them became ✗. This is the risk of quorum 1: if only one follower has a write, it is lost when the leader and
       this follower fail together.
@@ -30,18 +33,21 @@ steps:
     answers: ['yes, n1 sends them to the others', 'no, n1 and n2 roll them back']
     right: 2
     do: [restart n1, restart n2]
+    pause_after: 800ms
     look: >-
-      The other nodes have continued without these writes. n1 and n2 roll them back to be in sync with the new leader, n3. The writes were lost when n3 was promoted by force.
+      The other nodes have continued without these writes. n1 and n2 roll them back to be in sync with the new leader, n3: their squares below each ✗ are empty now. The writes were lost when n3 was promoted by force.
   - say: n3 is the leader now. In this simulation a delay belongs to the receiving node, so n3 also reaches n2 in 5 ms, and each other follower in 2 seconds. From now on, two followers must store a write before it is acknowledged.
     ask: How much latency does that add here?
     answers: [none, 5 ms, about 2 seconds]
     right: 3
     do: [quorum 2]
+    pause_after: 4s
     look: The second follower is always one of those that are 2 seconds away. This is the cost. What is the benefit?
   - say: There is another power failure. n2 and the leader (n3) fail together.
     ask: Which acknowledged writes are lost now?
     answers: [those of the last 2 seconds, none, half of them]
     right: 2
     do: [kill leader, kill n2]
+    pause_after: 1s
     look: >-
-      Each acknowledged write has three copies, so one is on a node that is still running. Promote any node: it first collects the missing writes from the others, so force is not needed.
+      Each acknowledged write has three copies, so one is on a node that is still running. Any of these nodes can be promoted: it first collects the missing writes from the others, so force is not needed.

@@ -13,6 +13,7 @@ import type { Simulation } from '../cluster/simulation/timed-cluster.ts';
 import { readFileWithin, textOf } from '../io/incoming.ts';
 import { expectedBy, formatPath, type Path, readYaml } from '../io/yaml.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
+import { parseDuration } from '../lib/units.ts';
 import type { Lesson } from '../store/api/lesson.ts';
 
 const DIRECTORY = join(packageRoot, 'lessons');
@@ -33,6 +34,14 @@ const cluster = z.string().superRefine((line, context) => {
   const run = line.includes('\n') ? fail('expected one line, like "followers=5 quorum=3 delay=0-400"') : parseRun(line);
   if (!run.ok) context.addIssue(run.message);
 });
+/** The page keeps one minute, so a later pause would not show the actions of the step. */
+const LATEST_PAUSE_MS = 60_000;
+const pauseAfter = z.coerce.string().transform((typed, context) => {
+  const duration = parseDuration(typed);
+  if (duration.ok && duration.value <= LATEST_PAUSE_MS) return duration.value;
+  context.addIssue('expected a duration of at most 60s with its unit, like 500ms or 3s');
+  return z.NEVER;
+});
 const step = z
   .strictObject({
     say: text,
@@ -40,9 +49,18 @@ const step = z
     answers: z.array(text).min(2).max(6),
     right: z.int().min(1),
     do: z.array(command).default([]),
+    pause_after: pauseAfter.optional(),
     look: text,
   })
-  .refine(({ answers, right }) => right <= answers.length, { path: ['right'], message: 'expected the number of one of the answers' });
+  .refine(({ answers, right }) => right <= answers.length, { path: ['right'], message: 'expected the number of one of the answers' })
+  .refine((each) => !each.do.slice(0, -1).some(isRead), {
+    path: ['do'],
+    message: 'expected `get` as the last action, because it pauses time',
+  })
+  .refine((each) => !each.pause_after || !each.do.some(isRead), {
+    path: ['pause_after'],
+    message: 'expected no later pause, because `get` pauses time',
+  });
 const schema = z.strictObject({ title: text, cluster, steps: z.array(step).min(1).max(50) }).superRefine((lesson, context) => {
   const run = parseRun(lesson.cluster);
   if (!run.ok) return;
@@ -54,6 +72,11 @@ const schema = z.strictObject({ title: text, cluster, steps: z.array(step).min(1
     }
   }
 });
+
+export function isRead(line: string): boolean {
+  const action = parseAction(line);
+  return action.ok && action.value.kind === 'read';
+}
 
 export function clusterOf({ cluster: line }: Lesson): Simulation {
   const run = parseRun(line);
@@ -68,7 +91,12 @@ export function parseLesson(name: string, content: string): Result<Lesson> {
   if (!source.ok) return source;
   const { data, placeOf } = source.value;
   const parsed = schema.safeParse(data);
-  if (parsed.success) return ok({ name, ...parsed.data });
+  if (parsed.success) {
+    const steps = parsed.data.steps.map(({ pause_after: pauseAfterMs, ...others }) =>
+      pauseAfterMs === undefined ? others : { ...others, pauseAfterMs },
+    );
+    return ok({ name, ...parsed.data, steps });
+  }
   const mistakes = parsed.error.issues.flatMap((issue) => {
     const path = issue.path as Path;
     const tell = (at: Path, expected: string, got: unknown): string =>

@@ -1,7 +1,6 @@
 /** What a person does on a page as a command of kvctl. The page shows it, sends it to the dashboard, and puts it into links and lessons. */
 import { unreachable } from '../../lib/assert.ts';
-import { formatDelays } from '../../lib/delay-plan.ts';
-import { parseDistribution } from '../../lib/distribution.ts';
+import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import type { PageAction } from './action.ts';
 
@@ -22,6 +21,8 @@ export function formatAction(action: PageAction, option = ''): string {
       return `dashboard${option} --rate ${action.rate}`;
     case 'write':
       return `put${option}`;
+    case 'read':
+      return `get${option} --node ${action.nodes}`;
     case 'partition':
     case 'heal':
       return `${action.kind}${option} ${action.groups.join(' ')}`;
@@ -61,6 +62,9 @@ export function parseAction(text: string): Result<PageAction> {
   switch (kind) {
     case 'put':
       return ok({ kind: 'write' });
+    case 'get':
+      if (first === '--node' && more.length === 1) return ok({ kind: 'read', nodes: more.join('') });
+      return fail(`expected a node and no key, like \`get --node n2\`, got ${JSON.stringify(text.slice(0, 100))}`);
     case 'quorum':
       return /^\d+$/.test(first) && more.length === 0 ? ok({ kind, quorum: Number(first) }) : wrong;
     case 'dashboard':
@@ -86,8 +90,11 @@ export function parseAction(text: string): Result<PageAction> {
   }
 }
 
-/** @param text one delay, as a person types it */
+/** @param text a delay as a person types it. The delay of all followers may have exceptions, like `0-200,n2=5` */
 export function delayAction(text: string, nodes: string): Result<PageAction> {
-  const delay = parseDistribution(text);
-  return delay.ok ? ok({ kind: 'network', change: { nodes, delay: { all: delay.value, perNode: new Map() }, loss: null } }) : delay;
+  const delay = parseDelays(text);
+  if (!delay.ok) return delay;
+  if (nodes !== 'followers' && delay.value.perNode.size > 0)
+    return fail(`expected one delay for ${nodes}, like 50 or 0-1000, got ${JSON.stringify(text.slice(0, 100))}`);
+  return ok({ kind: 'network', change: { nodes, delay: delay.value, loss: null } });
 }

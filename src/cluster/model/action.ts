@@ -39,7 +39,9 @@ export type PageAction =
   /** Writes per second from now on. */
   | { readonly kind: 'rate'; readonly rate: number }
   /** One write. */
-  | { readonly kind: 'write' };
+  | { readonly kind: 'write' }
+  /** Reads the key of the last acknowledged write from the store of one node. Only a simulation does this. */
+  | { readonly kind: 'read'; readonly nodes: string };
 
 /** What is marked in a run: an action, or that a node took over by itself. */
 export type MarkKind = Action['kind'] | 'takeover';
@@ -117,6 +119,13 @@ export function nodesOf(action: PageAction): string | null {
   if ('nodes' in action) return action.nodes;
   if ('groups' in action) return action.groups[0] ?? null;
   return action.kind === 'network' && action.change.nodes !== 'followers' ? action.change.nodes : null;
+}
+
+/** Returns every node that the action names, also in a delay like `0-200,n2=5`. */
+export function namedNodes(action: PageAction): string[] {
+  const node = nodesOf(action);
+  if (node !== null) return [node];
+  return action.kind === 'network' ? [...(action.change.delay?.perNode.keys() ?? [])] : [];
 }
 
 /** Short, for titles and marks: `kill n6`, `quorum 5`, `delay 0-200 of n2`. */

@@ -9,7 +9,7 @@
 import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
-import { nodesOf, type PageAction } from '../model/action.ts';
+import { namedNodes, type PageAction } from '../model/action.ts';
 import { formatAction, parseAction } from '../model/action-text.ts';
 import type { SessionAction } from './session.ts';
 import type { Simulation } from './timed-cluster.ts';
@@ -93,8 +93,8 @@ export function parseRun(text: string): Result<VirtualRun> {
 export function mistakeIn(action: PageAction, followers: number): string | null {
   if (action.kind === 'quorum' && action.quorum > followers) return `expected a quorum from 0 to ${followers}, got ${action.quorum}`;
   if (action.kind === 'rate' && action.rate > MAX_WRITES) return `expected at most ${MAX_WRITES} writes per second, got ${action.rate}`;
-  const node = nodesOf(action);
-  return node === null || node === 'leader' ? null : mistakeOf(node, followers);
+  const nodes = namedNodes(action).filter((node) => node !== 'leader');
+  return nodes.flatMap((node) => mistakeOf(node, followers) ?? [])[0] ?? null;
 }
 
 function mistakeOf(node: string, followers: number): string | null {

@@ -12,8 +12,8 @@ import { formatAdvice } from '../../lib/next-step-text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Effect, Input, NodeId, WriteFailure } from '../../store/core/message.ts';
 import type { LinkSetting } from '../../store/core/network.ts';
-import { formatVersion, isNewer, type Version } from '../../store/core/version.ts';
-import { nodesOf, type PageAction } from '../model/action.ts';
+import { formatVersion, isNewer, type Version, ZERO } from '../../store/core/version.ts';
+import { namedNodes, nodesOf, type PageAction } from '../model/action.ts';
 import type { RefusedWrite } from '../model/dashboard-protocol.ts';
 import { type Candidacy, conditionOf, refinePlans } from '../model/diagnosis.ts';
 import { EventQueue } from './event-queue.ts';
@@ -28,6 +28,24 @@ export interface Simulation extends Required<Omit<CoreClusterOptions, 'limits'>>
 /** What became of an action. With `ok: false` the error has a code of src/lib/errors.ts, and a sentence. */
 export type ActionOutcome =
   { readonly ok: true; readonly version: string | null } | { readonly ok: false; readonly error: string; readonly message: string };
+
+/** The value of a key in the store of a node; null if the node does not have the key. */
+export interface StoredValue {
+  readonly node: NodeId;
+  readonly value: string | null;
+}
+
+/** The result of a read at one node. */
+export interface Reading extends StoredValue {
+  readonly atMs: Ms;
+  readonly key: string;
+  /** What the leader had stored at the same moment; null without a leader. */
+  readonly leader: StoredValue | null;
+  /** The value of the last acknowledged write. */
+  readonly acknowledged: string;
+  /** True if the node has neither that write nor a newer one. */
+  readonly isStale: boolean;
+}
 
 /** The one-way latency of a message, and the duration of a commit. Both are typical of processes on one machine. */
 const MESSAGE_MS: Ms = 0.25;
@@ -47,6 +65,7 @@ interface Write {
   readonly atMs: Ms;
   readonly at: CoreNode;
   readonly key: string;
+  readonly value: string;
   readonly done: (outcome: ActionOutcome) => void;
 }
 
@@ -64,10 +83,10 @@ export class TimedCluster {
   readonly lost: ClientWrite[] = [];
   /** How many of them were lost before this node led. */
   lostBefore = 0;
-  /** When the last of them were lost; null if none was. */
-  lostMs: Ms | null = null;
   /** Writes that no leader accepted. The reader empties this list. */
   refused: RefusedWrite[] = [];
+  /** The result of the last action if that was a read; otherwise null. */
+  reading: Reading | null = null;
   readonly #schedule = new EventQueue();
   /** The labels of recent writes, like `a = 17`, by version. */
   readonly #labels = new Map<string, string>();
@@ -76,6 +95,8 @@ export class TimedCluster {
   readonly #writes = new Map<number, Write>();
   readonly #operations = new Map<number, (result: { readonly ok: true } | WriteFailure) => void>();
   #acknowledged: ClientWrite[] = [];
+  /** The acknowledged write with the highest version. */
+  #lastAcknowledged: (ClientWrite & { readonly value: string }) | null = null;
   #lastLeader: CoreNode;
   #lastId = 0;
   #lastValue = 0;
@@ -103,6 +124,10 @@ export class TimedCluster {
     return open.reduce<CoreNode | null>((best, node) => (best !== null && best.replica.epoch > node.replica.epoch ? best : node), null);
   }
 
+  get lastLeader(): CoreNode {
+    return this.#lastLeader;
+  }
+
   advanceTo(until: Ms): void {
     while (this.next(until) !== null);
     this.core.now = Math.max(this.core.now, until);
@@ -121,8 +146,9 @@ export class TimedCluster {
 
   /** Starts an action. `done` is called when it has ended, which may be only after virtual time has advanced. */
   act(action: PageAction, done: (outcome: ActionOutcome) => void): void {
+    this.reading = null;
     this.#execute(action, done);
-    if (this.leader !== null) return;
+    if (this.leader !== null || action.kind === 'read') return;
     // What the nodes said before may no longer hold.
     this.candidacies.clear();
     this.#dryRunPromotions();
@@ -137,6 +163,9 @@ export class TimedCluster {
     const { nodes } = this.core;
     const refuse = (message: string) => done({ ok: false, error: 'usage', message });
     const succeed = () => done({ ok: true, version: null });
+    const ids = nodes.map(({ id }) => id);
+    const unknown = namedNodes(action).find((id) => !ids.includes(id));
+    if (unknown !== undefined) return refuse(`expected one of ${ids.join(', ')}, got ${JSON.stringify(unknown)}`);
     switch (action.kind) {
       case 'write':
         return this.#write(done);
@@ -151,15 +180,17 @@ export class TimedCluster {
       case 'network': {
         const { nodes: selected, delay } = action.change;
         const changed = nodes.filter(({ id }) => selected === 'followers' || selected === id);
-        for (const { id } of changed) this.#delays.set(id, delay?.perNode.get(id) ?? delay?.all ?? NO_DELAY);
+        for (const { id } of changed) this.#delays.set(id, delay?.perNode.get(id) ?? delay?.all ?? this.#delays.get(id) ?? NO_DELAY);
         for (const node of nodes) this.#sendNetworkSettings(node);
         return succeed();
       }
     }
-    const id = nodesOf(action);
-    const node = nodes.find((each) => each.id === id);
-    if (node === undefined) return refuse(`expected one of ${nodes.map((each) => each.id).join(', ')}, got ${JSON.stringify(id)}`);
+    const node = this.core.node(nodesOf(action) ?? '');
     switch (action.kind) {
+      case 'read':
+        if (processOf(node) !== 'running') return refuse(`${node.id} is ${processOf(node)}, so it does not respond to a read`);
+        this.reading = this.#read(node);
+        return this.reading === null ? refuse('There is no key to read, because no write was acknowledged yet. Write once.') : succeed();
       case 'kill':
         this.#kill(node);
         return succeed();
@@ -195,6 +226,15 @@ export class TimedCluster {
       default:
         unreachable(action);
     }
+  }
+
+  /** Returns null before the first acknowledged write. */
+  #read(node: CoreNode): Reading | null {
+    if (this.#lastAcknowledged === null) return null;
+    const { key, version, value: acknowledged } = this.#lastAcknowledged;
+    const storedAt = ({ id, store }: CoreNode): StoredValue => ({ node: id, value: store.get(key)?.value ?? null });
+    const isStale = isNewer(version, node.store.get(key)?.version ?? ZERO);
+    return { ...storedAt(node), atMs: this.now, key, leader: this.leader && storedAt(this.leader), acknowledged, isStale };
   }
 
   #kill(node: CoreNode): void {
@@ -269,7 +309,7 @@ export class TimedCluster {
     const id = ++this.#lastId;
     const value = ++this.#lastValue;
     const key = KEYS[value % KEYS.length] as string;
-    this.#writes.set(id, { atMs: this.now, at, key, done });
+    this.#writes.set(id, { atMs: this.now, at, key, value: `${value}`, done });
     if (!at.isRunning) return this.#refuse(id, 'unreachable', `${at.id} is down, so nothing was written`);
     this.core.drive(at, { t: 'put', id, key, value: `${value}`, quorum: null, timeoutMs: null, timestampMs: 0 });
     this.#labels.set(formatVersion(at.replica.head), `${key} = ${value}`);
@@ -326,6 +366,7 @@ export class TimedCluster {
     this.#writes.delete(id);
     if (!result.ok) return write.done({ ok: false, error: result.code, message: this.#messageOf(result) });
     const acknowledged = { key: write.key, version: result.version };
+    if (isNewer(result.version, this.#lastAcknowledged?.version ?? ZERO)) this.#lastAcknowledged = { ...acknowledged, value: write.value };
     // A replaced leader that has not learned of its successor acknowledges writes that will be rolled back.
     if ((this.leader?.replica.epoch ?? 0) > result.version.epoch) this.lost.push(acknowledged);
     else this.#acknowledged.push(acknowledged);
@@ -337,10 +378,9 @@ export class TimedCluster {
   #onLeaderOpen(node: CoreNode): void {
     this.#lastLeader = node;
     this.candidacies.clear();
-    const lacks = ({ key, version }: ClientWrite) => isNewer(version, node.store.get(key)?.version ?? { epoch: 0, seq: 0 });
+    const lacks = ({ key, version }: ClientWrite) => isNewer(version, node.store.get(key)?.version ?? ZERO);
     this.lostBefore = this.lost.length;
     this.lost.push(...this.#acknowledged.filter(lacks));
-    if (this.lost.length > this.lostBefore) this.lostMs = this.now;
     this.#acknowledged = [];
   }
 

@@ -1,13 +1,12 @@
 /** The picture in the middle: the clients, the nodes, and which node has which write. */
 
 import type { VNode } from 'preact';
-import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import { formatDelaysByNode } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { button, el, icon, ms } from './element.ts';
-import { type Column, type Fate, holdersAt, type Matrix } from './matrix.ts';
+import { type Column, type Fate, holdersAt, isAway, type Matrix } from './matrix.ts';
 import { delayField, nodes } from './nodes.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
 import { followersOf } from './state.ts';
@@ -39,7 +38,6 @@ function clients({ cluster, source }: ShownWithCluster, controls: Controls): VNo
   const { rate, leader } = cluster;
   const writesPerSecond = source === 'simulated' ? rate : cluster.writesPerSecond;
   const delays = new Map(followersOf(cluster).map(({ id, delay }) => [id, delay === null ? '0' : formatDistribution(delay)]));
-  const [delay = '', ...others] = new Set(delays.values());
   const most = source === 'simulated' ? MAX_SIMULATED : Number.POSITIVE_INFINITY;
   const higher = RATES.find((each) => each > rate && each <= most) ?? rate;
   const lower = RATES.findLast((each) => each < rate) ?? rate;
@@ -57,9 +55,7 @@ function clients({ cluster, source }: ShownWithCluster, controls: Controls): VNo
     rateButton(lower, '−', 'Fewer writes per second'),
     rateButton(higher, '+', 'More writes per second'),
     button({ class: 'once', onClick: () => act({ kind: 'write' }) }, 'write once'),
-    leader === null
-      ? null
-      : delayField(others.length === 0 ? delay : '', null, controls, others.length === 0 ? '' : formatDelaysByNode(delays)),
+    leader === null ? null : delayField(formatDelaysByNode(delays), null, controls),
   );
 }
 
@@ -72,6 +68,7 @@ const SAID: Readonly<Record<Fate, string>> = {
 };
 
 function squares({ cluster }: ShownWithCluster, { columns }: Matrix, { tell }: Controls): VNode {
+  const open = (write: string): void => tell({ kind: 'set', change: { chosen: { write } } });
   return el(
     'div',
     // It changes too often to be read out. The button below opens one write, and the list of quorums says what is lacking.
@@ -84,15 +81,18 @@ function squares({ cluster }: ShownWithCluster, { columns }: Matrix, { tell }: C
           title: `Write ${version}: ${SAID[fate]}`,
           tabIndex: -1,
           'data-version': version,
-          onClick: () => tell({ kind: 'set', change: { chosen: { write: version } } }),
+          // The column moves on before a mouse button is released. A finger may be scrolling, so only its tap counts.
+          onPointerDown: (event) => {
+            if (event.pointerType === 'mouse' && event.button === 0) open(version);
+          },
+          onClick: () => open(version),
         },
         el('span', { class: 'mark' }, fate === 'waits' ? copies : MARKS[fate]),
-        ...cluster.nodes.map(({ id, condition }, index) => {
-          const isLeader = id === cluster.leader;
+        ...cluster.nodes.map((node, index) => {
+          const isLeader = node.id === cluster.leader;
           const lost = isLeader && fate === 'lost' ? 'lost' : '';
           const kind = has[index] ? 'full' : lost;
-          const isAway = !isAvailable({ condition }) && !isLeader;
-          return el('i', { class: `cell ${kind}${isLeader ? ' leader' : ''}${isAway ? ' away' : ''}` });
+          return el('i', { class: `cell ${kind}${isLeader ? ' leader' : ''}${isAway(cluster, node) ? ' away' : ''}` });
         }),
       ),
     ),
@@ -153,9 +153,10 @@ function times({ cluster, scaleMs, nowMs, state }: ShownWithCluster, { write, fa
   );
 }
 
-function legend({ state }: ShownWithCluster, { stride, columns }: Matrix): VNode {
+function legend({ state, cluster }: ShownWithCluster, { stride, columns }: Matrix): VNode {
   const key = (kind: string, text: string): VNode => el('span', {}, el('i', { class: `cell ${kind}` }), text);
   const has = (fate: Fate): boolean => columns.some((column) => column.fate === fate);
+  const hasGrey = cluster.nodes.some((node, index) => isAway(cluster, node) && columns.some((column) => column.has[index]));
   if (state.chosen !== null && 'write' in state.chosen)
     return el('p', { class: 'legend' }, 'the time until each node had stored this write');
   return el(
@@ -165,6 +166,7 @@ function legend({ state }: ShownWithCluster, { stride, columns }: Matrix): VNode
     key('full', 'stored'),
     key('', 'not there yet'),
     has('lost') ? key('lost', 'acknowledged, and lost') : key('full early', 'stored, but on too few nodes yet'),
+    hasGrey ? key('full away', 'stored on an unavailable node') : null,
     has('failed') ? el('span', {}, el('b', {}, '!'), 'the client got an error') : null,
   );
 }

@@ -102,10 +102,14 @@ function countedWrites({ atMs, clusters, writes }: Feed): readonly ShownWrite[] 
   const network = networkOf(now.cluster);
   const other = clusters.findLastIndex(({ cluster }) => cluster === null || networkOf(cluster) !== network);
   // When writes stop, the last ones are still counted.
-  const since = Math.max((writes.at(-1)?.atMs ?? 0) - COUNTED_MS, clusters[other + 1]?.atMs ?? 0);
+  const since = (writes.at(-1)?.atMs ?? 0) - COUNTED_MS;
+  // A write of the same moment may precede the change.
+  const changedMs = clusters[other + 1]?.atMs ?? 0;
   const led = clusters.findLastIndex(({ cluster }) => cluster !== null && cluster.leader !== null);
   const until = (clusters[led + 1]?.atMs ?? atMs) - LATE_MS - longestDelay(delaysOf(now.cluster));
-  return writes.filter((write) => write.atMs >= since && write.atMs <= until && write.storedMs !== null).slice(-COUNTED_WRITES);
+  return writes
+    .filter((write) => write.atMs >= since && write.atMs > changedMs && write.atMs <= until && write.storedMs !== null)
+    .slice(-COUNTED_WRITES);
 }
 
 /** Returns a text that is equal for two states of a cluster if writes take equally long in both, whatever the quorum. */

@@ -112,7 +112,7 @@ export function dashboardMode(): PageMode {
     replay: (quorum, feed) => countAgain(feed, quorum),
     showTask: null,
     adopt: null,
-    begin: null,
+    lesson: null,
     advance: () => (offsetMs === null ? newestMs : performance.now() + offsetMs) - BEHIND_MS,
   };
 }

@@ -25,7 +25,8 @@ const ICONS = {
   close: 'M5 5l10 10M15 5L5 15',
   restart: 'M15.5 6.6a6.5 6.5 0 1 0 1 4.6M16 3v4h-4',
   partition: 'M2 10h5M13 10h5M8 15l4-10',
-  heal: 'M2 10h16',
+  heal: 'M8.5 11.5a3.5 3.5 0 0 0 5 0l3-3a3.5 3.5 0 0 0-5-5l-1 1M11.5 8.5a3.5 3.5 0 0 0-5 0l-3 3a3.5 3.5 0 0 0 5 5l1-1',
+  read: 'M13 13l4.5 4.5M3 8.5a5.5 5.5 0 1 0 11 0a5.5 5.5 0 1 0-11 0',
   promote: 'M4.5 16h11M4.5 13L3.2 6l4 3L10 4.5 12.8 9l4-3-1.3 7z',
 } as const;
 export type Icon = keyof typeof ICONS;

@@ -2,6 +2,7 @@
 
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
 import { bringBack, diagnose, isAvailable, unreplicatedFinding } from '../../cluster/model/diagnosis.ts';
+import type { Reading, StoredValue } from '../../cluster/simulation/timed-cluster.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -16,7 +17,7 @@ import { type Feed, followersOf, type PageConnection, type Source } from './stat
 export interface PageHeadline {
   readonly finding: string;
   readonly reason: string;
-  /** True if writes fail. */
+  /** True if writes fail or are lost, or if a read is stale. */
   readonly isAlarm: boolean;
   /** After a loss of writes, how the run could be replayed without it; null for other headlines. */
   readonly wayOut: WayOut | null;
@@ -84,6 +85,21 @@ export function disconnectedHeadline(connection: PageConnection, feed: Feed): Pa
     `kvctl dashboard has ended. This is its last state, at ${time}.`,
     `${rest}Run \`kvctl dashboard\` again, and this tab will reconnect.`,
   );
+}
+
+export function readHeadline(reading: Reading | null): PageHeadline | null {
+  if (reading === null) return null;
+  const { node, key, value, leader, acknowledged, isStale } = reading;
+  const ofLeader = leader === null ? 'there is no leader' : `the leader has ${valueText(key, leader)}`;
+  const finding = `${node} returns ${valueText(key, reading)}, and ${ofLeader}.`;
+  const told = `A client was told “stored” for ${key} = ${acknowledged}`;
+  if (isStale) return alarm(`Stale read: ${finding}`, `${told}, but ${node} does not have this write.`);
+  const hasNewer = value !== acknowledged || (leader !== null && leader.value !== acknowledged);
+  return calm(finding, `${told}${hasNewer ? ', and for no newer value yet' : ''}, so this read is not stale.`);
+}
+
+export function valueText(key: string, { value }: StoredValue): string {
+  return value === null ? `no key ${key}` : `${key} = ${value}`;
 }
 
 function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadline {
@@ -163,7 +179,7 @@ function failingWrites({ feed, cluster, nowMs }: FactsOfCluster): PageHeadline |
   const sinceMs = feed.clusters.at(-1)?.atMs ?? 0;
   const recent = feed.writes.filter(({ atMs, endedMs }) => {
     const agoMs = endedMs === null ? -1 : nowMs - atMs - endedMs;
-    return atMs >= sinceMs && agoMs >= 0 && agoMs <= NEWS_MS;
+    return atMs > sinceMs && agoMs >= 0 && agoMs <= NEWS_MS;
   });
   const failed = recent.filter(({ ended }) => ended === 'quorum_not_met');
   if (failed.length === 0) return null;
@@ -294,7 +310,9 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   const began = clusters.find((line) => line.cluster?.leader === cluster.leader && line.cluster?.epoch === cluster.epoch);
   if (before === null || before.lastLeader === null || began === undefined || began.cluster === null) return null;
   const lost = cluster.lost ?? 0;
-  if (atMs - began.atMs > NEWS_MS) return null;
+  // A simulation has paused at a loss, so the reader who sets another quorum has seen it.
+  const isSuperseded = source === 'simulated' && cluster.quorum !== began.cluster.quorum;
+  if (atMs - began.atMs > NEWS_MS || isSuperseded) return null;
   if (lost > 0) return lossHeadline(feed, { ...began, cluster: began.cluster }, lost, source);
   if (diagnose(cluster) !== null || isLeaderCut(cluster)) return null;
   const isAgain = before.lastLeader === cluster.leader;
@@ -327,7 +345,8 @@ function followersUnavailable(cluster: ShownCluster): PageHeadline | null {
   if (quorum === 0)
     return calm(`${who}. Writes continue: with quorum 0 they wait for no follower.`, 'Only the leader is guaranteed to have them.');
   if (quorum === available.length) {
-    return calm(`${who}. Writes now need all of the other ${available.length}.`, 'If one more fails, every write fails.');
+    const needed = quorum === 1 ? 'the only remaining follower' : `the remaining ${quorum} followers`;
+    return calm(`${who}. Writes now need ${needed}.`, 'If one more fails, every write fails.');
   }
   const now = predictedMs(cluster);
   const withAllAvailable = predictedMs({ ...cluster, nodes: cluster.nodes.map(asRunning) });

@@ -9,7 +9,7 @@ import type { State } from './state.ts';
 const KEYS: readonly (readonly [string, string])[] = [
   ['Space', 'pause or continue'],
   ['← →', 'go to the previous or next event (also with a presenter’s remote)'],
-  ['0 – 9', 'set the write quorum'],
+  ['0 – 9', 'set the write quorum; in a lesson, choose an answer'],
 ];
 
 const ANSWERS: Readonly<Record<string, string>> = {
@@ -23,6 +23,9 @@ const ANSWERS: Readonly<Record<string, string>> = {
     'If all nodes that have it fail, and another node is promoted. Look for a ✓ with few filled squares below it.',
   'Why can a newer write be complete before an older one?':
     'Each message has its own delay, so some overtake others. The lesson “Why followers have gaps” shows it.',
+  'What is a stale read?':
+    'A read that misses an acknowledged write. In the playground, click the name of a follower, then “Read”: ' +
+    'it reads the key of the last acknowledged write.',
   'What does “copies of a write” mean?':
     'The number of nodes that have a write when it is acknowledged: the leader and the quorum. The write exists as long as one of them keeps its data.',
   'What does “followers that may be down” mean?': 'Writes go on while this number of followers is down. With one more, every write fails.',

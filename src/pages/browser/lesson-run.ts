@@ -1,42 +1,85 @@
-/** Brings a simulated cluster to where a step of a lesson begins. */
+/**
+ * Runs the steps of a lesson on a simulated cluster, before the page shows them.
+ *
+ * Invariant: a step depends only on the lesson, and not on what the reader did or how long that took. It begins at the moment at which
+ * the previous step has paused.
+ */
 
+import type { PageAction } from '../../cluster/model/action.ts';
+import { formatAction, parseAction } from '../../cluster/model/action-text.ts';
+import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { Session } from '../../cluster/simulation/session.ts';
 import { parseRun } from '../../cluster/simulation/session-text.ts';
+import type { ActionOutcome, TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
+import { assert } from '../../lib/assert.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Lesson } from '../../store/api/lesson.ts';
-import { actionsOf } from './lesson.ts';
+import type { Lesson, LessonStep } from '../../store/api/lesson.ts';
 
 /** How long the cluster runs before the lesson. */
 const BEFORE_MS: Ms = 60_000;
-/** Time that passes after the actions of a step, until the next one begins: enough for an automatic failover. */
+/** Time between the actions of a step that does not pause and the next step: enough for an automatic failover. */
 const SETTLED_MS: Ms = 5_000;
-/** After a loss, so that the lost writes are still in the picture of the next question. */
+/** Time between a loss and the pause, unless the step names one. */
 const LOST_MS: Ms = 500;
+const POLL_MS: Ms = 10;
+
+export interface StepResult {
+  /** When the explanation appears. */
+  readonly endMs: Ms;
+  /** True if time pauses then. */
+  readonly isPaused: boolean;
+  readonly responses: readonly { readonly action: PageAction; readonly answer: ActionResponse }[];
+}
 
 /** Returns a cluster on which the steps before this one were done. */
-export function sessionAt({ cluster, steps }: Lesson, at: number): Session | null {
+export function sessionAt({ cluster, steps }: Lesson, at: number): Session {
   const first = parseRun(cluster);
-  if (!first.ok) return null;
+  assert(first.ok, 'the lesson was checked when it was read');
   const session = new Session(first.value.settings);
   session.advanceTo(BEFORE_MS);
-  for (const step of steps.slice(0, at)) {
-    for (const action of actionsOf(step, session.cluster.leader?.id ?? 'n1')) {
-      let isDone = false;
-      session.act(action, () => {
-        isDone = true;
-      });
-      while (!isDone) session.advanceTo(session.now + 10);
-    }
-    settle(session, step.do.length);
-  }
+  for (const step of steps.slice(0, at)) runStep(session, step);
   return session;
 }
 
-/** Lets the time pass that the last actions need. */
-export function settle(session: Session, actionCount: number): void {
-  const { cluster, actions, now } = session;
-  const begunMs = actions.at(-actionCount)?.atMs;
-  if (actionCount === 0 || begunMs === undefined) return;
-  const hasLost = cluster.lostMs !== null && cluster.lostMs >= begunMs;
-  session.advanceTo(Math.max(now, (actions.at(-1)?.atMs ?? now) + (hasLost ? LOST_MS : SETTLED_MS)));
+/** Performs the actions of the step, and advances the session to the beginning of the next step. */
+export function runStep(session: Session, step: LessonStep): StepResult {
+  const { cluster } = session;
+  const lostBefore = cluster.lost.length;
+  const responses: StepResult['responses'][number][] = [];
+  for (const action of actionsOf(step, (cluster.leader ?? cluster.lastLeader).id)) {
+    const answer = complete(session, action);
+    responses.push({ action, answer });
+    // The refusal may be the point of the step.
+    if (!answer.ok) break;
+  }
+  const afterRead = responses.at(-1)?.action.kind === 'read' ? 0 : null;
+  const afterLoss = cluster.lost.length > lostBefore ? LOST_MS : null;
+  const pauseAfterMs = step.pauseAfterMs ?? afterRead ?? afterLoss;
+  const isPaused = pauseAfterMs !== null;
+  const endMs = session.now + (pauseAfterMs ?? 0);
+  session.advanceTo(isPaused || responses.length === 0 ? endMs : endMs + SETTLED_MS);
+  return { endMs, isPaused, responses };
+}
+
+function complete(session: Session, action: PageAction): ActionResponse {
+  let response: ActionResponse | null = null;
+  session.act(action, (outcome) => {
+    response = responseOf(session.cluster, action, outcome);
+  });
+  while (response === null) session.advanceTo(session.now + POLL_MS);
+  return response;
+}
+
+/** Adds the command that does the same in a terminal, with the key that the simulation has chosen. */
+export function responseOf(cluster: TimedCluster, action: PageAction, outcome: ActionOutcome): ActionResponse {
+  const words = ['kvctl', formatAction(action)];
+  if (action.kind === 'write') words.push(outcome.ok ? cluster.textOf(outcome.version).replace(' = ', ' ') : 'KEY VALUE');
+  if (action.kind === 'read') words.push(cluster.reading?.key ?? 'KEY');
+  return { ...outcome, command: words.join(' ') };
+}
+
+/** @param leader the node that is meant by `leader` */
+export function actionsOf(step: LessonStep, leader: string): readonly PageAction[] {
+  const parsed = step.do.map((command) => parseAction(command.replace(/\bleader\b/, leader)));
+  return parsed.flatMap((action) => (action.ok ? action.value : []));
 }

@@ -34,9 +34,19 @@ export const ROUNDED_MS: Ms = 0.01;
 /** With more new columns per second, they could not be followed. */
 const FOLLOWED_RATE = 8;
 
+/** A node that is away keeps what it has, and rolls it back when it returns. */
+export function isAway({ leader }: ShownCluster, node: ShownNode): boolean {
+  return !isAvailable(node) && node.id !== leader;
+}
+
 /** Returns a function that says of any write which nodes have it at `nowMs`. */
 export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCluster, nowMs: Ms): (write: ShownWrite) => Column {
   const complete = cluster.nodes.map(({ id }) => completeSince(clusters, id));
+  // A new leader collects the writes of the nodes that it reaches. A node that returns later rolls its other writes back.
+  const collectedFrom = (write: ShownWrite): readonly ShownNode[] => {
+    const opened = clusters.find((line) => line.cluster?.leader != null && line.cluster.epoch > epochOf(write));
+    return (opened?.cluster ?? cluster).nodes.filter(isAvailable);
+  };
   return (write) => {
     const ageMs = nowMs - write.atMs;
     const isPast = (ms: Ms | null | undefined): boolean => typeof ms === 'number' && ms <= ageMs + ROUNDED_MS;
@@ -45,12 +55,9 @@ export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCl
     // The leader that accepted the write is the only node that it was not sent to.
     const isNoted = ({ id }: ShownNode): boolean => isPast(id in write.followers ? write.followers[id]?.ackedMs : write.storedMs);
     const isOld = epochOf(write) < cluster.epoch && cluster.leader !== null;
-    // A new leader collects what the nodes have that it reaches.
-    const isKept = !isOld || (!isLost && (isAcknowledged || cluster.nodes.some((node) => isAvailable(node) && isNoted(node))));
+    const isKept = !isOld || (!isLost && (isAcknowledged || collectedFrom(write).some(isNoted)));
     const has = cluster.nodes.map((node, index) => {
-      // A node that is away keeps what it has, and rolls it back when it returns.
-      const isAway = !isAvailable(node) && node.id !== cluster.leader;
-      if (!isKept && !isAway) return false;
+      if (!isKept && !isAway(cluster, node)) return false;
       const isOwed = isOld || ageMs > (write.followers[node.id]?.delayMs ?? 0) + LATE_MS;
       return isNoted(node) || (isKept && isOwed && write.atMs <= (complete[index] ?? 0));
     });
@@ -95,7 +102,9 @@ export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: P
   const { stride: sent } = cluster;
   // What is counted varies, and the columns must not change with it.
   const rate = Math.max(cluster.rate, cluster.writesPerSecond / 1.25) / sent;
-  const delayMs = Math.min(longestDelay(delaysOf(cluster)), feed.spanMs / 2);
+  // Only a leader reports the delays, and the columns must not change when it fails.
+  const led = feed.clusters.findLast((line) => line.cluster?.leader != null)?.cluster ?? cluster;
+  const delayMs = Math.min(longestDelay(delaysOf(cluster.leader === null ? led : cluster)), feed.spanMs / 2);
   const wanted = Math.max((rate * Math.min(1, speed)) / FOLLOWED_RATE, (rate * delayMs) / 1_000 / (0.8 * count));
   const stride = sent * 2 ** Math.max(0, Math.ceil(Math.log2(wanted)));
   const columnOf = holdersAt(feed, cluster, nowMs);
@@ -105,7 +114,7 @@ export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: P
     if (write.atMs > nowMs || seqOf(write) % stride !== 0) continue;
     const column = columnOf(write);
     // Of a write that its leader did not store before it failed, nothing is left.
-    if (column.fate !== 'failed' || column.has.includes(true)) columns.push(column);
+    if (column.fate !== 'failed' || write.storedMs !== null || column.has.includes(true)) columns.push(column);
   }
   return { stride, columns: columns.reverse() };
 }
@@ -116,6 +125,18 @@ export function lackedBy(feed: Feed, cluster: ShownCluster, nowMs: Ms): Readonly
   const columns = feed.writes.filter(({ atMs }) => atMs <= nowMs).map(columnOf);
   const acknowledged = columns.filter(({ fate }) => fate === 'acknowledged');
   return new Map(cluster.nodes.map(({ id }, index) => [id, acknowledged.filter(({ has }) => !has[index]).length]));
+}
+
+/**
+ * Returns the nearest moment before or after `nowMs` at which the picture changes: a write with a column begins, a node has stored it,
+ * its client is told, or something is done to the cluster. Returns null if the feed has none.
+ */
+export function nearestEvent({ writes, marks }: Feed, stride: number, nowMs: Ms, direction: -1 | 1): Ms | null {
+  const timesOf = ({ atMs, storedMs, endedMs, followers }: ShownWrite): readonly Ms[] =>
+    [0, storedMs, endedMs, ...Object.values(followers).map(({ ackedMs }) => ackedMs)].flatMap((time) => (time === null ? [] : atMs + time));
+  const shown = writes.filter((write) => seqOf(write) % stride === 0);
+  const times = [...shown.flatMap(timesOf), ...marks.map(({ atMs }) => atMs)].filter((atMs) => (atMs - nowMs) * direction > ROUNDED_MS);
+  return times.length === 0 ? null : times.reduce((a, b) => ((b - a) * direction < 0 ? b : a));
 }
 
 function epochOf({ version }: ShownWrite): number {

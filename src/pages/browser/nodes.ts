@@ -6,6 +6,7 @@ import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-prot
 import { bringBack, isAvailable } from '../../cluster/model/diagnosis.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { button, el, type Icon, icon } from './element.ts';
+import { valueText } from './headline.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
 
 type NodeAct = Extract<PageAction, { readonly nodes: string } | { readonly groups: readonly string[] }>['kind'];
@@ -21,7 +22,8 @@ export function nodes(shown: ShownWithCluster, controls: Controls): VNode {
   return el('div', { class: 'nodes' }, ...cluster.nodes.map((node) => box(shown, node, controls)));
 }
 
-function box({ cluster, state, source }: ShownWithCluster, node: ShownNode, controls: Controls): VNode {
+function box(shown: ShownWithCluster, node: ShownNode, controls: Controls): VNode {
+  const { cluster, state, source } = shown;
   const { id } = node;
   const { chosen } = state;
   const pending = state.pending && nodesOf(state.pending);
@@ -31,7 +33,7 @@ function box({ cluster, state, source }: ShownWithCluster, node: ShownNode, cont
   const buttons = { pending, controls };
   // What was recorded is over.
   const canAct = source !== 'recorded';
-  const name = [el('strong', {}, id), el('span', { class: 'role' }, role)];
+  const name = [el('strong', {}, id), readValue(shown, id) ?? el('span', { class: 'role' }, role)];
   const isCandidate =
     canAct && cluster.leader === null && isAvailable(node) && node.candidacy !== null && node.candidacy.kind !== 'impossible';
   const kind = `${id === cluster.leader ? ' leader' : ''}${isAvailable(node) ? '' : ' away'}${isOpen ? ' open' : ''}`;
@@ -52,8 +54,16 @@ function box({ cluster, state, source }: ShownWithCluster, node: ShownNode, cont
       : el('div', { class: 'name' }, ...name),
     isCandidate ? act('promote', node, 'candidate', buttons) : null,
     canAct && (cluster.hasProcesses || main === 'heal') ? act(main, node, main === 'kill' ? 'power' : 'way-out', buttons) : null,
-    isOpen ? menu(cluster, node, buttons) : null,
+    isOpen ? menu(shown, node, buttons) : null,
   );
+}
+
+/** Shows the value of a read at the node that returned it, and at the leader. */
+function readValue({ reading }: ShownWithCluster, id: string): VNode | null {
+  if (reading === null) return null;
+  const stored = [reading, reading.leader].find((each) => each?.node === id);
+  const isStale = reading.isStale && reading.node === id;
+  return stored ? el('span', { class: isStale ? 'read stale' : 'read' }, valueText(reading.key, stored)) : null;
 }
 
 /** Returns what the button beside the node's name does. */
@@ -66,9 +76,12 @@ export function roleOf({ leader }: ShownCluster, { id, condition }: ShownNode): 
   return condition === 'unreachable' ? 'no response' : condition;
 }
 
-function menu(cluster: ShownCluster, node: ShownNode, buttons: Buttons): VNode {
+function menu({ cluster, source }: ShownWithCluster, node: ShownNode, buttons: Buttons): VNode {
   const isRunning = isAvailable(node);
+  // Clients still reach a node that is cut off from the others.
+  const canRead = source === 'simulated' && node.id !== cluster.leader && (isRunning || node.condition === 'cut off');
   const acts: readonly NodeAct[] = [
+    ...(canRead ? (['read'] as const) : []),
     ...(isRunning && cluster.hasProcesses ? (['pause'] as const) : []),
     ...(isRunning ? (['partition'] as const) : []),
     ...(isRunning && node.id !== cluster.leader ? (['promote'] as const) : []),
@@ -83,17 +96,16 @@ function menu(cluster: ShownCluster, node: ShownNode, buttons: Buttons): VNode {
   );
 }
 
-/** A field for the simulated delay of one follower, or of all. `various` is shown where they have no common one. */
-export function delayField(delay: string, node: string | null, { act: send, tell }: Controls, various = ''): VNode {
+/** A field for the simulated delay of one follower, or of all. */
+export function delayField(delay: string, node: string | null, { act: send, tell }: Controls): VNode {
   const whose = node ?? 'all followers';
   const field = el('input', {
     // A new value, and not the one that is being typed, makes a new field.
     key: delay,
     type: 'text',
     defaultValue: delay,
-    placeholder: various,
     'aria-label': `Delay to ${whose} in ms, for example 0-1000, 50 or lognormal:20,0.5`,
-    title: `${various === '' ? '' : `now ${various}; `}for example 50, 0-1000 or lognormal:20,0.5`,
+    title: `now ${delay}; for example 50, 0-1000 or lognormal:20,0.5`,
     onChange: (event) => {
       const action = delayAction(event.currentTarget.value, node ?? 'followers');
       if (action.ok) send(action.value);
@@ -104,7 +116,7 @@ export function delayField(delay: string, node: string | null, { act: send, tell
 }
 
 function act(what: NodeAct, node: ShownNode, kind: 'power' | 'way-out' | 'candidate' | 'named', { pending, controls }: Buttons): VNode {
-  const word = TRAITS[what].button ?? what;
+  const word = what === 'read' ? 'Read' : (TRAITS[what].button ?? what);
   const name = `${word} ${node.id}`;
   // A second, impatient click would undo the first one.
   const isBusy = pending === node.id;

@@ -165,16 +165,22 @@ export function paintMinute(brush: Brush, { feed, scaleMs }: ShownWithCluster, e
     xOf: (atMs) => Math.max(left, right - ((endMs - atMs) / feed.spanMs) * (right - left)),
     yOf: (latencyMs) => bottom - Math.min(1.05, latencyMs / scaleMs) * (bottom - top) * 0.95,
   };
-  paintWrites(brush, chart, feed, endMs);
+  const failures = paintWrites(brush, chart, feed, endMs);
   paintPrediction(brush, chart, feed.clusters, endMs);
-  paintMarks(brush, chart, feed, endMs);
+  const marks = feed.marks
+    .filter(({ atMs }) => atMs <= endMs && atMs >= endMs - feed.spanMs)
+    .map(({ atMs, text }) => ({ x: chart.xOf(atMs), text }));
+  for (const { x } of marks) paintMarkLine(brush, x);
   // During a lesson, the chart is too low for the labels of the axis.
-  if (height < LABELLED_REM * rem) return;
-  for (const latencyMs of [0, scaleMs])
-    drawText(brush, `${ms(latencyMs)} ms`, { x: left, y: chart.yOf(latencyMs) }, { color: 'faint', hasBackground: true });
+  const ticks = height < LABELLED_REM * rem ? [] : [0, scaleMs];
+  const axis = ticks.map((latencyMs) =>
+    drawText(brush, `${ms(latencyMs)} ms`, { x: left, y: chart.yOf(latencyMs) }, { color: 'faint', hasBackground: true }),
+  );
+  labelMarks(brush, marks, [...axis, ...labelFailures(brush, chart, failures, feed)]);
 }
 
-function paintWrites(brush: Brush, { xOf, yOf, bottom, right }: MinuteChart, feed: Feed, endMs: Ms): void {
+/** Returns the points of the writes that failed. */
+function paintWrites(brush: Brush, { xOf, yOf }: MinuteChart, feed: Feed, endMs: Ms): readonly Point[] {
   const { context, rem } = brush;
   const isOver = (atMs: Ms, endedMs: Ms): boolean => atMs + endedMs <= endMs && atMs >= endMs - feed.spanMs;
   const failures: Point[] = [];
@@ -188,17 +194,25 @@ function paintWrites(brush: Brush, { xOf, yOf, bottom, right }: MinuteChart, fee
   context.globalAlpha = 1;
   for (const { atMs, endedMs } of feed.refused) if (isOver(atMs, endedMs)) failures.push({ x: xOf(atMs), y: yOf(endedMs) });
   for (const point of failures) drawCross(brush, point, rem * 0.2, 0.09);
-  for (const group of groupByDistance(failures, rem * 2)) {
+  return failures;
+}
+
+function labelFailures(brush: Brush, { bottom, right }: MinuteChart, failures: readonly Point[], feed: Feed): readonly Box[] {
+  const { rem } = brush;
+  return groupByDistance(failures, rem * 5).map((group) => {
     const lowest = Math.max(...group.map(({ y }) => y));
     const middle = ((group[0]?.x ?? 0) + (group.at(-1)?.x ?? 0)) / 2;
-    const place = { x: Math.min(middle, right - rem * 2), y: lowest + rem * 1.5 < bottom ? lowest + rem * 0.9 : lowest - rem * 0.9 };
-    drawText(brush, isEveryWriteShown(feed) ? `${group.length} failed` : 'failed', place, {
+    const place = {
+      x: Math.max(rem * 2.3, Math.min(middle, right - rem * 2.3)),
+      y: lowest + rem * 1.5 < bottom ? lowest + rem * 0.9 : lowest - rem * 0.9,
+    };
+    return drawText(brush, isEveryWriteShown(feed) ? `${group.length} failed` : 'failed', place, {
       align: 'center',
       color: 'bad',
       isBold: true,
       hasBackground: true,
     });
-  }
+  });
 }
 
 /** Above this number of writes per second the stream has only a sample, so a count of failures would be too low. */
@@ -236,45 +250,47 @@ function paintPrediction(brush: Brush, { xOf, yOf, left }: MinuteChart, clusters
   });
 }
 
-/** The label of one or more events that are too close for separate labels. `first` and `last` are the x positions of their lines. */
-interface MarkLabel {
-  readonly first: number;
-  last: number;
-  text: string;
+function paintMarkLine(brush: Brush, x: number): void {
+  const { context, rem, height } = brush;
+  context.setLineDash([rem / 8, rem / 5]);
+  drawLine(brush, 'faint', 0.07, [
+    { x, y: 0 },
+    { x, y: height },
+  ]);
+  context.setLineDash([]);
 }
 
-function paintMarks(brush: Brush, { xOf, right }: MinuteChart, { marks, spanMs }: Feed, endMs: Ms): void {
-  const { context, rem, height } = brush;
-  context.font = fontOf(brush, true);
-  const gap = rem * 0.3;
-  const endOf = ({ last, text }: MarkLabel): number => last + 2 * gap + context.measureText(text).width;
-  const groups: MarkLabel[] = [];
-  const join = (group: MarkLabel, last: number, text: string): void => void Object.assign(group, { last, text: `${group.text}, ${text}` });
-  for (const { atMs, text } of marks) {
-    if (atMs > endMs || atMs < endMs - spanMs) continue;
-    const [x, group] = [xOf(atMs), groups.at(-1)];
-    context.setLineDash([rem / 8, rem / 5]);
-    drawLine(brush, 'faint', 0.07, [
-      { x, y: 0 },
-      { x, y: height },
+/** The middles of the rows in which marks have their labels, from the top. */
+const LABEL_ROWS_REM = [0.5, 1.4, 2.3];
+
+/**
+ * Puts each label directly beside its mark, in the highest row where it covers no other text. The newest marks come first, and a
+ * label without such a place is left out.
+ */
+function labelMarks(brush: Brush, marks: readonly { readonly x: number; readonly text: string }[], texts: readonly Box[]): void {
+  const { rem, width, height } = brush;
+  const taken = [...texts];
+  const isFree = (box: Box): boolean =>
+    box.left >= 0 && box.right <= width && box.bottom <= height && !taken.some((other) => overlap(box, other));
+  for (const { x, text } of [...marks].reverse()) {
+    const places = LABEL_ROWS_REM.flatMap((row) => [
+      { x: x + rem * 0.25, y: row * rem, align: 'left' } as const,
+      { x: x - rem * 0.25, y: row * rem, align: 'right' } as const,
     ]);
-    context.setLineDash([]);
-    if (group !== undefined && endOf(group) > x) join(group, x, text);
-    else groups.push({ first: x, last: x, text });
+    const place = places.find((each) => isFree(boxOf(brush, text, each, { align: each.align, isBold: true })));
+    if (place === undefined) continue;
+    const box = drawText(brush, text, place, { align: place.align, isBold: true, hasBackground: true });
+    // Shows to which of several lines the label belongs.
+    drawLine(brush, 'ink', 0.12, [
+      { x, y: box.top },
+      { x, y: box.bottom },
+    ]);
+    taken.push(box);
   }
-  // The newest name stands to the left of its lines if it would leave the chart. It needs room there, too.
-  const startOf = (group: MarkLabel): number => group.first - (endOf(group) - group.last);
-  while (groups.length >= 2) {
-    const [older, newest] = groups.slice(-2) as [MarkLabel, MarkLabel];
-    const overlaps = endOf(newest) > right && startOf(newest) < endOf(older);
-    if (!overlaps) break;
-    join(older, newest.last, newest.text);
-    groups.pop();
-  }
-  for (const group of groups) {
-    const x = endOf(group) > right ? Math.max(0, startOf(group) + gap) : group.last + gap;
-    drawText(brush, group.text, { x, y: rem * 0.6 }, { isBold: true, hasBackground: true });
-  }
+}
+
+function overlap(a: Box, b: Box): boolean {
+  return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }
 
 function drawDot({ context, rem, color }: Brush, name: Color, { x, y }: Point, radiusRem: number): void {
@@ -312,25 +328,28 @@ interface TextOptions {
   readonly hasBackground?: boolean;
 }
 
-function drawText(
-  brush: Brush,
-  text: string,
-  { x, y }: Point,
-  { align = 'left', color = 'ink', isBold = false, hasBackground = false }: TextOptions,
-): void {
+/** Sets the font, and returns the room that the text needs, with a margin. */
+function boxOf(brush: Brush, text: string, { x, y }: Point, { align = 'left', isBold = false }: TextOptions): Box {
   const { context, rem } = brush;
   context.font = fontOf(brush, isBold);
+  const width = context.measureText(text).width + rem * 0.4;
+  const left = x - { left: rem * 0.2, center: width / 2, right: width - rem * 0.2 }[align];
+  return { left, right: left + width, top: y - rem * 0.42, bottom: y + rem * 0.42 };
+}
+
+function drawText(brush: Brush, text: string, point: Point, options: TextOptions): Box {
+  const { context } = brush;
+  const { align = 'left', color = 'ink', hasBackground = false } = options;
+  const box = boxOf(brush, text, point, options);
   context.textAlign = align;
   context.textBaseline = 'middle';
   if (hasBackground) {
-    const width = context.measureText(text).width + rem * 0.4;
     context.fillStyle = brush.color('paper');
-    const before = { left: rem * 0.2, center: width / 2, right: width - rem * 0.2 }[align];
-    const left = x - before;
-    context.fillRect(left, y - rem * 0.42, width, rem * 0.84);
+    context.fillRect(box.left, box.top, box.right - box.left, box.bottom - box.top);
   }
   context.fillStyle = brush.color(color);
-  context.fillText(text, x, y);
+  context.fillText(text, point.x, point.y);
+  return box;
 }
 
 function fontOf({ rem, font }: Brush, isBold: boolean): string {

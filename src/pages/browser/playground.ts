@@ -10,9 +10,9 @@ import { formatRun, parseRun, type VirtualRun } from '../../cluster/simulation/s
 import { ASK_MS } from '../../cluster/simulation/timed-cluster.ts';
 import { fail, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Lesson } from '../../store/api/lesson.ts';
+import type { Lesson, LessonStep } from '../../store/api/lesson.ts';
 import { addressOfPage, hasAddress, nameAddress, readHash, writeHash } from './address.ts';
-import { sessionAt, settle } from './lesson-run.ts';
+import { responseOf, runStep, type StepResult, sessionAt } from './lesson-run.ts';
 import { simulateAgain, withQuorum } from './replay.ts';
 import type { Moment, PageMode } from './start.ts';
 import { type PageEvent, progressOf } from './state.ts';
@@ -51,8 +51,8 @@ let dispatch: (event: PageEvent) => void;
 let goal: { readonly toMs: Ms; readonly fromMs: Ms; readonly onEnd: () => void } | null = null;
 /** True in a frame of another page. */
 let isEmbedded = false;
-/** How many actions the present step of a lesson began with. */
-let actionsBeforeStep = 0;
+/** The step of a lesson that is running; null if none is. */
+let playing: (StepResult & { readonly onEnd: () => void }) | null = null;
 
 function dispatchAll(lines: readonly DashboardLine[]): void {
   for (const line of lines) dispatch(line);
@@ -61,6 +61,7 @@ function dispatchAll(lines: readonly DashboardLine[]): void {
 function advance(passedMs: Ms): Ms {
   const { session } = run;
   if (goal !== null) compute(goal);
+  else if (playing !== null && session.now + passedMs >= playing.endMs) finishStep(playing);
   else if (passedMs > 0) {
     session.advanceTo(session.now + passedMs);
     const snapshotIntervalMs = Math.min(SNAPSHOT_INTERVAL_MS, 6 * passedMs);
@@ -86,11 +87,21 @@ function compute({ toMs, fromMs, onEnd }: NonNullable<typeof goal>): void {
   run.look();
   dispatch({ kind: 'restart' });
   dispatchAll(run.history());
+  showReading();
   onEnd();
+}
+
+function showReading(): void {
+  dispatch({ kind: 'set', change: { reading: run.session.cluster.reading } });
+}
+
+function pauseTime(): void {
+  dispatch({ kind: 'hold', isStill: true, nowMs: run.session.now });
 }
 
 /** Shows another run, or another moment of this one, as soon as it is computed. */
 function goTo(session: Session, toMs: Ms, isStill: boolean, onEnd: () => void = () => undefined): void {
+  stopPlaying();
   run = new WatchedSession(session, NAME, (lines) => {
     if (goal === null) dispatchAll(lines);
   });
@@ -98,7 +109,7 @@ function goTo(session: Session, toMs: Ms, isStill: boolean, onEnd: () => void = 
     toMs,
     fromMs: session.now,
     onEnd: () => {
-      if (isStill) dispatch({ kind: 'hold', isStill, nowMs: session.now });
+      if (isStill) pauseTime();
       onEnd();
     },
   };
@@ -117,6 +128,8 @@ function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment)
   return new Promise((resolve) => {
     const { session } = run;
     const perform = (): void => {
+      // The action replaces those that a running step has left.
+      stopPlaying();
       const isInTask = location.hash === '';
       // Whole numbers make short links.
       session.advanceTo(Math.ceil(session.now));
@@ -125,16 +138,18 @@ function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment)
         isDone = true;
         const next = isInTask ? nextTask(session.actions) : null;
         if (next !== null) dispatch({ kind: 'set', change: { note: next, isNoteNext: true } });
-        const words =
-          action.kind === 'write' ? ` ${outcome.ok ? session.cluster.textOf(outcome.version).replace(' = ', ' ') : 'KEY VALUE'}` : '';
-        resolve({ ...outcome, command: `kvctl ${formatAction(action)}${words}` });
+        resolve(responseOf(session.cluster, action, outcome));
       });
       const beganMs = session.now;
       const isAwaited = (): boolean =>
         (action.kind !== 'write' && !isDone && session.now < beganMs + PAUSED_ACTION_MS) ||
         (session.cluster.isAsking && session.now < beganMs + PAUSED_ACTION_MS + ASK_MS);
-      while (isStill && isAwaited()) session.advanceTo(session.now + 1);
+      const hasRead = session.cluster.reading !== null;
+      while (isStill && !hasRead && isAwaited()) session.advanceTo(session.now + 1);
       dispatchAll(run.look());
+      showReading();
+      // The squares explain the value only at this moment.
+      if (hasRead) pauseTime();
     };
     // Rewind only if the user has gone back in time. While time runs, the picture always lags by up to a few snapshots.
     if (isStill ? nowMs >= session.now : nowMs > session.now - 3 * SNAPSHOT_INTERVAL_MS) return perform();
@@ -143,24 +158,40 @@ function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment)
   });
 }
 
-/** Begins a step of a lesson. The current cluster is reused if only the actions of the previous step were performed on it. */
-function begin(lesson: Lesson, at: number): void {
-  const before = lesson.steps[at - 1];
-  const { session } = run;
-  if (before === undefined || session.actions.length !== actionsBeforeStep + before.do.length) return enterStep(lesson, at);
-  actionsBeforeStep = session.actions.length;
+/** Brings a new cluster to where a step of the lesson begins. Time stands still while its question is open. */
+function beginStep(lesson: Lesson, at: number): void {
+  const { settings, actions, now } = sessionAt(lesson, at);
   putStepInAddress(lesson, at);
-  settle(session, before.do.length);
-  dispatchAll(run.look());
+  dispatch({ kind: 'abandoned' });
+  goTo(new Session(settings, actions), now, true);
 }
 
-/** Brings a new cluster to where a step of the lesson begins. Time stands still while its question is open. */
-function enterStep(lesson: Lesson, at: number): void {
+/** Computes the step, and then shows it from its beginning. */
+function playStep(lesson: Lesson, at: number): Promise<void> {
   const session = sessionAt(lesson, at);
-  if (session === null) return;
-  actionsBeforeStep = session.actions.length;
-  putStepInAddress(lesson, at);
-  goTo(new Session(session.settings, session.actions), session.now, true);
+  const beginMs = session.now;
+  const result = runStep(session, lesson.steps[at] as LessonStep);
+  dispatch({ kind: 'abandoned' });
+  return new Promise((onEnd) => {
+    goTo(new Session(session.settings, session.actions), beginMs, true, () => {
+      playing = { ...result, onEnd };
+      dispatch({ kind: 'follow' });
+    });
+  });
+}
+
+function finishStep({ endMs, isPaused, responses }: StepResult): void {
+  run.session.advanceTo(endMs);
+  dispatchAll(run.look());
+  showReading();
+  for (const response of responses) dispatch({ kind: 'answered', ...response });
+  if (isPaused) pauseTime();
+  stopPlaying();
+}
+
+function stopPlaying(): void {
+  playing?.onEnd();
+  playing = null;
 }
 
 function putStepInAddress({ name }: Lesson, at: number): void {
@@ -174,11 +205,12 @@ function open(hash: string): void {
   isEmbedded = named?.isEmbedded ?? false;
   const [, name, number = '1'] = /^lesson=([^ ]*)(?: step=(\d+))?$/.exec(text) ?? [];
   const lesson = LESSONS.find((each) => each.name === name) ?? (text === '' && LESSONS.length === 1 ? LESSONS[0] : undefined);
-  dispatch({ kind: 'set', change: { progress: null, failure: null, note: null, hasTask: false, frame: isEmbedded ? 'poster' : null } });
+  dispatch({ kind: 'abandoned' });
+  dispatch({ kind: 'set', change: { progress: null, note: null, hasTask: false, frame: isEmbedded ? 'poster' : null } });
   if (lesson !== undefined) {
     const at = Math.min(lesson.steps.length, Math.max(1, Number(number))) - 1;
     dispatch({ kind: 'set', change: { progress: progressOf(lesson, at), frame: isEmbedded ? 'running' : null } });
-    return enterStep(lesson, at);
+    return beginStep(lesson, at);
   }
   const names = LESSONS.map((each) => each.name).join(', ');
   const parsed: Result<VirtualRun> =
@@ -244,11 +276,9 @@ export const playgroundMode: PageMode = {
   },
   adopt: (quorum, nowMs) => {
     const { settings, actions } = withQuorum(pastOf(nowMs), quorum);
-    // NaN equals no count, so the next step of a lesson starts a new cluster.
-    actionsBeforeStep = Number.NaN;
     goTo(new Session(settings, actions), nowMs, false);
   },
-  begin,
+  lesson: { begin: beginStep, play: playStep },
 };
 
 /** A link from a saved page has no address that opens elsewhere, so it can be pasted into any other page. */

@@ -33,6 +33,9 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
       ...FACTS.map(([, heading]) => el('span', { class: 'fact' }, heading)),
     ),
     el('div', { class: 'list' }, ...costs.map((cost) => quorum(shown, cost, controls))),
+    isQuestionOpen(shown.state)
+      ? null
+      : el('p', { class: 'units' }, `latency in ms${costs.some(isOnlyPredicted) ? '; ~ expected, not measured' : ''}`),
     chosen === undefined || isQuestionOpen(shown.state)
       ? null
       : el('p', { class: 'chosen' }, `Quorum ${chosen.quorum}: ${factsOf(chosen)}.`),
@@ -87,7 +90,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     predictedMs === null ? null : el('i', { class: 'expected', style: { '--part': (predictedMs / most).toFixed(3) } }),
     el(
       'span',
-      { class: isOnlyPredicted(cost) ? 'price predicted' : 'price' },
+      { class: 'price' },
       ...(shownMs === null
         ? [isPossible ? '?' : 'fails']
         : [`${measuredMs === null ? '~' : ''}${ms(shownMs)}`, el('span', { class: 'unit' }, ' ms')]),

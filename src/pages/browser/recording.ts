@@ -26,6 +26,6 @@ export function recordingMode(lines: readonly DashboardLine[]): PageMode {
     replay: (quorum, feed) => countAgain(feed, quorum),
     showTask: null,
     adopt: null,
-    begin: null,
+    lesson: null,
   };
 }

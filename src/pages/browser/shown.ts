@@ -2,11 +2,12 @@
 
 import type { PageAction } from '../../cluster/model/action.ts';
 import type { ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
+import type { Reading } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Cost, costsOf, networkOf, scaleOf } from './costs.ts';
-import { disconnectedHeadline, headlineOf, type PageHeadline } from './headline.ts';
+import { disconnectedHeadline, headlineOf, type PageHeadline, readHeadline } from './headline.ts';
 import { lackedBy } from './matrix.ts';
-import { type Feed, type LessonProgress, type PageEvent, type Source, type State, shownFeed } from './state.ts';
+import { type Feed, type PageEvent, type Source, type State, shownFeed } from './state.ts';
 
 /** A link to a run, and the number of actions in it. */
 export interface RunLink {
@@ -17,10 +18,10 @@ export interface RunLink {
 /** What a user can do. Every call returns at once. */
 export interface Controls {
   readonly act: (action: PageAction) => void;
-  /** Runs the actions of a lesson's step, after the reader has chosen an answer. */
-  readonly play: (progress: LessonProgress, actions: readonly PageAction[]) => void;
-  /** Begins a step of the lesson, which the simulation brings into the state that its text describes. */
-  readonly begin: (progress: LessonProgress) => void;
+  /** Answers the open question of a lesson, and runs its step. The first answer is 1. */
+  readonly answer: (guess: number) => void;
+  /** Begins a step of the lesson, which the simulation brings into the state that its text describes. The first step is 0. */
+  readonly begin: (at: number) => void;
   /** Changes the page alone. */
   readonly tell: (event: PageEvent) => void;
   readonly pause: () => void;
@@ -50,6 +51,8 @@ export interface Shown {
   /** When the costs and `lacked` were computed, on the clock of the lines. */
   readonly costsMs: Ms;
   readonly scaleMs: Ms;
+  /** The read that was made at this moment; null if there is none. */
+  readonly reading: Reading | null;
   readonly headline: PageHeadline;
 }
 
@@ -67,9 +70,11 @@ export function shownOf(state: State, nowMs: Ms, source: Source, before: Shown |
   const recent = recentOf(before, feed, cluster);
   const costs = costsAt(feed, cluster, before, recent);
   const lacked = cluster === null || source !== 'simulated' ? NONE : (recent?.lacked ?? lackedBy(feed, cluster, nowMs));
-  const headline = disconnectedHeadline(state.connection, feed) ?? headlineOf({ feed, cluster, costs, nowMs, source });
+  const reading = state.isStill && state.reading?.atMs === nowMs ? state.reading : null;
+  const headline =
+    disconnectedHeadline(state.connection, feed) ?? readHeadline(reading) ?? headlineOf({ feed, cluster, costs, nowMs, source });
   const scaleMs = cluster?.leader === null && before !== null ? before.scaleMs : scaleOf(cluster, costs);
-  return { source, state, feed, nowMs, cluster, costs, lacked, costsMs: recent?.costsMs ?? feed.atMs, scaleMs, headline };
+  return { source, state, feed, nowMs, cluster, costs, lacked, costsMs: recent?.costsMs ?? feed.atMs, scaleMs, reading, headline };
 }
 
 /** Returns what was shown before if its costs are still those of the cluster, else null. */

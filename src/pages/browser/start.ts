@@ -7,25 +7,16 @@
  */
 import { render } from 'preact';
 import type { PageAction } from '../../cluster/model/action.ts';
-import type { ActionResponse, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
+import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Lesson } from '../../store/api/lesson.ts';
+import type { Lesson, LessonStep } from '../../store/api/lesson.ts';
 import { compare } from './compared.ts';
-import { columnsOf, type Matrix, ROUNDED_MS } from './matrix.ts';
+import { actionsOf } from './lesson-run.ts';
+import { columnsOf, type Matrix, nearestEvent, ROUNDED_MS } from './matrix.ts';
 import { type Box, type Brush, type Color, type Places, paintLinks, paintMinute } from './paint.ts';
 import type { Replaying } from './replay.ts';
 import { type Controls, type RunLink, type Shown, shownOf } from './shown.ts';
-import {
-  type Feed,
-  FIRST_STATE,
-  type LessonProgress,
-  type PageEvent,
-  type Replay,
-  type Source,
-  type State,
-  shownFeed,
-  step,
-} from './state.ts';
+import { type Feed, FIRST_STATE, isStepRunning, type PageEvent, type Replay, type Source, type State, shownFeed, step } from './state.ts';
 import { view } from './view.ts';
 
 export interface Moment {
@@ -53,8 +44,13 @@ export interface PageMode {
   readonly showTask: (() => void) | null;
   /** Goes on from this moment of the run with another quorum; null if the cluster's past cannot be changed. */
   readonly adopt: ((quorum: number, nowMs: Ms) => void) | null;
-  /** Brings the cluster into the state in which a step of the lesson begins; null if that is left to the lesson's actions. */
-  readonly begin: ((lesson: Lesson, at: number) => void) | null;
+  /** Null if the cluster cannot be rebuilt, so that the actions of a step are performed on it as it is. */
+  readonly lesson: {
+    /** Rebuilds the beginning of a step, and pauses time. */
+    readonly begin: (lesson: Lesson, at: number) => void;
+    /** Rebuilds the beginning of a step, and runs it. Resolves when its explanation is due. */
+    readonly play: (lesson: Lesson, at: number) => Promise<void>;
+  } | null;
 }
 
 /** Time between two pictures of the last minute. */
@@ -69,6 +65,8 @@ const ANNOUNCE_INTERVAL_MS: Ms = 5_000;
 const MAX_TICK_MS: Ms = 100;
 /** A loss of writes pauses time if it is at most this old. */
 const RECENT_LOSS_MS: Ms = 2_000;
+/** How far a simulation advances in search of the next event. */
+const MAX_STEP_MS: Ms = 5_000;
 const COPIED_MS: Ms = 4_000;
 /** How long a run with another quorum is computed before the next picture. */
 const REPLAY_BUDGET_MS: Ms = 50;
@@ -126,7 +124,7 @@ export function start(to: PageMode): void {
   const { link, adopt, showTask } = mode;
   controls = {
     act,
-    play,
+    answer,
     begin,
     tell: dispatch,
     pause,
@@ -161,20 +159,32 @@ async function act(action: PageAction): Promise<boolean> {
   return response.ok;
 }
 
-async function play(progress: LessonProgress, actions: readonly PageAction[]): Promise<void> {
+async function answer(guess: number): Promise<void> {
+  if (state.progress?.guess !== null) return;
+  const { lesson, at, results } = state.progress;
+  const lessonStep = lesson.steps[at];
+  if (lessonStep?.answers[guess - 1] === undefined) return;
+  // What was answered first counts, also if the step is repeated.
+  const progress = { ...state.progress, guess, results: { [at]: guess === lessonStep.right, ...results } };
   dispatch({ kind: 'set', change: { progress } });
-  dispatch({ kind: 'follow' });
-  // Stop at a refused action: the refusal may be the point of the lesson, and a later action would clear its message.
-  for (const action of actions) if (!(await act(action))) break;
+  await (mode.lesson === null ? performActions(lessonStep) : mode.lesson.play(lesson, at));
   if (state.progress === progress) dispatch({ kind: 'set', change: { progress: { ...progress, isDone: true } } });
 }
 
-function begin(progress: LessonProgress): void {
-  dispatch({ kind: 'set', change: { progress, failure: null, question: null } });
+async function performActions(lessonStep: LessonStep): Promise<void> {
   dispatch({ kind: 'follow' });
-  mode.begin?.(progress.lesson, progress.at);
+  const leader = state.feed.clusters.at(-1)?.cluster?.lastLeader ?? 'leader';
+  // Stop at a refused action: the refusal may be the point of the lesson, and a later action would clear its message.
+  for (const action of actionsOf(lessonStep, leader)) if (!(await act(action))) break;
+}
+
+function begin(at: number): void {
+  if (state.progress === null) return;
+  const progress = { ...state.progress, at, guess: null, isDone: false };
+  dispatch({ kind: 'set', change: { progress, failure: null, question: null } });
+  if (mode.lesson !== null) return mode.lesson.begin(progress.lesson, at);
   // Pause, because the writes that the question is about would scroll away before a class has voted.
-  if (state.computed === null) pause();
+  dispatch({ kind: 'hold', isStill: true, nowMs: mode.advance(0) });
 }
 
 // Time.
@@ -222,22 +232,19 @@ function showNewest(): void {
     dispatch({ kind: 'hold', isStill: true, nowMs: mode.advance(0) });
 }
 
-/**
- * Goes to the moment of the previous or next event: a write begins, a node has
- * stored it, its client is told, or something is done to the cluster.
- */
+/** Goes to the previous or next event that the picture shows. */
 function stepBy(direction: -1 | 1): void {
   pause();
-  const { writes, marks } = state.held ?? state.feed;
-  const timesOf = ({ atMs, storedMs, endedMs, followers }: ShownWrite): readonly Ms[] =>
-    [0, storedMs, endedMs, ...Object.values(followers).map(({ ackedMs }) => ackedMs)].flatMap((time) => (time === null ? [] : atMs + time));
-  const times = [...writes.flatMap(timesOf), ...marks.map(({ atMs }) => atMs)].filter((atMs) => (atMs - nowMs) * direction > 0.01);
-  // Go to the nearest of these times.
-  if (times.length > 0) goTo(times.reduce((a, b) => ((b - a) * direction < 0 ? b : a)));
-  else if (direction > 0 && mode.step !== null) {
-    mode.step();
+  const fromMs = nowMs;
+  const { stride } = currentMatrix();
+  const find = (): Ms | null => nearestEvent(state.held ?? state.feed, stride, fromMs, direction);
+  const advance = direction > 0 && state.computed === null ? mode.step : null;
+  // Many messages, such as heartbeats, change nothing in the picture.
+  while (advance !== null && find() === null && nowMs < fromMs + MAX_STEP_MS) {
+    advance();
     showNewest();
   }
+  goTo(find() ?? nowMs);
 }
 
 function advanceTime(): void {
@@ -257,8 +264,9 @@ function advanceTime(): void {
     if (nowMs === held.atMs) dispatch(mode.source === 'recorded' ? { kind: 'set', change: { isStill: true } } : { kind: 'follow' });
   }
   if (lossMs === null || nowMs + ROUNDED_MS < lossMs) return;
-  // The lost writes would leave the picture before one has seen them.
-  if (nowMs - lossMs < RECENT_LOSS_MS) pause();
+  // The lost writes would leave the picture before one has seen them. A simulated step of a lesson has its own pause.
+  const hasOwnPause = mode.lesson !== null && isStepRunning(state);
+  if (nowMs - lossMs < RECENT_LOSS_MS && !hasOwnPause) pause();
   lossMs = null;
 }
 
@@ -274,12 +282,8 @@ function frame(): void {
   const isOutdated = isChanged || Math.abs(nowMs - shown.nowMs) >= RECOMPUTE_INTERVAL_MS * Math.min(1, state.speed);
   if (isOutdated) shown = shownOf(state, nowMs, mode.source, shown);
   isChanged = false;
-  const { cluster, feed } = shown;
-  const time = { nowMs, speed: state.speed };
-  const matrix: Matrix =
-    cluster === null
-      ? { stride: 1, columns: [] }
-      : columnsOf(feed, cluster, time, FEWER_COLUMNS.find(([window]) => window.matches)?.[1] ?? COLUMNS);
+  const { cluster } = shown;
+  const matrix = currentMatrix();
   const newMatrixKey = matrix.columns.map(({ write, fate, has }) => `${write.version}${fate}${has.map(Number).join('')}`).join();
   if (isOutdated || newMatrixKey !== matrixKey) {
     matrixKey = newMatrixKey;
@@ -289,6 +293,12 @@ function frame(): void {
   }
   if (cluster !== null) paint({ ...shown, cluster }, matrix);
   announceHeadline();
+}
+
+function currentMatrix(): Matrix {
+  const { cluster, feed } = shown;
+  if (cluster === null) return { stride: 1, columns: [] };
+  return columnsOf(feed, cluster, { nowMs, speed: state.speed }, FEWER_COLUMNS.find(([window]) => window.matches)?.[1] ?? COLUMNS);
 }
 
 /** An action can remove or move its own button, which drops the focus. The focus then stays in the box of that node. */
@@ -395,6 +405,7 @@ addEventListener('keydown', (event) => {
   // With the focus of the keyboard on a button, the key is that button's.
   else if (key === ' ' && !target.matches('button, a')) state.isStill ? resume() : pause();
   else if (key === 'Escape') dispatch({ kind: 'set', change: { chosen: null, replay: null } });
+  else if (/^\d$/.test(key) && state.progress !== null) void answer(Number(key));
   else if (/^\d$/.test(key) && Number(key) < shown.costs.length && mode.source !== 'recorded')
     void act({ kind: 'quorum', quorum: Number(key) });
   else return;

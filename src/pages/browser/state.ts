@@ -14,6 +14,7 @@ import type {
   ShownNode,
   ShownWrite,
 } from '../../cluster/model/dashboard-protocol.ts';
+import type { Reading } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 
@@ -44,7 +45,7 @@ export interface LessonProgress {
   readonly at: number;
   /** Number of the answer that the reader has chosen, the first one is 1. */
   readonly guess: number | null;
-  /** True when all actions of the step are done. */
+  /** True when the step has run, and its explanation is shown. */
   readonly isDone: boolean;
   /** Whether the first answer was right, by the number of the step; the first step is 0. */
   readonly results: Readonly<Record<number, boolean>>;
@@ -86,6 +87,8 @@ export interface State {
   readonly failure: string | null;
   /** What the last actions are called on the command line, the newest first. */
   readonly commands: readonly string[];
+  /** The result of the last action if that was a read. */
+  readonly reading: Reading | null;
   readonly progress: LessonProgress | null;
   readonly lessons: readonly Lesson[];
   /** In a frame of another page: whether it still waits for its reader to play the run. Null in a page of its own. */
@@ -107,6 +110,8 @@ export type PageEvent =
   | { readonly kind: 'follow' }
   | { readonly kind: 'sent'; readonly action: PageAction }
   | { readonly kind: 'answered'; readonly action: PageAction; readonly answer: ActionResponse }
+  /** The page has left the run in which an action was sent, so no response will come. */
+  | { readonly kind: 'abandoned' }
   /** Another run, or another branch of this one, begins: the feed is cleared. */
   | { readonly kind: 'restart'; readonly spanMs?: Ms }
   | { readonly kind: 'set'; readonly change: Partial<Omit<State, 'feed' | 'held' | 'connection' | 'pending' | 'commands'>> };
@@ -126,6 +131,7 @@ export const FIRST_STATE: State = {
   isNoteNext: false,
   failure: null,
   commands: [],
+  reading: null,
   progress: null,
   lessons: [],
   frame: null,
@@ -163,6 +169,8 @@ export function step(state: State, event: PageEvent): State {
       };
     case 'answered':
       return withResponse({ ...state, pending: state.pending === event.action ? null : state.pending }, event.action, event.answer);
+    case 'abandoned':
+      return { ...state, pending: null, failure: null, question: null };
     case 'restart':
       return {
         ...state,
@@ -272,6 +280,11 @@ export function progressOf(lesson: Lesson, at = 0): LessonProgress {
 /** True while a question of a lesson has no answer. What answers it is hidden until then. */
 export function isQuestionOpen({ progress }: State): boolean {
   return progress !== null && progress.guess === null;
+}
+
+/** True between the answer to a question and its explanation. */
+export function isStepRunning({ progress }: State): boolean {
+  return progress !== null && progress.guess !== null && !progress.isDone;
 }
 
 /** Returns all nodes but the one that leads, or led last. */

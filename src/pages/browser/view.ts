@@ -29,6 +29,7 @@ export function view(shown: Shown, matrix: Matrix, controls: Controls): VNode {
   return el(
     'div',
     { class: className, style: { '--nodes': nodes } },
+    lessonLinks(state),
     header(shown, compared, controls),
     lessonPanel(shown, controls),
     ...(compared === null ? parts : [compared.picture]),
@@ -98,7 +99,6 @@ function footer(shown: Shown, controls: Controls): VNode {
   return el(
     'footer',
     {},
-    lessonLinks(state),
     el('div', { class: 'done' }, state.pending === null ? lastDone : el('span', {}, 'In progress …')),
     el(
       'div',

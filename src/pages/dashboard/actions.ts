@@ -8,7 +8,7 @@ import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-
 import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
-import { nodesOf, type PageAction } from '../../cluster/model/action.ts';
+import { namedNodes, nodesOf, type PageAction } from '../../cluster/model/action.ts';
 import { delayAction, formatAction, leftoverWarning, parseAction } from '../../cluster/model/action-text.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
@@ -34,6 +34,8 @@ export interface ActionsOptions {
   /** The program of the nodes, for those that are started; undefined: the node of this package. */
   readonly entry: string | undefined;
 }
+
+export const WHY_NO_READS = 'Only the playground shows reads, because it can pause all nodes at the moment of the read';
 
 const PROMOTE_MS: Ms = 30_000;
 const GRACE_MS: Ms = 2_000;
@@ -69,6 +71,7 @@ export async function perform(body: unknown, options: ActionsOptions): Promise<A
   const action = asked.value;
   const warning = leftoverWarning(typed.safeParse(body).data?.command ?? '');
   if (warning !== null) options.warn(warning);
+  if (action.kind === 'read') return { ok: false, command: null, error: 'bad_request', message: WHY_NO_READS };
   if (action.kind === 'write') return writeOnce(options);
   const command = commandOf(action, options);
   try {
@@ -84,7 +87,7 @@ export async function perform(body: unknown, options: ActionsOptions): Promise<A
 }
 
 /** What changes the cluster, or the load on it. */
-type ChangeOfCluster = Exclude<PageAction, { readonly kind: 'write' }>;
+type ChangeOfCluster = Exclude<PageAction, { readonly kind: 'write' | 'read' }>;
 
 /** Returns the line of the command line that does the same. */
 function commandOf(action: ChangeOfCluster, { find, name }: ActionsOptions): string {
@@ -130,8 +133,9 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
   const id = nodesOf(action);
   if (action.kind === 'quorum') return void (await changeQuorum(await atLeader(), action.quorum));
   if (action.kind === 'network') {
-    const selected = id === null ? '*' : at(id).node.id;
-    return changeNetwork(await atLeader(), { nodes: linkChanges(action.change, [selected]) }).then(printWarning);
+    // Throws for an unknown node.
+    for (const named of namedNodes(action)) at(named);
+    return changeNetwork(await atLeader(), { nodes: linkChanges(action.change, [id ?? '*']) }).then(printWarning);
   }
   const ids = [at(id).node.id];
   if (action.kind === 'promote') {

@@ -32,9 +32,10 @@ import { replaceFile } from '../../io/private-files.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { shellWord } from '../../lib/text.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { PLAYGROUND_FILE } from '../playground-file.ts';
-import { perform } from './actions.ts';
+import { perform, WHY_NO_READS } from './actions.ts';
 import { KEY_RANGE, Load, MAX_RATE } from './load.ts';
 import { nowMs, Observer } from './observer.ts';
 import { DashboardServer } from './server.ts';
@@ -184,8 +185,12 @@ interface PreparedLesson {
 
 /** Throws `usage` for a lesson with mistakes. */
 async function prepareLesson(nameOrFile: string, { out, signal }: Context): Promise<PreparedLesson> {
-  const { clusterOf, lessonWarnings, readLesson } = await import('../lesson-files.ts');
+  const { clusterOf, isRead, lessonWarnings, readLesson } = await import('../lesson-files.ts');
   const lesson = await readLesson(nameOrFile, signal);
+  if (lesson.steps.some((step) => step.do.some(isRead)))
+    throw usage(
+      `--lesson: this lesson reads at a follower. ${WHY_NO_READS}: run ${suggest(`playground --lesson ${shellWord(nameOrFile)}`, '')}`,
+    );
   for (const warning of lessonWarnings(lesson)) out.warn(warning);
   const { followers, quorum, delays, seed, failoverMs, rate } = clusterOf(lesson);
   return { lesson, spec: { followers, quorum, delay: formatDelays(delays), seed }, failoverMs, rate };

@@ -16,5 +16,7 @@ export interface LessonStep {
   readonly right: number;
   /** Commands as src/cluster/model/action-text.ts reads them. A node `leader` is the one that leads when the step begins. */
   readonly do: readonly string[];
+  /** The playground pauses time this many ms after the last action has ended. */
+  readonly pauseAfterMs?: number;
   readonly look: string;
 }

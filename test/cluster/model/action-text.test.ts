@@ -18,6 +18,7 @@ const ACTIONS = {
   partition: { kind: 'partition', groups: ['n3'] },
   heal: { kind: 'heal', groups: ['n3'] },
   rate: { kind: 'rate', rate: 0.5 },
+  read: { kind: 'read', nodes: 'n2' },
   write: { kind: 'write' },
 } as const satisfies { [Kind in PageAction['kind']]: Extract<PageAction, { readonly kind: Kind }> | PageAction };
 

@@ -79,17 +79,18 @@ function simulate(input: string): string {
     cluster.act(action, (outcome) => {
       const what = `${action.kind} from ${atMs} to ${Math.round(cluster.now)} ms`;
       if (!outcome.ok) outcomes.push(`${what}: ${outcome.error}, ${outcome.message}`);
+      else if (action.kind === 'read') outcomes.push(JSON.stringify(cluster.reading));
       else if (outcome.version !== null) outcomes.push(`${what}: version ${outcome.version} sets ${cluster.textOf(outcome.version)}`);
       else if (cluster.now > atMs) outcomes.push(what);
     });
   }
   cluster.advanceTo(untilMs);
-  const { leader, lost, lostBefore, lostMs, refused, candidacies, isAsking, core } = cluster;
+  const { leader, lost, lostBefore, refused, candidacies, isAsking, core } = cluster;
   const errors = Map.groupBy(refused, ({ error, endedMs }) => `${error} after ${Math.round(endedMs / 100) / 10} s`);
   const facts = [
     `${leader?.id ?? 'no node'} leads${isAsking ? ', dry runs of promotions are pending' : ''}`,
     ...[...candidacies].map(([id, { kind }]) => `promotion of ${id}: ${kind}`),
-    ...(lost.length === 0 ? [] : [`lost writes: ${lost.length - lostBefore} at ${lostMs} ms, ${lostBefore} earlier`]),
+    ...(lost.length === 0 ? [] : [`lost writes: ${lost.length - lostBefore}, ${lostBefore} earlier`]),
     ...[...errors].map(([error, { length }]) => `writes that failed with ${error}: ${length}`),
     ...core.nodes.map(
       ({ id, store }) =>

@@ -1,74 +1,45 @@
-/** Plays a lesson as the page does, on a cluster whose time is virtual: the page's own state, and the sentences and figures that follow from it. */
+/** What the playground shows at the moment at which a step of a lesson is explained. */
 
 import { Session } from '../../../src/cluster/simulation/session.ts';
-import type { ActionOutcome, TimedCluster } from '../../../src/cluster/simulation/timed-cluster.ts';
-import type { Ms } from '../../../src/lib/units.ts';
-import { actionsOf } from '../../../src/pages/browser/lesson.ts';
-import { type Shown, shownOf } from '../../../src/pages/browser/shown.ts';
-import { FIRST_STATE, type State, step } from '../../../src/pages/browser/state.ts';
+import type { TimedCluster } from '../../../src/cluster/simulation/timed-cluster.ts';
+import { MARKS } from '../../../src/pages/browser/cluster.ts';
+import { runStep, type StepResult, sessionAt } from '../../../src/pages/browser/lesson-run.ts';
+import { columnsOf } from '../../../src/pages/browser/matrix.ts';
+import { type ShownWithCluster, shownOf } from '../../../src/pages/browser/shown.ts';
+import { progressOf } from '../../../src/pages/browser/state.ts';
 import { WatchedSession } from '../../../src/pages/browser/watched-session.ts';
-import { clusterOf } from '../../../src/pages/lesson-files.ts';
 import type { Lesson } from '../../../src/store/api/lesson.ts';
+import { after } from './lines.ts';
 
-const LOOK_MS: Ms = 250;
+export interface PlayedStep extends StepResult {
+  readonly shown: ShownWithCluster;
+  /** It advances with the next step. */
+  readonly cluster: TimedCluster;
+}
 
-export class Player {
-  readonly #lesson: Lesson;
-  readonly #run: WatchedSession;
-  #state: State = FIRST_STATE;
-  #at = 0;
-
-  /** Begins the lesson, and waits as long as a reader of the first text. */
-  constructor(lesson: Lesson) {
-    this.#lesson = lesson;
-    this.#run = new WatchedSession(new Session(clusterOf(lesson)), 'lesson', (lines) => this.#tell(lines));
-    this.pass(8_000);
+export function* playLesson(lesson: Lesson): Generator<PlayedStep> {
+  const session = sessionAt(lesson, 0);
+  const results = lesson.steps.map((step) => ({ result: runStep(session, step), actions: session.actions }));
+  const run = new WatchedSession(new Session(session.settings), 'lesson');
+  for (const [at, { result, actions }] of results.entries()) {
+    const { endMs: nowMs } = result;
+    run.session.actions = actions;
+    while (run.compute(nowMs));
+    run.session.advanceTo(nowMs);
+    run.look();
+    const { cluster } = run.session;
+    const change = { reading: cluster.reading, progress: { ...progressOf(lesson, at), guess: 1, isDone: true } };
+    const state = after(...run.history(), { kind: 'set', change }, { kind: 'hold', isStill: true, nowMs });
+    yield { ...result, cluster, shown: shownOf(state, nowMs, 'simulated') as ShownWithCluster };
   }
+}
 
-  get cluster(): TimedCluster {
-    return this.#run.session.cluster;
-  }
-
-  get shown(): Shown {
-    return shownOf(this.#state, this.cluster.now, 'simulated');
-  }
-
-  /** What the page says above its picture. */
-  get headline(): string {
-    const { finding, reason } = this.shown.headline;
-    return `${finding} ${reason}`;
-  }
-
-  /** Returns the mean time of a write with this quorum, as the page has measured it. */
-  cost(quorum: number): Ms {
-    return this.shown.costs[quorum]?.measuredMs ?? Number.NaN;
-  }
-
-  pass(ms: Ms): void {
-    const { session } = this.#run;
-    for (const until = session.now + ms; session.now < until; ) {
-      session.advanceTo(Math.min(until, session.now + LOOK_MS));
-      this.#tell(this.#run.look());
-    }
-  }
-
-  /** Does the next step of the lesson, each action when the one before is done, and looks at it for this long. Fails if something is refused. */
-  next(lookMs: Ms): void {
-    const lessonStep = this.#lesson.steps[this.#at++];
-    if (lessonStep === undefined) throw new Error(`expected another step in ${this.#lesson.name}`);
-    const { leader, lastLeader } = this.shown.cluster ?? {};
-    for (const action of actionsOf(lessonStep, leader ?? lastLeader ?? '')) {
-      let outcome = null as ActionOutcome | null;
-      this.#run.session.act(action, (told) => {
-        outcome = told;
-      });
-      while (outcome === null) this.pass(LOOK_MS);
-      if (!outcome.ok) throw new Error(`${JSON.stringify(action)} was refused: ${outcome.message}`);
-    }
-    this.pass(lookMs);
-  }
-
-  #tell(lines: Parameters<ConstructorParameters<typeof WatchedSession>[2] & object>[0]): void {
-    for (const line of lines) this.#state = step(this.#state, line);
-  }
+/** Returns the columns from left to right. `✓12` is an acknowledged write that n1 and n2 have, and `?1` still waits. */
+export function columnsText({ feed, cluster, nowMs }: ShownWithCluster, count: number): string {
+  const { columns } = columnsOf(feed, cluster, { nowMs, speed: 1 }, count);
+  const texts = columns.map(({ fate, has }) => {
+    const holders = has.flatMap((isStored, index) => (isStored ? index + 1 : []));
+    return `${fate === 'waits' ? '?' : MARKS[fate]}${holders.join('')}`;
+  });
+  return texts.join(' ');
 }

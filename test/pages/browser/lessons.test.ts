@@ -4,123 +4,160 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import type { CoreNode } from '../../../src/cluster/simulation/stepped-cluster.ts';
-import { lackedBy } from '../../../src/pages/browser/matrix.ts';
+import { changeOf } from '../../../src/pages/browser/lesson-change.ts';
+import { runStep, sessionAt } from '../../../src/pages/browser/lesson-run.ts';
+import { progressOf } from '../../../src/pages/browser/state.ts';
 import { allLessons, parseLesson, readLesson } from '../../../src/pages/lesson-files.ts';
 import { formatVersion, isNewer } from '../../../src/store/core/version.ts';
-import { Player } from './lesson-player.ts';
-
-/** Time that an impatient reader spends on a step. */
-const PACE_MS = 1_500;
-const SHORT_MS = 300;
+import { columnsText, type PlayedStep, playLesson } from './lesson-player.ts';
+import { after, clusterLine, makeNode, NODES } from './lines.ts';
 
 const versionsOf = ({ store }: CoreNode) => [...store.dump({ tombstones: true }).rows()].map(({ version }) => formatVersion(version));
-const followersOf = ({ cluster }: Player) => cluster.core.nodes.filter((node) => node !== cluster.leader && node.isRunning);
-const hasHole = ({ store }: CoreNode) => isNewer(store.head(), store.position().watermark);
-const candidates = ({ shown }: Player) => shown.cluster?.nodes.flatMap((node) => node.candidacy?.kind ?? []);
+const hasGap = ({ store }: CoreNode) => isNewer(store.head(), store.position().watermark);
+const cost = ({ shown }: PlayedStep, quorum: number) => shown.costs[quorum]?.measuredMs ?? Number.NaN;
+const promotions = (count: number, kind: string) => (step: PlayedStep) =>
+  expect(step.shown.cluster.nodes.flatMap((node) => node.candidacy?.kind ?? [])).toEqual(Array(count).fill(kind));
+const holdersOfLost = ({ cluster: { core, lost } }: PlayedStep) =>
+  core.nodes.filter((node) => lost.some(({ version }) => versionsOf(node).includes(formatVersion(version)))).map(({ id }) => id);
+const leaders = ({ cluster }: PlayedStep) => cluster.core.nodes.filter(({ replica }) => replica.leader?.isOpen).map(({ id }) => id);
 
-test('waiting: the k-th fastest message decides, and the highest quorum stops with one node', async () => {
-  const player = new Player(await readLesson('waiting'));
-  player.next(SHORT_MS);
-  // Both from the same writes. The delays alone give 4/3.
-  expect(player.cost(4) / player.cost(3)).toBeGreaterThan(1.2);
-  expect(player.cost(4) / player.cost(3)).toBeLessThan(1.5);
-  const before = player.cost(4);
-  player.pass(PACE_MS);
-  player.next(12_000);
-  expect(player.cost(4)).toBeGreaterThan(before);
-  expect(player.cost(4)).toBeLessThan(1_000);
-  player.next(12_000);
-  expect(player.headline).toMatch(/^Every write waits for n6, the slowest: 200\d ms/);
-  player.next(PACE_MS);
-  expect(player.headline).toMatch(/^Every write fails: 5 followers must store it, and only 4 can\. .*lower the quorum to 4/);
-});
+/** Words of a step's explanation, and what the page must show beside them. `columnsText` has the notation of the columns. */
+type Claim = readonly [words: string, headline: RegExp, columns: RegExp, check?: (step: PlayedStep) => void];
 
-test('holes: gaps come from different delays, and close when writes stop', async () => {
-  const player = new Player(await readLesson('holes'));
-  player.next(PACE_MS);
-  let holes = 0;
-  for (let look = 0; look < 20; look += 1) {
-    player.pass(100);
-    holes += followersOf(player).filter(hasHole).length;
+const CLAIMS: Readonly<Record<string, readonly Claim[]>> = {
+  waiting: [
+    [
+      'fourth fastest of five',
+      /^A write waits for 4 of 5 followers: 6\d\d ms on/,
+      /^(✓\d{5,6} )+\?/,
+      (step) => expect(cost(step, 4) / cost(step, 3)).toBeCloseTo(4 / 3, 0.6),
+    ],
+    ['No write waits for n6', /^A write waits for 4 of 5 followers: [78]\d\d ms on/, /✓12345 /],
+    ['waits for the slowest', /^Every write waits for n6, the slowest: 200\d ms/, /^(✓123456 )+\?12345 /],
+    ['every write fails', /^Every write fails: 5 followers must store it, and only 4 can/, /!12345 [^✓]*$/],
+  ],
+  holes: [
+    [
+      'an empty square between filled ones',
+      /^A write waits/,
+      /([2-6])\d* \D(?!\d*\1)\d+ .*\1/,
+      ({ cluster }) => expect(cluster.core.nodes.some(hasGap)).toBe(true),
+    ],
+    [
+      'all squares are filled',
+      /^A write waits/,
+      /^(✓123456 ?)+$/,
+      ({ shown }) => expect(shown.cluster.nodes.every(({ isEqual }) => isEqual)).toBe(true),
+    ],
+    [
+      'exactly the writes of the last second',
+      /: 100\d ms on/,
+      /^(✓123456 )+(\?1 ?){5}$/,
+      ({ cluster }) => expect(cluster.core.nodes.some(hasGap)).toBe(false),
+    ],
+  ],
+  'quorum-1': [
+    ['lack about 10 writes', /: [56](\.\d)? ms on/, /^(✓123456 )+(✓12 ?){5,11}$/],
+    ['only n1 and n2 have the write', /Only n1 and n2 have the last 1[01] acknowledged/, /(✓12 ?){5,11}$/],
+    [
+      'about 10 acknowledged writes are lost',
+      /^1[01] writes are lost/,
+      /(✗12 ){5}/,
+      (step) => expect(holdersOfLost(step)).toEqual(['n1', 'n2']),
+    ],
+    ['squares below each ✗ are empty', /^1[01] writes are lost/, /(✗ ){5}/, (step) => expect(holdersOfLost(step)).toEqual([])],
+    ['2 seconds away', /^A write waits for 2 of 5 followers: 200\d ms on/, /^(✓123456 )+(\?23 ?)+$/],
+    ['one is on a node that is still running', /no acknowledged write is lost/, /^(✓123456 )+(!23 ?)+$/, promotions(4, 'safe')],
+  ],
+  'cut-off': [
+    [
+      'the client gets an error (!)',
+      /^n3 leads now, and no acknowledged/,
+      /(!1 ){4}✓[2-6]/,
+      (step) => expect(leaders(step)).toEqual(['n1', 'n3']),
+    ],
+    [
+      'squares below each ! are empty',
+      /n1 follows it now/,
+      /(! ){3}✓123456/,
+      ({ cluster, shown }) => {
+        const failed = shown.feed.writes.filter(({ ended }) => ended === 'quorum_not_met').map(({ version }) => version);
+        const kept = cluster.core.nodes.flatMap(versionsOf).filter((version) => failed.includes(version));
+        expect([failed.length > 5, kept, cluster.lost]).toEqual([true, [], []]);
+      },
+    ],
+    ['no other node receives it', /^n3 is cut off, and acknowledges/, /(✓3 ?){8}$/],
+    [
+      'Only the old leader had them',
+      /^\d+ writes are lost.* Only n3 had them/,
+      /(✗3 ){6}/,
+      (step) => expect(holdersOfLost(step)).toEqual(['n3']),
+    ],
+  ],
+  takeover: [
+    ['on at least one of them', /no acknowledged write is lost/, /^(✓1\d+ ?|!1 ?)+$/, promotions(5, 'safe')],
+    ['refuses the promotion', /^No leader/, /✓/, promotions(4, 'unsafe')],
+    ['old leader has all acknowledged writes', /^n1 leads again, and no acknowledged/, /^([✓?!]1\d* ?)+$/],
+    ['two followers have each write', /^A write waits for 2 of 5/, /^(✓\d{3,} ?|\?\d+ ?)+$/],
+    ['on at least one of them', /no acknowledged write is lost/, /^(✓1[2-5]\d+ ?|!\d+ ?)+$/, promotions(4, 'safe')],
+  ],
+  // Write number n has the value n, and the writes use five keys in turn.
+  'stale-read': [
+    ['the square of n6 is empty', /^Stale read: n6 returns b = 56, and the leader has b = 61\./, /✓12$/],
+    ['same value as the leader', /^n2 returns b = 61, and the leader has b = 61\./, /✓12$/],
+    ['waited for n2, n3 and n4', /^Stale read: n6 returns c = 57, and the leader has c = 62\./, /✓1234$/],
+    ['even n6 returns the new value', /^n6 returns d = 63, and the leader has d = 63\./, /✓123456$/],
+  ],
+};
+
+test.for(allLessons())('each step of $name pauses at a picture that shows what its text says, on a phone, too', (lesson) => {
+  const claims = CLAIMS[lesson.name] ?? [];
+  expect(claims).toHaveLength(lesson.steps.length);
+  let at = 0;
+  for (const step of playLesson(lesson)) {
+    const [words, headline, columns, check] = claims[at] as Claim;
+    const { shown, isPaused, responses } = step;
+    expect(lesson.steps[at++]?.look).toContain(words);
+    expect.soft([isPaused, changeOf(shown.state), responses.filter(({ answer }) => !answer.ok)], words).toEqual([true, null, []]);
+    expect.soft(`${shown.headline.finding} ${shown.headline.reason}`, words).toMatch(headline);
+    for (const count of [10, 14, 20]) expect.soft(columnsText(shown, count), words).toMatch(columns);
+    check?.(step);
   }
-  expect(holes).toBeGreaterThan(70);
-  player.next(2_100);
-  expect(player.shown.cluster?.nodes.map(({ isEqual }) => isEqual)).toEqual(Array(6).fill(true));
-  player.next(1_500);
-  for (let look = 0; look < 20; look += 1) {
-    player.pass(100);
-    expect(followersOf(player).filter(hasHole)).toEqual([]);
-    for (const { behind } of player.shown.cluster?.nodes.slice(1) ?? []) expect(Math.abs((behind ?? 0) - 5)).toBeLessThanOrEqual(1);
-  }
 });
 
-test('quorum-1: acknowledged writes are lost, and with quorum 2 none is', async () => {
-  const player = new Player(await readLesson('quorum-1'));
-  const { cluster } = player;
-  expect(player.cost(1)).toBeLessThan(10);
-  player.next(PACE_MS);
-  player.next(PACE_MS);
-  expect(player.headline).toMatch(/Only n1 and n2 have the last (?:9|10|11) acknowledged writes/);
-  const { feed, cluster: shown, nowMs } = player.shown;
-  const lacked = [...(shown === null ? [] : lackedBy(feed, shown, nowMs))];
-  expect(new Set(lacked.slice(2).map(([, lacks]) => lacks))).toEqual(new Set([Math.max(...lacked.map(([, lacks]) => lacks))]));
-  player.next(PACE_MS);
-  const lost = cluster.lost.map(({ version }) => formatVersion(version));
-  expect(player.headline).toContain(`${lost.length} writes are lost, though the client was told “stored”. Only n1 and n2 had them`);
-  expect(lost.length).toBeGreaterThanOrEqual(9);
-  // They are on the disk of the dead leader, until it is back.
-  const [n1, , n3] = cluster.core.nodes as [CoreNode, CoreNode, CoreNode];
-  expect(versionsOf(n1)).toContain(lost.at(-1));
-  player.next(PACE_MS + 3_000);
-  for (const node of cluster.core.nodes) expect(versionsOf(node).filter((version) => lost.includes(version))).toEqual([]);
-  expect(cluster.leader).toBe(n3);
-  player.next(PACE_MS + 2_000);
-  expect(player.cost(2)).toBeGreaterThan(2_000);
-  player.next(PACE_MS);
-  expect(candidates(player)).toEqual(Array(4).fill('safe'));
-  cluster.act({ kind: 'promote', nodes: 'n4' }, () => undefined);
-  player.pass(5_000);
-  expect([cluster.leader?.id, cluster.lost.length]).toEqual(['n4', lost.length]);
+test('without `pause_after`, time pauses only after a loss, and the next step waits for a failover', async () => {
+  const lesson = await readLesson('cut-off');
+  const session = sessionAt(lesson, 0);
+  const ends = lesson.steps.map(({ pauseAfterMs: _, ...step }) => [runStep(session, step).isPaused, session.cluster.leader?.id]);
+  expect(ends).toEqual([
+    [false, 'n3'],
+    [false, 'n3'],
+    [false, 'n3'],
+    [true, 'n1'],
+  ]);
 });
 
-test('cut-off: a partitioned leader acknowledges writes only with quorum 0', async () => {
-  const player = new Player(await readLesson('cut-off'));
-  const { cluster } = player;
-  const [n1] = cluster.core.nodes as [CoreNode];
-  player.next(SHORT_MS);
-  expect([cluster.leader, player.headline]).toEqual([n1, expect.stringMatching(/^Every write fails/)]);
-  player.pass(4_000);
-  const next = cluster.leader as CoreNode;
-  expect([next !== n1, n1.replica.leader?.isOpen, cluster.lost]).toEqual([true, true, []]);
-  const own = versionsOf(n1).filter((version) => !versionsOf(next).includes(version));
-  expect(own.length).toBeGreaterThan(0);
-  player.next(PACE_MS + SHORT_MS);
-  expect([n1.replica.leader, cluster.lost]).toEqual([null, []]);
-  expect(versionsOf(n1).filter((version) => own.includes(version))).toEqual([]);
-  player.next(PACE_MS + 6_000);
-  expect([cluster.leader, cluster.lost]).toEqual([next, []]);
-  expect(player.cost(0)).toBeLessThan(2);
-  player.next(PACE_MS);
-  expect(cluster.leader).toBe(n1);
-  expect(cluster.lost.length).toBeGreaterThan(20);
+test.for([
+  [0, {}, null],
+  [1, { leader: null, away: { n1: 'stopped' } }, null],
+  [1, { leader: 'n2', away: { n1: 'stopped' } }, 'n2 as its last leader, but the text assumes n1 as its last leader'],
+  [0, { leader: null, away: { n1: 'stopped' } }, 'n1 stopped, but the text assumes no stopped node'],
+  [0, { away: { n3: 'paused' } }, 'n3 paused, but the text assumes no paused node'],
+  [0, { away: { n3: 'cut off' } }, 'a partition, but the text assumes no partition'],
+  [0, { quorum: 4 }, 'quorum 4, but the text assumes quorum 1'],
+  [
+    0,
+    { nodes: NODES.map((id) => makeNode(id, { delay: { kind: 'constant', value: 5 } })) },
+    'a delay of 5 ms to n2, but the text assumes a delay of 0-1000 ms to n2',
+  ],
+] as const)('a lesson names the difference between its text and the cluster: case %#', async ([at, changes, difference]) => {
+  const progress = progressOf(await readLesson('takeover'), at);
+  const state = after(clusterLine(1_000, { quorum: 1, ...changes }), { kind: 'set', change: { progress } });
+  expect(changeOf(state)).toBe(difference && `The cluster was changed: it has ${difference}.`);
 });
 
-test('takeover: a safe promotion needs N − k + 1 followers or the old leader', async () => {
-  const player = new Player(await readLesson('takeover'));
-  player.next(PACE_MS);
-  expect(candidates(player)).toEqual(Array(5).fill('safe'));
-  player.next(PACE_MS);
-  expect(candidates(player)).toEqual(Array(4).fill('unsafe'));
-  player.next(PACE_MS);
-  expect(player.cluster.leader?.id).toBe('n1');
-  player.next(PACE_MS);
-  player.next(PACE_MS);
-  expect(candidates(player)).toEqual(Array(4).fill('safe'));
-  expect(player.cluster.lost).toEqual([]);
-});
-
-test('all five come along, in the order of their numbers, and each is short enough for a phone', () => {
-  expect(allLessons().map(({ name }) => name)).toEqual(['waiting', 'holes', 'quorum-1', 'cut-off', 'takeover']);
+test('all six come along, in the order of their numbers, and each is short enough for a phone', () => {
+  expect(allLessons().map(({ name }) => name)).toEqual(['waiting', 'holes', 'quorum-1', 'cut-off', 'takeover', 'stale-read']);
   for (const { steps } of allLessons()) for (const { say, look } of steps) expect(Math.max(say.length, look.length)).toBeLessThan(400);
 });
 
@@ -139,11 +176,10 @@ test('the lesson in docs/teaching.md can be typed as it stands there', () => {
   const [, example = ''] = /```yaml\n(.*?)```/s.exec(readFileSync(join(packageRoot, 'docs/teaching.md'), 'utf8')) ?? [];
   const lesson = parseLesson('mine', example);
   if (!lesson.ok) throw new Error(lesson.message);
-  const player = new Player(lesson.value);
-  const before = player.cost(2);
-  player.next(12_000);
-  expect(player.cost(2)).toBeGreaterThan(before);
-  expect(player.cost(2)).toBeLessThan(100);
+  const [step] = playLesson(lesson.value);
+  // Of delays from 0 to 100 ms, the second of three takes 50 ms on average, and the second of two 67 ms.
+  expect(cost(step as PlayedStep, 2)).toBeGreaterThan(55);
+  expect(cost(step as PlayedStep, 2)).toBeLessThan(100);
 });
 
 test('a lesson of a few lines is enough', () => {
@@ -160,6 +196,17 @@ test.each([
   ['right: 2', 'right: 3', 'steps.0.right (line 7): expected the number of one of the answers, got 3'],
   ['quorum=1', 'quorum=3', 'cluster (line 2): expected a quorum from 0 to 2, got "followers=2 quorum=3"'],
   ['    ask: How many?\n', '', 'steps.0.ask (line 4): expected a text, got nothing'],
+  [
+    'look:',
+    'pause_after: 3\n    look:',
+    'steps.0.pause_after (line 9): expected a duration of at most 60s with its unit, like 500ms or 3s, got 3',
+  ],
+  ['look:', 'pause_after: 2m\n    look:', 'expected a duration of at most 60s'],
+  ['kill leader', 'get a --node n2', 'expected a node and no key, like `get --node n2`'],
+  ['kill leader', 'get --node n2, put', 'expected `get` as the last action'],
+  ['kill leader]', 'get --node n2]\n    pause_after: 1s', 'expected no later pause'],
+  ['kill leader', 'network --delay n9=5', 'expected a node from n1 to n3'],
+  ['kill leader', 'network --delay n2=5 --node n3', 'expected one delay for n3'],
   ['look:', 'see:', 'steps.0.see (line 9): expected no field of this name, got "see"'],
 ])('a lesson with a mistake says where it is: %s → %s', (right, wrong, message) => {
   expect(parseLesson('mine', LESSON.replace(right, wrong))).toEqual({ ok: false, message: expect.stringContaining(message) });

@@ -4,6 +4,7 @@
  */
 
 import { type ComponentChildren, isValidElement, type VNode } from 'preact';
+import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { columnsOf, type Matrix } from '../../../src/pages/browser/matrix.ts';
 import { type Brush, paintLinks, paintMinute } from '../../../src/pages/browser/paint.ts';
@@ -23,12 +24,11 @@ const REM = 20;
 
 let calls: string[] = [];
 const control = (name: string) => (arg: unknown) => {
-  // A lesson is long, and its name is enough.
-  const text = JSON.stringify(arg, (member, value) => (member === 'lesson' ? value.name : value)) ?? '';
+  const text = JSON.stringify(arg) ?? '';
   calls.push(`${name} ${text.includes('currentTarget') ? '' : text}`.trim());
 };
 const controls = Object.fromEntries(
-  ['act', 'play', 'begin', 'tell', 'pause', 'resume', 'goTo', 'copy', 'compareWith', 'adopt'].map((name) => [name, control(name)]),
+  ['act', 'answer', 'begin', 'tell', 'pause', 'resume', 'goTo', 'copy', 'compareWith', 'adopt'].map((name) => [name, control(name)]),
 ) as unknown as Controls;
 
 /** Returns what the element's event does. */
@@ -133,6 +133,25 @@ function showCommand(what: 'page' | 'links' | 'chart'): Command {
     },
   });
 }
+
+test('each label of a crowded timeline is beside its mark, and covers no other text', () => {
+  const shown = shownOf(stateAt(41_000), 41_000, 'real') as ShownWithCluster;
+  // The chart has 800 px for a minute, and each text names the place of its mark.
+  const places = Array.from({ length: 40 }, (_, index) => 405 + 10 * index);
+  const marks = places.map((x) => ({ kind: 'mark', atMs: 41_000 - (800 - x) * 75, text: `mark-at-${x}`, nodes: [] }) as const);
+  const lines = painted('chart', { ...shown, feed: { ...shown.feed, marks } }, { stride: 1, columns: [] });
+  const labels = [...lines.join(' ').matchAll(/“mark-at-(\d+)”\s+(\d+)/g)].map(([, mark, x]) => ({ mark: Number(mark), x: Number(x) }));
+  expect(labels.length).toBeGreaterThan(8);
+  expect(labels.map(({ mark }) => mark)).toContain(795);
+  for (const { mark, x } of labels) expect(Math.abs(x - mark)).toBeLessThan(REM / 2);
+  const backgrounds = lines.find((line) => line.startsWith('paper'))?.match(/-?\d[\d,]+/g) ?? [];
+  const boxes = backgrounds.map((box) => box.split(',').map(Number));
+  expect(boxes.length).toBeGreaterThan(labels.length);
+  for (const [x = 0, y = 0, width = 0, height = 0] of boxes) {
+    const covered = boxes.filter(([left = 0, top = 0]) => left >= x && left < x + width && Math.abs(top - y) < height - 1);
+    expect(covered).toHaveLength(1);
+  }
+});
 
 goldenTests(import.meta, () => ({
   commands: { page: showCommand('page'), links: showCommand('links'), chart: showCommand('chart') },

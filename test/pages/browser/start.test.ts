@@ -46,7 +46,7 @@ goldenTests(import.meta, async () => {
   await import('../../../src/pages/browser/main.ts');
   const find = (name: string) => {
     const named = page.all.filter((each) => [each.attributes.get('title'), each.textContent].includes(name));
-    const found = named.find((each) => each.handlers.size > 0) ?? page.querySelector(name);
+    const found = named.find((each) => each.handlers.size > 0 || each.matches('a')) ?? page.querySelector(name);
     if (found === null) throw new Error(`expected ${name} in the page`);
     return found;
   };

@@ -23,6 +23,7 @@ const ACTIONS: readonly (readonly [body: object, answer: string, shown?: string]
   [{ command: 'resume n3' }, 'resume n3', 'n1 leads, quorum 2: n1 running, n2 running 0, n3 running 0'],
   [{ do: 'partition', node: 'n2' }, 'partition n2', 'n1 leads, quorum 2: n1 running, n2 cut off 0, n3 running 0'],
   [{ do: 'heal', node: 'n2' }, 'heal n2', 'n1 leads, quorum 2: n1 running, n2 running 0, n3 running 0'],
+  [{ command: 'network --delay 0,n2=7' }, 'network --delay 0,n2=7', 'n1 leads, quorum 2: n1 running, n2 running 7, n3 running 0'],
   [{ do: 'delay', delay: '9', node: 'n2' }, 'network --delay 9 --node n2', 'n1 leads, quorum 2: n1 running, n2 running 9, n3 running 0'],
   [{ do: 'quorum', quorum: 3 }, 'quorum 3: expected a quorum from 0 to 2, the number of followers, got 3'],
   [{ do: 'quorum', quorum: 0 }, 'quorum 0', 'n1 leads, quorum 0: n1 running, n2 running 9, n3 running 0'],

@@ -61,4 +61,7 @@ test('with a quorum of 1, writes that two nodes have acknowledged are lost', asy
   const lost = await givenUp('n2');
   // Writes that were under way at the crash may be on only one of the two.
   await until('n1 has given them up, too', async () => lost.intersection(await givenUp('n1')).size > lost.size / 2, TIMEOUT_MS);
+  await expect.poll(() => lesson.getByRole('alert').count()).toBe(0);
+  await page.reload();
+  await lesson.getByText('The cluster was changed: it has n3 as its last leader, but the text assumes n1').waitFor();
 });

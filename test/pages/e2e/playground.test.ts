@@ -90,6 +90,31 @@ test('the space bar pauses after any click, and “Continue” is there in each 
   expect(complaints).toEqual([]);
 });
 
+test('in the projector view, each press of → after “write once” fills a square, and a pressed column opens', async () => {
+  const page = await open('#rate=0+delay=800-1600,n2=20+until=1000', { viewport: { width: 1366, height: 768 } });
+  const delay = page.locator('.clients .delay input');
+  await delay.fill(`${await delay.inputValue()}0`);
+  await delay.blur();
+  await page.getByText('kvctl network --delay 800-1600,n2=200').waitFor();
+  await button(page, 'Projector').click();
+  await button(page, 'write once').click();
+  for (let filled = 1; filled <= 6; filled++) {
+    await page.keyboard.press('ArrowRight');
+    await expect.poll(() => page.locator('.column .full').count()).toBe(filled);
+  }
+  // A moving column is elsewhere when the button is released.
+  await page.locator('.column').hover();
+  await page.mouse.down();
+  await page.locator('.times').waitFor();
+  await page.mouse.up();
+  expect(await page.getByRole('link', { name: 'A stale read' }).isVisible()).toBe(true);
+  // This step has the longest explanation.
+  await page.goto(`${FILE}#lesson=takeover+step=5`);
+  await button(page, 'yes').click();
+  await button(page, 'Repeat this step').waitFor();
+  expect(await page.evaluate('document.documentElement.scrollHeight')).toBe(768);
+});
+
 test('a link says what was done, without a clipboard and after an hour, and works where it is pasted', async () => {
   const page = await open('#followers=1+rate=1+until=3700000;3699000+quorum+0');
   await page.evaluate("Object.defineProperty(navigator, 'clipboard', { value: undefined })");
