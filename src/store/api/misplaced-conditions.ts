@@ -18,8 +18,8 @@ const PLACES: ReadonlyMap<string, string> = new Map([
 ]);
 
 const WORD = '(?:x-)?(dry[-_]?run|if[-_]?(?:version|match|none[-_]?match))';
-/** The whole name, or its last bracket, as in `params[if_version]`. */
-const CONDITION_NAME = new RegExp(String.raw`(?:^|\[)${WORD}\]?$`, 'i');
+/** The whole name, or its last bracket, as in `params[if_version]`. Forms append `[]` or `[0]` to the name of a list. */
+const CONDITION_NAME = new RegExp(String.raw`(?:^|\[)${WORD}\]?(?:\[0?\])?$`, 'i');
 /** The name of a header may begin with that of a product. */
 const CONDITION_HEADER = new RegExp(`(?:^|-)${WORD}$`, 'i');
 
@@ -127,7 +127,7 @@ function findCondition(window: string, searchEnd: number): string | null {
   for (const { 0: name, 1: word = '', index } of window.matchAll(words)) {
     if (index >= searchEnd) break;
     const preceding = window.slice(index - CONTEXT, index);
-    const following = window.slice(index + name.length, index + name.length + CONTEXT);
+    const following = window.slice(index + name.length, index + name.length + CONTEXT).replace(/^(\]?)\[0?\]/, '$1');
     const position = NAME_POSITIONS.find(([before, after]) => after.test(following) && before.test(preceding));
     if (position !== undefined && !isTurnedOff(word, following.replace(position[1], ''))) return word;
   }
