@@ -28,7 +28,7 @@ import { abandonedProjects } from './drivers/compose/submission-projects.ts';
 import { busyPorts } from './drivers/ports.ts';
 import { observeNodes } from './drivers/select-driver.ts';
 import { diagnoseNodes } from './inspect/advice.ts';
-import { findOrphans, ORPHANS_UNKNOWN } from './lifecycle/orphans.ts';
+import { findOrphans } from './lifecycle/orphans.ts';
 import { nameOption } from './spec/names.ts';
 import { DEFAULT_BASE_PORT, DEFAULT_FOLLOWERS } from './spec/spec.ts';
 import type { ClusterState } from './state/cluster-state.ts';
@@ -265,7 +265,8 @@ async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
   const found = (await Promise.all(clusterChecks)).flat();
   const orphans = await findOrphans(home);
   for (const { finding, advice } of orphans.found) found.push(check('leftovers', 'warn', finding, advice));
-  const nothing = orphans.isComplete ? 'no nodes left over from interrupted runs' : `none in the known clusters, but ${ORPHANS_UNKNOWN}`;
+  const doubts = orphans.doubts.join(', and ');
+  const nothing = doubts === '' ? 'no nodes left over from interrupted runs' : `none in the known clusters, but ${doubts}`;
   return found.length > 0 ? found : [check('leftovers', 'ok', nothing, null, 0)];
 }
 

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
-import { findOrphans, ORPHANS_UNKNOWN } from '../../cluster/lifecycle/orphans.ts';
+import { findOrphans } from '../../cluster/lifecycle/orphans.ts';
 import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
@@ -75,7 +75,7 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
   await noteUnusedContainers(context);
   const orphans = await findOrphans(stateHome());
   for (const { finding, advice } of orphans.found) out.warn(`${finding}: ${advice}`);
-  if (!orphans.isComplete && stopped.length === 0) out.note(ORPHANS_UNKNOWN);
+  if (stopped.length === 0) for (const doubt of orphans.doubts) out.note(doubt);
   const [error, ...others] = errors;
   for (const other of others) out.warn(other.message);
   if (error !== undefined) throw error;

@@ -18,7 +18,8 @@ import { hasNodeData, hasState, readableStates } from '../state/state-file.ts';
 
 const DOCKER_TIMEOUT_MS = 5_000;
 
-export const ORPHANS_UNKNOWN = 'this system cannot detect nodes whose state directory was deleted';
+const PROCESSES_UNKNOWN = 'this system cannot detect nodes whose state directory was deleted';
+const CONTAINERS_UNKNOWN = 'containers whose state directory was deleted may still run, because Docker did not list its containers';
 
 interface Orphans {
   readonly finding: string;
@@ -45,10 +46,12 @@ export function requireNoOrphans(paths: ClusterPaths, { purge, isRecorded }: { p
   throw new KvctlError('node_failed', message, { pids });
 }
 
-/** Finds what still runs of the clusters whose directories were deleted. Unless `isComplete`, there may be more. */
-export async function findOrphans(home: string): Promise<{ found: Orphans[]; isComplete: boolean }> {
+/** Finds what still runs of the clusters whose directories were deleted. `doubts` say why there may be more. */
+export async function findOrphans(home: string): Promise<{ found: Orphans[]; doubts: string[] }> {
   const pids = host.processesWithDeletedLog(realPath(join(home, 'clusters')));
-  return { found: [...describeProcesses(pids ?? [], home), ...(await findContainers(home))], isComplete: pids !== null };
+  const containers = await findContainers(home);
+  const doubts = [...(pids === null ? [PROCESSES_UNKNOWN] : []), ...(containers === null ? [CONTAINERS_UNKNOWN] : [])];
+  return { found: [...describeProcesses(pids ?? [], home), ...(containers ?? [])], doubts };
 }
 
 function describeProcesses(pids: readonly number[], home: string): Orphans[] {
@@ -64,13 +67,14 @@ function describeProcesses(pids: readonly number[], home: string): Orphans[] {
   return [{ finding, advice: `\`${command}\` ends them, and their data are then lost` }];
 }
 
-async function findContainers(home: string): Promise<Orphans[]> {
-  if (!hasFeature('compose')) return [];
-  const { docker } = await import('../drivers/compose/docker.ts');
+/** Returns null if that is unknown. An engine that is missing or stopped runs no container. */
+async function findContainers(home: string): Promise<Orphans[] | null> {
+  if (!hasFeature('compose') || containerProgram() === null) return [];
+  const { docker, isEngineDown } = await import('../drivers/compose/docker.ts');
   const { PROJECT_LABEL } = await import('../drivers/compose/containers.ts');
   const listing = ['ps', '--filter', `label=${PROJECT_LABEL}`, '--format', `{{.ID}}\t{{.Label "${PROJECT_LABEL}"}}`];
-  // Most machines have no Docker that runs.
-  const listed = await docker(listing, { timeoutMs: DOCKER_TIMEOUT_MS }).catch(() => '');
+  const listed = await docker(listing, { timeoutMs: DOCKER_TIMEOUT_MS }).catch((error: KvctlError) => (isEngineDown(error) ? '' : null));
+  if (listed === null) return null;
   const containers = listed.split('\n').map((line) => line.split('\t'));
   return [...Map.groupBy(containers, ([, project = '']) => project)].flatMap(([project, members]) => {
     const name = project.split('-').slice(1, -1).join('-');
