@@ -5,14 +5,29 @@ import { type CommandsFor, suggest } from './suggested-command.ts';
 /** A terminal, a scenario file, or the buttons of the dashboard and the playground. */
 export type Place = CommandsFor | 'scenario' | 'page';
 
+const MAX_STEPS_OF_SENTENCE = 2;
+
 export function formatAdvice({ finding, next }: Advice, place: Place): string {
   const steps = formatPlans(next, place);
   return steps === '' ? finding : `${finding}${finding.includes(': ') ? ';' : ':'} ${steps}`;
 }
 
 export function formatPlans(plans: Plans, place: Place): string {
+  return possiblePlans(plans, place)
+    .map((steps) => steps.join(' and '))
+    .join(', or ');
+}
+
+/** Returns a numbered list for each plan; null if the plans are short enough for one sentence. */
+export function listPlans(plans: Plans, place: Place): string | null {
+  const possible = possiblePlans(plans, place);
+  if (possible.flat().length <= MAX_STEPS_OF_SENTENCE) return null;
+  return possible.map((steps) => steps.map((step, index) => `  ${index + 1}. ${step}`).join('\n')).join('\nor\n');
+}
+
+function possiblePlans(plans: Plans, place: Place): string[][] {
   const texts = plans.map((steps) => steps.map((step) => formatStep(step, place)));
-  return texts.flatMap((steps) => (steps.length === 0 || steps.includes(null) ? [] : steps.join(' and '))).join(', or ');
+  return texts.filter((steps): steps is string[] => steps.length > 0 && !steps.includes(null));
 }
 
 function formatStep(step: NextStep, place: Place): string | null {

@@ -16,7 +16,7 @@ import { DEFAULT_DELAY } from '../../cluster/spec/spec.ts';
 import { quorumCaveat } from '../../databases/traits.ts';
 import { sleep } from '../../io/wait.ts';
 import { decodePlans, encodePlans } from '../../lib/next-step.ts';
-import { commandsOf, formatAdvice, formatPlans } from '../../lib/next-step-text.ts';
+import { commandsOf, formatAdvice, formatPlans, listPlans } from '../../lib/next-step-text.ts';
 import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
@@ -195,7 +195,9 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
     `cluster "${name}": ${leaderText}`,
     ...settingsLines(view.settings),
     table,
-    ...(diagnosis === null ? [] : [out.paint('red', diagnosis.finding), adviceLine(diagnosis, view)]),
+    ...(diagnosis === null
+      ? []
+      : [out.paint('red', diagnosis.finding), listPlans(diagnosis.next, view.commands) ?? adviceLine(diagnosis, view)]),
     ...(diagnosis !== null && hasLeader && view.caveat !== null ? [view.caveat] : []),
     ...silentLeaderLines(status),
     ...remarks(status, diagnosis, view),
