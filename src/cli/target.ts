@@ -34,6 +34,8 @@ interface Wanted {
   readonly cluster?: Cluster;
   /** Selects one node; by default the leader. */
   readonly selector?: string | undefined;
+  /** What an error about the selector names; by default `--node`. */
+  readonly selectedBy?: string;
   /** The containers of Compose to wait for while they start; by default the selected node. */
   readonly needs?: NeededNodes;
   /** The timeout of each step of the search, and then of each call of the client. By default, each has its own limit. */
@@ -88,7 +90,7 @@ export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promi
   warnOfMemberChange(context, cluster);
   let node: TargetNode['node'];
   try {
-    node = selector === 'leader' ? await leaderNode(context, cluster, wanted) : await selectedNode(cluster, selector);
+    node = selector === 'leader' ? await leaderNode(context, cluster, wanted) : await selectedNode(cluster, selector, wanted.selectedBy);
   } catch (error) {
     if (readFrom === undefined) throw error;
     throw await withFollower(error, cluster, readFrom);
@@ -115,19 +117,19 @@ async function leaderNode(context: Context, cluster: Cluster, { timeoutMs, failo
   return node;
 }
 
-async function selectedNode(cluster: Cluster, selector: string): Promise<TargetNode['node']> {
+async function selectedNode(cluster: Cluster, selector: string, selectedBy = '--node'): Promise<TargetNode['node']> {
   const known = cluster.nodes.map(({ id }) => id);
   // The message of `resolveNodes` would offer lists of nodes.
   if (!selectNodes(selector, known, null).ok)
-    throw usage(`--node: expected one of ${known.join(', ')} or leader, got ${JSON.stringify(selector)}`);
+    throw usage(`${selectedBy}: expected one of ${known.join(', ')} or leader, got ${JSON.stringify(selector)}`);
   const ids = await resolveNodes(cluster, selector);
-  return onlyNode(cluster, ids, selector);
+  return onlyNode(cluster, ids, selector, selectedBy);
 }
 
-function onlyNode({ nodes }: Cluster, ids: readonly string[], selector: string): TargetNode['node'] {
+function onlyNode({ nodes }: Cluster, ids: readonly string[], selector: string, selectedBy = '--node'): TargetNode['node'] {
   const node = nodes.find(({ id }) => id === ids[0]);
   if (ids.length === 1 && node !== undefined) return node;
-  throw usage(`--node: expected one node, got ${JSON.stringify(selector)}, which is ${ids.join(', ') || 'none'}`);
+  throw usage(`${selectedBy}: expected one node, got ${JSON.stringify(selector)}, which is ${ids.join(', ') || 'none'}`);
 }
 
 async function requireReachable(cluster: Cluster, id: string): Promise<void> {

@@ -50,7 +50,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   if (gather === 'none' && !force)
     throw usage('expected --force with --gather none: the data of one node alone may lack acknowledged writes');
   const { paint } = context.out;
-  const target = await targetNodeOf(context, { selector, timeoutMs: waitTimeout + GRACE_MS });
+  const target = await targetNodeOf(context, { selector, selectedBy: 'promote', timeoutMs: waitTimeout + GRACE_MS });
   const { node, cluster } = target;
   const request = { dry_run: dryRun, force, gather, timeout_ms: waitTimeout, ...(quorum === undefined ? {} : { quorum }) };
   const noCopy = dryRun ? null : noCopyWarning(cluster);
