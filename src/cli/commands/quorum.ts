@@ -78,7 +78,15 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   }
   context.out.result({
     table: () => lines.join('\n'),
-    json: { write_quorum, previous, followers, ...promotionAt(kMin), k_min: kMin, effective_quorum: effective },
+    json: {
+      write_quorum,
+      previous,
+      followers,
+      ...promotionAt(write_quorum),
+      k_min: kMin,
+      effective_quorum: effective,
+      lossless_promotion_needs_now: promotionAt(kMin).lossless_promotion_needs,
+    },
   });
 }
 
