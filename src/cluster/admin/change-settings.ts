@@ -79,6 +79,12 @@ export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quo
   return (await client.setQuorum(leaderUrl, quorum, isLower && !isForced ? {} : { force: true })).previous;
 }
 
+/**
+ * On a database, the timeout of a promotion limits only the catch-up. The gateway also waits for silent nodes before it, and afterwards
+ * for the old primary to stop and for the replicas to follow. Each of these steps has a limit of a few seconds.
+ */
+const GATEWAY_OVERRUN_MS = 30_000;
+
 interface Promoted {
   readonly response: PromoteResponse;
   readonly wasLeader: boolean;
@@ -89,7 +95,8 @@ interface Promoted {
 export async function promote({ cluster, client, node, signal }: ChangeTarget, request: PromoteRequest): Promise<Promoted> {
   const before = await client.status(node.url);
   await refuseReplacedLeader(cluster, before);
-  const received = await client.promote(node.url, request).catch(async (error: unknown) => {
+  const overrunMs = isDatabase(before.store) ? GATEWAY_OVERRUN_MS : 0;
+  const received = await client.promote(node.url, request, overrunMs).catch(async (error: unknown) => {
     throw error instanceof KvctlError ? await (await import('../inspect/advice.ts')).withRefinedSteps(error, cluster) : error;
   });
   const wasLeader = before.phase === 'open';

@@ -189,8 +189,9 @@ export class KvClient {
    * Makes the node the leader and returns when its epoch is open. With
    * `dry_run`, returns what would happen. Throws `not_lossless` or `not_open`.
    */
-  promote(url: string, request: PromoteRequest): Promise<PromoteResponse> {
-    return this.#call({ method: 'POST', url, path: '/admin/promote' }, promoteResponse, JSON.stringify(request), request.timeout_ms);
+  promote(url: string, request: PromoteRequest, overrunMs = 0): Promise<PromoteResponse> {
+    const nodeTimeoutMs = request.timeout_ms === undefined ? undefined : request.timeout_ms + overrunMs;
+    return this.#call({ method: 'POST', url, path: '/admin/promote' }, promoteResponse, JSON.stringify(request), nodeTimeoutMs);
   }
 
   /** Yields the rows that the node rolled back when it joined a newer leader, the oldest first. The caller may stop at any time. */
