@@ -176,8 +176,11 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
 /** Compares a node with the newest write that any responding node knows of. The last leader may have had later ones. */
 function lagWithoutLeader(status: NodeStatus, statuses: readonly NodeStatus[]): Pick<NodeRow, 'lag_records' | 'is_behind' | 'lag_ms'> {
   const newest = statuses.map(({ head }) => parseVersion(head) ?? ZERO).reduce(maxVersion);
-  const writes = writesBetween(parseVersion(status.watermark) ?? ZERO, newest);
-  return writes === 0 && status.is_behind ? { lag_records: null, is_behind: true, lag_ms: null } : { lag_records: writes, lag_ms: null };
+  const own = parseVersion(status.watermark) ?? ZERO;
+  const writes = writesBetween(own, newest);
+  // The numbers of a database's writes can have a gap between two epochs.
+  const isUncounted = writes === 0 ? status.is_behind : traitsOf(status.store).hasGateway && own.epoch !== newest.epoch;
+  return isUncounted ? { lag_records: null, is_behind: true, lag_ms: null } : { lag_records: writes, lag_ms: null };
 }
 
 function connectingMsOf(follower: NodeStatus, leader: NodeStatus): number {
