@@ -16,6 +16,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
+import { notedLeaderOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
@@ -60,8 +61,7 @@ async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<C
   const directories = state.target === 'local' ? state.nodes.flatMap(({ data_dir: directory }) => directory ?? []) : [];
   const promises = await Promise.all(directories.map((directory) => new HardStateFile(directory).load().catch(() => null)));
   const [newest] = promises.filter((hard) => hard !== null).sort((a, b) => b.promisedEpoch - a.promisedEpoch);
-  const recorded = state.nodes.find(({ role }) => role === 'leader')?.id;
-  const leader = (await findLeader(state)).leader?.node ?? newest?.promisedTo ?? recorded;
+  const leader = (await findLeader(state)).leader?.node ?? newest?.promisedTo ?? notedLeaderOf(state);
   return { ...plan, nodes: plan.nodes.map((node) => ({ ...node, role: node.id === leader ? 'leader' : 'follower' })) };
 }
 
