@@ -8,22 +8,37 @@ const ENABLED = 'rpl_semi_sync_master_enabled';
 const WAITS_ALONE = 'rpl_semi_sync_master_wait_no_slave';
 const OF_EVERY_NODE = { sync_binlog: '1', innodb_flush_log_at_trx_commit: '1', rpl_semi_sync_master_timeout: '10000', [WAITS_ALONE]: 'ON' };
 
-/**
- * @param quorum null for a replica
- * @param ports those of the cluster's servers
- */
-export async function readSettings(server: Connection, quorum: number | null, ports: readonly number[]): Promise<SettingsReading> {
-  const drifts = await readVariables(server, quorum);
-  if (!quorum || drifts.some(({ name }) => name === ENABLED)) return { drifts };
-  const status = await server.show(`global status like 'Rpl_semi_sync_master_%s'`);
-  const replicas = await server.query<{ Port: number }>('show slave hosts');
-  const members = replicas.filter(({ Port }) => ports.includes(Port)).length;
-  // An asynchronous replica is not among the clients, and acknowledges nothing.
-  const external = Math.min(replicas.length, Number(status.get('rpl_semi_sync_master_clients'))) - members;
-  return {
-    drifts: [...drifts, ...externalReplicas(external, 'STOP SLAVE')],
-    hasStoppedWaiting: status.get('rpl_semi_sync_master_status') === 'OFF',
-  };
+export class SettingsReader {
+  readonly #ports: readonly number[];
+  /** The nodes that were last read as asynchronous replicas. A primary reports only how many of its replicas are not. */
+  readonly #asynchronous = new Set<number>();
+
+  /** @param ports those of the cluster's servers */
+  constructor(ports: readonly number[]) {
+    this.#ports = ports;
+  }
+
+  /** @param quorum null for a replica */
+  async read(node: number, server: Connection, quorum: number | null): Promise<SettingsReading> {
+    const drifts = await readVariables(server, quorum);
+    const status = await server.show(`global status like 'Rpl_semi_sync_%s'`);
+    if (quorum === null && status.get('rpl_semi_sync_slave_status') === 'OFF') this.#asynchronous.add(node);
+    else this.#asynchronous.delete(node);
+    if (!quorum || drifts.some(({ name }) => name === ENABLED)) return { drifts };
+    const external = await this.#countExternal(server, Number(status.get('rpl_semi_sync_master_clients')));
+    return {
+      drifts: [...drifts, ...externalReplicas(external, 'STOP SLAVE')],
+      hasStoppedWaiting: status.get('rpl_semi_sync_master_status') === 'OFF',
+    };
+  }
+
+  /** Returns how many of the primary's semi-synchronous replicas are outside the cluster. */
+  async #countExternal(primary: Connection, semiSynchronous: number): Promise<number> {
+    const replicas = await primary.query<{ Port: number }>('show slave hosts');
+    const members = replicas.map(({ Port }) => this.#ports.indexOf(Port)).filter((node) => node !== -1);
+    const acknowledging = members.filter((node) => !this.#asynchronous.has(node));
+    return Math.min(replicas.length - members.length, semiSynchronous - acknowledging.length);
+  }
 }
 
 async function readVariables(server: Connection, quorum: number | null): Promise<SettingDrift[]> {

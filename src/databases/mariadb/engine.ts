@@ -43,7 +43,7 @@ import { ReplacedData } from '../replaced-data.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { Applier } from './applier.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
-import { readSettings } from './drift.ts';
+import { SettingsReader } from './drift.ts';
 import { Gaps } from './gaps.ts';
 import { blockingSessions } from './locks.ts';
 import { Refusals } from './refusals.ts';
@@ -123,6 +123,7 @@ export class MariadbEngine implements Engine {
     maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
   };
   readonly #options: EngineOptions;
+  readonly #settingsReader: SettingsReader;
   readonly #connections: Connections<Connection>;
   readonly #gaps: Gaps;
   readonly #replaced: ReplacedData;
@@ -133,6 +134,7 @@ export class MariadbEngine implements Engine {
 
   constructor(options: EngineOptions) {
     this.#options = options;
+    this.#settingsReader = new SettingsReader(options.ports);
     this.#gaps = new Gaps(options.dataRoot);
     this.#replaced = new ReplacedData(options, LOG_FILES);
     this.#refusals = options.ports.map(() => new Refusals());
@@ -212,7 +214,7 @@ export class MariadbEngine implements Engine {
   }
 
   readSettings(node: number, quorum: number | null): Promise<SettingsReading> {
-    return this.#connections.withControl(node, (server) => readSettings(server, quorum, this.#options.ports));
+    return this.#connections.withControl(node, (server) => this.#settingsReader.read(node, server, quorum));
   }
 
   async write(node: number, { key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
