@@ -17,6 +17,7 @@ import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { type LoadClient, LoadConnection, type LoadResponse } from '../../store/client/load-client.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import type { ExperimentCluster } from '../testbeds/cluster/open-cluster.ts';
+import { viaGatewayIfWeakened } from './weakened-quorum.ts';
 
 export type Connect = () => LoadClient;
 
@@ -41,7 +42,7 @@ type Target = Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'nodes' | 'l
 export async function connectorOf(cluster: Target, settings: ConnectionSettings): Promise<Connect> {
   const { leader } = cluster;
   const toDatabase = await databaseConnectorOf(cluster, leader, settings);
-  return toDatabase === null ? toNode(leader.url) : toDatabase;
+  return toDatabase === null ? toNode(leader.url) : viaGatewayIfWeakened(cluster, toDatabase, toNode(leader.url));
 }
 
 /** Returns null for kvctl's own store. */

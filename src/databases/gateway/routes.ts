@@ -196,7 +196,8 @@ function adminHandlers({ gateway, node, id }: RouteContext): Handlers {
   return {
     getQuorum: () => {
       gateway.requireLeader(node);
-      return { write_quorum: gateway.quorum, previous: gateway.quorum };
+      const { quorum, effectiveQuorum } = gateway;
+      return { write_quorum: quorum, previous: quorum, ...(effectiveQuorum < quorum && { effective_quorum: effectiveQuorum }) };
     },
 
     setQuorum: async ({ body: { write_quorum } }) => {

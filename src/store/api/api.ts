@@ -229,7 +229,7 @@ export const nodeStatus = z.object({
   drifts: z.optional(z.array(drift)),
   /** Present if they weaken `write_quorum`: the number of followers that a commit certainly waits for. */
   effective_quorum: z.optional(z.int()),
-  /** Present if a database commits writes without their copies, for that reason or after its own timeout. */
+  /** Present if a database commits writes without their copies, because of a changed setting or after its own timeout. */
   is_unreplicated: z.optional(z.literal(true)),
   /** The smallest write quorum among the writes that some node may still lack. */
   k_min: z.nullable(z.int()),
@@ -275,7 +275,7 @@ export type NodeStatus = z.infer<typeof nodeStatus>;
 
 export const replicaStatusResponse = z.object({ node: z.string(), epoch: z.int(), head: versionText, replicas: z.array(replicaStatus) });
 
-export const quorumResponse = z.object({ write_quorum: z.int(), previous: z.int() });
+export const quorumResponse = z.object({ write_quorum: z.int(), previous: z.int(), effective_quorum: nodeStatus.shape.effective_quorum });
 export const quorumRequest = z.strictObject({ write_quorum: z.int(), force: z.optional(z.boolean()) });
 
 /** The body of `POST /admin/promote`, which makes the node the leader. */

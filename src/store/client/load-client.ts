@@ -123,6 +123,7 @@ export class LoadConnection implements LoadClient {
       ok: error === null,
       status: this.#status,
       error,
+      ...(isUnreplicated(body) && { isUnreplicated: true }),
       version: typeof body?.['version'] === 'string' ? body['version'] : null,
       acks: typeof body?.['follower_acks'] === 'number' ? body['follower_acks'] : null,
       storeMs: durationIn(this.#serverTiming, 'store'),
@@ -157,6 +158,10 @@ export class LoadConnection implements LoadClient {
 function parseBody(text: string): Record<string, unknown> | null {
   const body = parseJson(text) ?? null;
   return typeof body === 'object' ? (body as Record<string, unknown> | null) : null;
+}
+
+function isUnreplicated(body: { readonly detail?: { readonly unreplicated?: unknown } } | null): boolean {
+  return body?.detail?.unreplicated === true;
 }
 
 /** Returns the error code, or null for a success. A read of a key without a value is a success. */

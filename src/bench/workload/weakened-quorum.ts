@@ -1,0 +1,40 @@
+/**
+ * Sends the writes of a load through the gateway while a database's quorum is weakened, because only the gateway can then tell whether a
+ * write has its copies.
+ */
+import type { Ms } from '../../lib/units.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import type { LoadClient } from '../../store/client/load-client.ts';
+import type { ExperimentCluster } from '../testbeds/cluster/open-cluster.ts';
+
+/** The gateway reads the settings this often. It responds without asking the database. */
+const POLL_MS: Ms = 1_000;
+
+export async function viaGatewayIfWeakened(
+  { access, leader }: Pick<ExperimentCluster, 'access' | 'leader'>,
+  toDatabase: () => LoadClient,
+  toGateway: () => LoadClient,
+): Promise<() => LoadClient> {
+  const client = new KvClient({ ...access, timeoutMs: POLL_MS });
+  let isWeakened = false;
+  let dueMs = 0;
+  const poll = async (): Promise<void> => {
+    dueMs = performance.now() + POLL_MS;
+    const response = await client.quorum(leader.url).catch(() => null);
+    if (response !== null) isWeakened = response.effective_quorum !== undefined;
+  };
+  await poll();
+  return () => {
+    const database = toDatabase();
+    const gateway = toGateway();
+    return {
+      open: () => database.open(),
+      get: (key) => database.get(key),
+      put: (...write) => {
+        if (performance.now() >= dueMs) void poll();
+        return (isWeakened ? gateway : database).put(...write);
+      },
+      close: async () => void (await Promise.all([database.close(), gateway.close()])),
+    };
+  };
+}
