@@ -1,9 +1,13 @@
 /** Replicas outside the cluster that count for its quorum. They are reported like a setting of the primary. */
 import type { SettingDrift } from './engine.ts';
 
-export const EXTERNAL_REPLICAS = 'external_replicas';
+const EXTERNAL_REPLICAS = 'external_replicas';
 
 /** @param restore the statement that detaches such a replica, on that replica */
 export function externalReplicas(count: number, restore: string): SettingDrift[] {
   return count <= 0 ? [] : [{ name: EXTERNAL_REPLICAS, value: `${count}`, expected: '0', missingCopies: count, restore }];
+}
+
+export function isExternalReplica({ name }: Pick<SettingDrift, 'name'>): boolean {
+  return name === EXTERNAL_REPLICAS;
 }

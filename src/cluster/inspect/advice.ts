@@ -74,7 +74,7 @@ export async function diagnoseStatus(
   const asked = await confirmOverdue(cluster, { ...seen, quorum: quorum ?? seen.quorum });
   const trouble = diagnose(asked) ?? diagnoseConnecting(asked);
   if (trouble !== null) return format(asked, trouble, commandsFor(cluster));
-  if (status.effective_quorum !== undefined) {
+  if (status.is_unreplicated && status.effective_quorum !== undefined) {
     const finding = `${unreplicatedFinding(seen.store)}: the quorum in force is ${status.effective_quorum}, and not ${seen.quorum}`;
     return { finding, next: [], advice: driftWarnings(status, commandsFor(cluster).option).join('\n') };
   }

@@ -31,8 +31,7 @@ export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candid
 }
 
 /** What the leader says of itself and its followers. */
-export interface LeaderSnapshot
-  extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum' | 'is_unreplicated' | 'effective_quorum'> {
+export interface LeaderSnapshot extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum' | 'is_unreplicated'> {
   /** When the leader responded. If it is slow, several snapshots contain the same response. */
   readonly answeredMs: Ms;
   readonly replicas: readonly Pick<ReplicaStatus, 'node' | 'link' | 'is_up' | 'stuck' | 'is_blank' | 'lag_records' | 'is_behind'>[];
@@ -228,7 +227,7 @@ export class DashboardFeed {
       ...others,
       leader: leader?.node ?? null,
       lastLeader,
-      ...((leader?.is_unreplicated || leader?.effective_quorum !== undefined) && { isUnreplicated: true }),
+      ...(leader?.is_unreplicated && { isUnreplicated: true }),
       epoch: leader?.epoch ?? known?.epoch ?? 0,
       isForced: leader === null ? (before?.isForced ?? false) : leader.forced_epoch === leader.epoch,
       quorum: leader?.write_quorum ?? known?.quorum ?? 0,

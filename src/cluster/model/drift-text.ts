@@ -1,5 +1,5 @@
 /** Names the settings of a database that were changed outside kvctl, each with what restores it. */
-import { EXTERNAL_REPLICAS } from '../../databases/external-replicas.ts';
+import { isExternalReplica } from '../../databases/external-replicas.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count, list, visible } from '../../lib/text.ts';
 import type { Drift } from '../../store/api/api.ts';
@@ -15,7 +15,7 @@ export function driftWarnings({ drifts = [], write_quorum: quorum }: DriftReport
   return [...groups.values()].map((group) => {
     const { name, value, expected, restore } = group[0] as Drift;
     const nodes = list(group.map(({ node }) => node));
-    if (name === EXTERNAL_REPLICAS)
+    if (isExternalReplica({ name }))
       return `${nodes} counts ${count(Number(value), 'replica')} outside the cluster for the quorum; \`${restore}\` on a replica detaches it`;
     const command = restore === null ? suggest(`quorum ${quorum}`, option) : `\`${restore}\``;
     return `${name} is ${visible(value)} on ${nodes}, instead of ${expected}; ${command} restores it`;

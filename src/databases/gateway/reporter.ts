@@ -7,6 +7,7 @@ import { currentCluster } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { formatSeq, isRefused } from '../engine.ts';
+import { isExternalReplica } from '../external-replicas.ts';
 import type { Context } from './context.ts';
 import { type Opening, whyOutdated } from './opening.ts';
 import { encodeAdvice, replicaStatuses } from './replica-status.ts';
@@ -102,7 +103,8 @@ export class Reporter {
       readings.of(node).drifts.map(({ missingCopies: _, ...drift }) => ({ node: servers.idOf(node), ...drift })),
     );
     const effective = readings.effectiveQuorum(quorum);
-    const isUnreplicated = effective < quorum || (quorum > 0 && ofPrimary.hasStoppedWaiting === true);
+    const hasWeakSetting = !readings.weakening.every(isExternalReplica);
+    const isUnreplicated = quorum > 0 && (hasWeakSetting || ofPrimary.hasStoppedWaiting === true);
     return {
       engine: { version: this.#opening.version, settings: { ...engine.settings(quorum, roles.primary), ...changed } },
       ...(drifts.length > 0 && { drifts }),

@@ -6,7 +6,9 @@ import type { Ms } from '../../lib/units.ts';
 import type { Version } from '../../store/core/version.ts';
 import type { AcceptedWrite, RequestedWrite } from '../../store/node/routes/write.ts';
 import { type EngineWrite, formatSeq, type SettingDrift, seqOf, versionOf, type WriteOutcome } from '../engine.ts';
+import { isExternalReplica } from '../external-replicas.ts';
 import type { Context } from './context.ts';
+import { CopyCounter } from './copies.ts';
 import type { Opening } from './opening.ts';
 import type { PendingWrite } from './quorum.ts';
 import { notOpenError, requireLeader, requireQuorumInRange } from './refusals.ts';
@@ -29,11 +31,13 @@ export class Writer {
   readonly trace: GatewayTrace;
   readonly #context: Context;
   readonly #opening: Opening;
+  readonly #copies: CopyCounter;
   readonly #hidden = new Set<HiddenWrite>();
 
   constructor(context: Context, opening: Opening) {
     this.#context = context;
     this.#opening = opening;
+    this.#copies = new CopyCounter(context);
     this.trace = new GatewayTrace(context.time);
   }
 
@@ -70,7 +74,7 @@ export class Writer {
   }
 
   async #send(node: number, write: EngineWrite): Promise<GatewayAcceptedWrite> {
-    const { leadership, engine, quorums, network, readings } = this.#context;
+    const { leadership, engine, quorums, network } = this.#context;
     const { roles, quorum: clusterQuorum } = leadership;
     const isSameEpoch = (): boolean => roles.epoch === leadership.roles.epoch;
     const pending = { lowest: this.#lowestQuorumInForce(node) };
@@ -78,10 +82,7 @@ export class Writer {
     let outcome: WriteOutcome | undefined;
     quorums.pending.add(pending);
     try {
-      const [driftBefore] = readings.weakening;
-      outcome = await engine.write(node, write);
-      const drift = driftBefore ?? readings.weakening[0];
-      if (drift !== undefined && write.quorum > 0) outcome = this.#asUnreplicated(outcome, drift);
+      outcome = await this.#writeAndVerify(node, write);
     } finally {
       quorums.pending.delete(pending);
       traceEnd(outcome?.seq ?? null, outcome?.failureReason === null && isSameEpoch());
@@ -102,7 +103,25 @@ export class Writer {
     };
   }
 
-  /** A success of the server does not show that the write has its copies. */
+  /** While the quorum is weakened, a success of the server does not show that the write has its copies. */
+  async #writeAndVerify(node: number, write: EngineWrite): Promise<WriteOutcome> {
+    const { engine, leadership, readings, servers, time } = this.#context;
+    const { incarnation } = leadership.phase;
+    const deadline = time.now() + write.timeoutMs;
+    this.#copies.requireRoom();
+    const driftsBefore = readings.weakening;
+    const outcome = await engine.write(node, write);
+    const drifts = [...driftsBefore, ...readings.weakening];
+    if (drifts.length === 0 || write.quorum === 0) return outcome;
+    const setting = drifts.find((drift) => !isExternalReplica(drift));
+    if (setting !== undefined) return this.#asUnreplicated(outcome, setting);
+    if (outcome.failureReason !== null) return { ...outcome, acks: readings.effectiveQuorum(outcome.acks) };
+    const acks = await this.#copies.count(incarnation, write.quorum, deadline);
+    if (acks >= write.quorum) return { ...outcome, acks };
+    const failureReason = `${acks} had it after ${write.timeoutMs} ms, and ${servers.title} has counted a replica outside the cluster`;
+    return { seq: outcome.seq, acks, isUnreplicated: true, failureReason };
+  }
+
   #asUnreplicated(outcome: WriteOutcome, { name, value }: SettingDrift): WriteOutcome {
     if (outcome.failureReason !== null && !outcome.isUnreplicated) return outcome;
     const { servers, readings } = this.#context;

@@ -1,11 +1,15 @@
 /** What kvctl reports after an administrator has changed a setting on which the quorum or durability rests. */
+
 import { execa } from 'execa';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { connectorOf } from '../../../src/bench/workload/connect.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
+import { SettingsReader } from '../../../src/databases/mariadb/drift.ts';
 import { findProgram } from '../../../src/databases/programs.ts';
 import type { EngineName } from '../../../src/store/api/store.ts';
 import { runHere } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { adminOf, startMariadb } from '../../databases/existing-mariadb.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
 import { client, cutOff, healAll, home, killNode, portsOf, put, run, sendTo, start, urlOf, useHome } from './engine-cluster.ts';
@@ -73,7 +77,38 @@ test('mariadb: after its own timeout, status and put call the writes unreplicate
   await expect.poll(status).not.toHaveProperty('is_unreplicated');
 });
 
-test('redis: an external replica weakens the quorum, and less durability only warns', async (context) => {
+test('mariadb: a benchmark counts its writes as unreplicated while the quorum is weaker', async (context) => {
+  requireEngine(context, 'mariadb');
+  await start('mariadb', '--followers', '1', '--quorum', '1');
+  const { nodes, token } = loadState('default', home.path);
+  vi.stubEnv('KVCTL_HOME', home.path);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const cluster = { name: 'default', store: 'mariadb', access: { token }, nodes, leader: { id: 'n1', url: urlOf('n1') } } as const;
+  const connection = (await connectorOf(cluster, { quorum: 1, delays: [] }))();
+  onTestFinished(() => connection.close());
+  const write = () => connection.put('a', '1', null);
+  expect(await write()).toMatchObject({ ok: true });
+  await sendTo('mariadb', 'n1', 'set global rpl_semi_sync_master_wait_no_slave = 0');
+  // The polls are the load during which the setting changes.
+  await expect.poll(write).toMatchObject({ ok: false, error: 'quorum_not_met', isUnreplicated: true });
+});
+
+test('mariadb: an external replica counts if it is semi-synchronous, also beside an asynchronous member', async (context) => {
+  requireEngine(context, 'mariadb');
+  const files = [['rpl_semi_sync_master_enabled = ON'], [], ['rpl_semi_sync_slave_enabled = ON']];
+  const { port, standbyPorts, stop } = await startMariadb('mariadb', [0, 0], { files });
+  onTestFinished(stop);
+  const driftsWith = async (member: number): Promise<string[]> => {
+    const reader = new SettingsReader([port, member]);
+    const [primary, replica] = await Promise.all([adminOf(port), adminOf(member)]);
+    await reader.read(1, replica, null).finally(() => replica.close());
+    const { drifts } = await reader.read(0, primary, 1).finally(() => primary.close());
+    return drifts.map(({ name, value }) => `${name}=${value}`);
+  };
+  expect(await Promise.all(standbyPorts.map(driftsWith))).toEqual([['external_replicas=1'], []]);
+});
+
+test('redis: an external replica does not count for kvctl’s writes, and less durability only warns', async (context) => {
   requireEngine(context, 'redis');
   await start('redis', '--quorum', '1');
   const source = [`replicaof 127.0.0.1 ${portsOf()[0]}`, `masterauth ${loadState('default', home.path).token}`];
@@ -81,8 +116,15 @@ test('redis: an external replica weakens the quorum, and less durability only wa
   const replica = execa(findProgram('redis'), ['-'], { input, cwd: home.path, reject: false });
   onTestFinished(() => void replica.kill('SIGKILL'));
   await untilDrifts('external_replicas');
-  await expect(put('a', '1')).rejects.toMatchObject({ code: 'quorum_not_met', detail: { unreplicated: true } });
-  expect(await run('up')).toContain('n1 counts 1 replica outside the cluster');
+  await cutOff('n2');
+  const responses = await Promise.all(Array.from({ length: 60 }, () => client.put(urlOf('n1'), 'a', '0', { timeoutMs: 20_000 })));
+  for (const response of responses) expect(response).toMatchObject({ follower_acks: 1 });
+  const healthy = await printed('status');
+  expect(healthy).toContain('n1 counts 1 replica outside the cluster');
+  expect(healthy).not.toContain('unreplicated');
+  await cutOff('n3');
+  await expect(put('a', '1', 2_000)).rejects.toMatchObject(UNREPLICATED);
+  await healAll();
   replica.kill('SIGKILL');
   await sendTo('redis', 'n2', 'config set appendonly no');
   await untilDrifts('appendonly');

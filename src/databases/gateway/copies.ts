@@ -1,0 +1,87 @@
+/**
+ * Counts the copies of a write by the positions of the cluster's replicas, because the primary counts external replicas, too.
+ *
+ * Invariant: at most one observation of a node is under way, however many writes wait.
+ */
+import { pollFor } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
+import { hasErrantTransaction, UNKNOWN_POSITION } from '../engine.ts';
+import type { Context } from './context.ts';
+import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
+
+const POLL_MS: Ms = 5;
+/** These writes keep their values in memory, and no longer count for the engine's limit of connections. */
+const MAX_WAITING = 5_000;
+
+interface Sighting {
+  /** The number of writes that had begun to wait when the observation began. */
+  readonly afterWrites: number;
+  readonly seen: Observation;
+}
+
+export class CopyCounter {
+  readonly #context: Context;
+  readonly #observing = new Set<number>();
+  readonly #sightings = new Map<number, Sighting>();
+  #writes = 0;
+  #waiting = 0;
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Throws `overloaded`. Call it before a write is sent. */
+  requireRoom(): void {
+    if (this.#waiting < MAX_WAITING) return;
+    throw new KvctlError('overloaded', `${this.#waiting} writes wait for their copies: send this one again later`);
+  }
+
+  /**
+   * Waits until `wanted` replicas have received what the primary has now, and returns how many have.
+   * @param incarnation that of the primary which took the write. After a restart, it may lack the write.
+   */
+  async count(incarnation: string | null, wanted: number, deadline: Ms): Promise<number> {
+    const { leadership, servers, replicas, time } = this.#context;
+    const { primary } = leadership.roles;
+    const write = ++this.#writes;
+    let goal: Observation | null = null;
+    const hasWrite = (node: number): boolean => {
+      const seen = this.#seenAfter(write, node);
+      if (seen === null || goal === null || goal.position === UNKNOWN_POSITION) return false;
+      return (
+        seen.log === goal.log &&
+        seen.received >= goal.position &&
+        replicas.mayFollow(node) &&
+        !hasErrantTransaction(seen.origins, goal.origins)
+      );
+    };
+    const poll = (): number => {
+      goal ??= this.#seenAfter(write, primary);
+      const copies = servers.except(primary).filter(hasWrite).length;
+      return goal?.incarnation === incarnation && leadership.phase.incarnation === incarnation ? copies : 0;
+    };
+    const polling = { withinMs: Math.max(POLL_TIMEOUT_MS, deadline - time.now()), everyMs: POLL_MS, slowingToMs: 4 * POLL_MS, time };
+    this.#waiting += 1;
+    try {
+      return await pollFor(poll, (copies) => copies >= wanted, polling);
+    } finally {
+      this.#waiting -= 1;
+    }
+  }
+
+  /** Returns the newest observation since this write, and begins the next. */
+  #seenAfter(write: number, node: number): Observation | null {
+    if (!this.#observing.has(node)) void this.#observe(node);
+    const sighting = this.#sightings.get(node);
+    return sighting !== undefined && sighting.afterWrites >= write ? sighting.seen : null;
+  }
+
+  async #observe(node: number): Promise<void> {
+    const afterWrites = this.#writes;
+    this.#observing.add(node);
+    const seen = await this.#context.servers.observeWithoutLimit(node).catch(() => null);
+    if (seen !== null) this.#sightings.set(node, { afterWrites, seen });
+    this.#observing.delete(node);
+  }
+}
