@@ -67,7 +67,11 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   const effective = status?.effective_quorum ?? write_quorum;
   const change = k === undefined ? `quorum ${write_quorum}` : describeChange(previous, k);
   const heading = effective === write_quorum ? change : `${change}, but ${effective} is in force`;
-  const lines = [`${context.out.paint('bold', heading)}: ${meaningOf(effective, followers)}`];
+  const hasExternalReplica = effective < write_quorum && !status?.is_unreplicated;
+  const meaning = hasExternalReplica
+    ? `kvctl's writes still wait for ${write_quorum} of ${followers} followers, but an application's may reach only ${effective}`
+    : meaningOf(effective, followers);
+  const lines = [`${context.out.paint('bold', heading)}: ${meaning}`];
   const caveat = quorumCaveat(storeOf(cluster), effective);
   if (caveat !== null) lines.push(caveat);
   const kMin = status === null ? Math.min(previous, write_quorum) : (earlierQuorum(status) ?? effective);

@@ -122,6 +122,7 @@ test('redis: an external replica does not count for kvctl’s writes, and less d
   const healthy = await printed('status');
   expect(healthy).toContain('n1 counts 1 replica outside the cluster');
   expect(healthy).not.toContain('unreplicated');
+  expect(await printed('quorum')).toContain("kvctl's writes still wait for 1 of 2 followers");
   await cutOff('n3');
   await expect(put('a', '1', 2_000)).rejects.toMatchObject(UNREPLICATED);
   await healAll();
