@@ -163,7 +163,7 @@ test('the keyboard keeps its place after an action on a node, and after the choi
   expect(await focusedName()).toBe('Restart n6');
   // This button is in a menu, which closes.
   await page.locator('[data-node="n5"] .name').press('Enter');
-  await page.locator('[data-node="n5"] .menu button').first().press('Enter');
+  await button(page, 'Pause n5').press('Enter');
   await page.locator('[data-node="n5"].away').waitFor();
   expect(await page.locator('[data-node="n5"] :focus').count()).toBe(1);
 

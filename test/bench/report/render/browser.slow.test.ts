@@ -116,7 +116,7 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
       expect(top).toBeGreaterThan(places[i - 1]?.bottom ?? 0);
     }
     await tab.getByLabel('All columns').nth(2).check();
-    expect(await tab.locator('td[data-label="sampling, ms"]').first().isVisible()).toBe(true);
+    expect(await tab.locator('td[data-label="sampling ms"]').first().isVisible()).toBe(true);
   } finally {
     await context.close();
   }
