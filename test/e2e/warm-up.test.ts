@@ -64,7 +64,7 @@ test('a temporary cluster rehearses a row with short delays, records its writes,
   const steps = [{ load: { writes: 1 } }, { sweep: { delay: ['0'], quorum: [0] }, load: { writes: 5_000, concurrency: 50 } }];
   writeFileSync(file, JSON.stringify({ name: 'rehearsed', cluster: { followers: 1, store: 'memory', delay: '50' }, steps }));
   const { stderr } = await runHere(home, ['run', file, '--out', folder, '--no-report'], { env });
-  expect(stderr).toContain('warm-up   until the rate is steady, at most 6500 unmeasured writes');
+  expect(stderr).toContain('warm-up   6500 unmeasured writes');
   const summary = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
   const samples = readFileSync(join(folder, 'samples.ndjson'), 'utf8').trim().split('\n');
   expect(summary).toMatchObject({ marks: [], rehearsals: [{ writes_per_s: [expect.any(Number)], is_steady: false }] });

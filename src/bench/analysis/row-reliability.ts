@@ -35,8 +35,8 @@ type JudgedRow = Pick<
   | 'others_busy'
   | 'still_ms'
 > & {
-  /** The mean number of writes in flight. */
-  readonly inFlight?: number;
+  /** The mean number of writes in flight; null for an open loop, which has no clients. */
+  readonly inFlight?: number | null;
 };
 
 /** `changes` are caveats from outside the row. `slowDisk` is set if the disk is slow, and then explains a high overhead. */

@@ -113,7 +113,7 @@ export function summarizeRow(run: RowInput): RowFigures {
     still_ms: run.longestStallMs,
     errors: Object.fromEntries([...failuresByCode].map(([code, failed]) => [code, failed.length])),
   };
-  const inFlight = latencies.reduce((sum, ms) => sum + ms, 0) / run.elapsedMs;
+  const inFlight = run.offeredMs === null ? latencies.reduce((sum, ms) => sum + ms, 0) / run.elapsedMs : null;
   const reliability = judgeRow({ ...figures, inFlight }, run.changes, run.slowDisk);
   // A fault during the load makes slow writes follow each other by design, and an unreliable mean already has its note.
   const isOrdinary = run.isSteady && reliability.verdict === 'ok';

@@ -15,7 +15,7 @@ import { type Load, withLoads } from './loads.ts';
 import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
 import { compareNodeIds } from './row-figures.ts';
 import { judgePhase } from './row-reliability.ts';
-import { countStale } from './staleness.ts';
+import { countStale, type LeaderChange } from './staleness.ts';
 import { outagesOf } from './write-outage.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
@@ -89,10 +89,21 @@ function timelineOf(load: Load, marks: readonly Mark[], samples: Samples, lag: L
   return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases) };
 }
 
-/** Returns the events since a load began, in order. `atMs` counts from then, and only a change of the leader has `leader`. */
-export function eventsSince(marks: readonly Mark[], originMs: Ms): { readonly atMs: Ms; readonly leader: string | undefined }[] {
-  const [, ...boundaries] = boundariesOf(marks, originMs, Number.POSITIVE_INFINITY);
-  return boundaries.map(({ fromMs, marks: own }) => ({ atMs: fromMs, leader: own.findLast(changesLeader)?.nodes[0] }));
+/** Returns when the events of a load began, also those after its end. The load began at `originMs`. */
+export function eventTimes(marks: readonly Mark[], originMs: Ms): Ms[] {
+  return boundariesOf(marks, originMs, Number.POSITIVE_INFINITY).map(({ fromMs }) => fromMs);
+}
+
+/** Returns the changes of the leader since a load began. A restart of the leader is one, too, because it can lose writes. */
+export function leaderChanges(marks: readonly Mark[], originMs: Ms, firstLeader: string): LeaderChange[] {
+  const changes: LeaderChange[] = [];
+  for (const { fromMs: atMs, marks: own } of boundariesOf(marks, originMs, Number.POSITIVE_INFINITY)) {
+    const previous = changes.at(-1)?.leader ?? firstLeader;
+    const successor = own.findLast(changesLeader)?.nodes[0];
+    const isRestarted = own.some(({ kind, nodes }) => kind === 'restart' && nodes.includes(previous));
+    if (successor !== undefined || isRestarted) changes.push({ atMs, leader: successor ?? previous });
+  }
+  return changes;
 }
 
 function changesLeader({ kind }: Mark): boolean {

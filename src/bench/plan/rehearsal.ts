@@ -26,13 +26,16 @@ const COLD_REQUEST_MS: Ms = 1;
 const STEADY_ROUNDS = 3;
 const MIN_GAIN = 1.03;
 
-/** Returns null if these rows of a cluster need none. A rehearsal has at most as many writes as the rows that need it. */
-export function planRehearsal(rows: readonly MeasureStep[]): Rehearsal | null {
+/**
+ * Returns null if these rows of a cluster need none. A rehearsal has at most as many writes as the rows that need it.
+ * @param keys of the first part of the warm-up
+ */
+export function planRehearsal(rows: readonly MeasureStep[], keys: number): Rehearsal | null {
   const dominated = rows.filter((row) => isDominatedByCost(row) && plannedWrites(row) > 0);
   const writes = dominated.reduce((sum, row) => sum + plannedWrites(row), 0);
   const maxRounds = Math.min(MAX_ROUNDS, Math.floor(writes / ROUND_WRITES));
   const [first] = dominated;
-  return first === undefined || maxRounds === 0 ? null : { round: roundOf(first), maxRounds };
+  return first === undefined || maxRounds === 0 ? null : { round: roundOf(first, keys), maxRounds };
 }
 
 /** `rates` are those of the rounds so far. */
@@ -40,6 +43,11 @@ export function isSteady(rates: readonly number[]): boolean {
   const earlier = rates.slice(0, -STEADY_ROUNDS);
   const latest = rates.slice(-STEADY_ROUNDS);
   return earlier.length > 0 && Math.max(...latest) <= MIN_GAIN * Math.max(...earlier);
+}
+
+/** Returns the words before the number of a warm-up's writes; none if it cannot end early. */
+export function describeEnd(rehearsals: readonly (Rehearsal | null)[]): string {
+  return rehearsals.some((each) => each !== null && each.maxRounds > STEADY_ROUNDS) ? 'until the rate is steady, at most ' : '';
 }
 
 function clientsOf({ load }: MeasureStep): number {
@@ -62,10 +70,10 @@ function plannedWrites(row: MeasureStep): number {
 }
 
 /** A round has no actions. It is a closed loop, because the rate of an open loop does not show how fast the nodes are. */
-function roundOf(row: MeasureStep): MeasureStep {
+function roundOf(row: MeasureStep, keys: number): MeasureStep {
   const { executor, rate, stages, start, warmup } = LAB_LOAD;
   const closedLoop = { executor, rate, stages, start, warmup, concurrency: clientsOf(row) };
-  const size = { writes: ROUND_WRITES, durationMs: ROUND_TIMEOUT_MS, keys: Math.min(row.load.keys, MAX_KEYS) };
+  const size = { writes: ROUND_WRITES, durationMs: ROUND_TIMEOUT_MS, keys: Math.min(keys, MAX_KEYS) };
   const delay = parseDelays(row.network?.delay ?? '0');
   const network = { nodes: 'followers', delay: delay.ok ? delay.value : null, loss: 0 };
   return {

@@ -6,11 +6,14 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
+import { LAB_LOAD, type LoadOptions } from './load.ts';
 import { type ClusterExperiment, type MeasureStep, type RebuildStep, rowsOf, storeOfCluster } from './plan.ts';
-import { planRehearsal, type Rehearsal, ROUND_WRITES } from './rehearsal.ts';
+import { describeEnd, planRehearsal, type Rehearsal, ROUND_WRITES } from './rehearsal.ts';
 
 export interface WarmUpPlan {
   readonly writes: number;
+  /** The load whose keys and values they have. */
+  readonly load: LoadOptions;
   /** True if the delays stay as they are, as on a cluster that other clients use. Otherwise they are shortened meanwhile. */
   readonly keepsDelays: boolean;
   /** Follows the writes. */
@@ -19,7 +22,6 @@ export interface WarmUpPlan {
   readonly maxWrites: number;
 }
 
-export const UNTIL_STEADY = 'until the rate is steady, at most';
 export const DEFAULT_WARM_UP_WRITES = { temporary: 1_500, withDelays: 2_000, existingDatabase: 5 } as const;
 
 /** Returns the warm-up of the plan's first cluster, or of the cluster that the step `rebuild` starts. */
@@ -30,8 +32,9 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
   const byDefault = measuresTime ? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'] : 0;
   const writes = initialWarmUp ?? byDefault;
-  const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rowsOfCluster(plan, rebuild));
-  return { writes, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
+  const load = rowsOf(plan)[0]?.load ?? LAB_LOAD;
+  const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rowsOfCluster(plan, rebuild), load.keys);
+  return { writes, load, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
 }
 
 function rowsOfCluster({ steps }: ClusterExperiment, rebuild: RebuildStep | null): readonly MeasureStep[] {
@@ -50,13 +53,19 @@ export function expectedRehearsalMs(plan: ClusterExperiment): Ms {
   return rehearsals.reduce((sum, { round, maxRounds }) => sum + maxRounds * round.expectedMs, 0);
 }
 
+/** Returns the title of the first warm-up in the progress of a run; none if it has no writes. */
+export function warmUpTitles(plan: ClusterExperiment): string[] {
+  const { maxWrites, rehearsal } = warmUpOf(plan);
+  return maxWrites === 0 ? [] : [`warm-up: ${describeEnd([rehearsal])}${count(maxWrites, 'write')}`];
+}
+
 /** Returns the line of a printed plan. */
 export function describeWarmUp(plan: ClusterExperiment): string {
   const warmUps = warmUpsOf(plan);
   const sizes = [...new Set(warmUps.map(({ maxWrites }) => maxWrites))].sort((a, b) => a - b);
   const most = sizes.pop() ?? 0;
   if (most === 0) return 'warm-up   none';
-  const condition = warmUps.some(({ rehearsal }) => rehearsal !== null) ? `${UNTIL_STEADY} ` : '';
+  const condition = describeEnd(warmUps.map(({ rehearsal }) => rehearsal));
   const amount = [...sizes, count(most, 'unmeasured write')].join(' or ');
   const scope = warmUps.length === 1 ? '' : ' per cluster';
   return `warm-up   ${condition}${amount}${scope} (--initial-warmup 0 turns it off)`;

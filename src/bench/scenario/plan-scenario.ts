@@ -255,7 +255,7 @@ class ScenarioPlanner {
     else if (previous !== null && config.during !== undefined) this.#requireOk(path, this.#planner.undo(`${row} undo`));
     sweep.previous = values;
     this.#checkSettings(values, [...path, 'sweep']);
-    this.#checkReadNodes(config.load, path);
+    this.#checkReadNodes(config.load, path, values);
     return this.#timedActions(config.during, path);
   }
 
@@ -268,8 +268,13 @@ class ScenarioPlanner {
     return load;
   }
 
-  #checkReadNodes({ read_from: selector }: ScenarioLoad, stepPath: Path): void {
-    if (selector !== undefined) this.#requireOk([...stepPath, 'load', 'read_from'], this.#planner.checkReadNodes(selector));
+  /** A sweep of the share of reads may begin without reads. */
+  #checkReadNodes({ read_from: selector, read_share: share }: ScenarioLoad, stepPath: Path, swept: SweptValues = {}): void {
+    if (selector === undefined) return;
+    const path = [...stepPath, 'load', 'read_from'];
+    if (!share && swept.read_share === undefined)
+      throw new ScenarioMistake(path, 'the load has no reads: add `read_share: 0.5`, for example');
+    this.#requireOk(path, this.#planner.checkReadNodes(selector));
   }
 
   /** Checks each swept setting against the cluster of its row, so that a mistake names its own parameter. */

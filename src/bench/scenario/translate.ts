@@ -127,9 +127,6 @@ export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
   if (executor === 'ramping-vus' && config.concurrency !== undefined) {
     throw new ScenarioMistake(path, `${executor}: expected no concurrency, because its stages say how many are in flight`);
   }
-  if (config.read_from !== undefined && config.read_share === undefined) {
-    throw new ScenarioMistake([...path, 'read_from'], 'the load has no reads: add `read_share: 0.5`, for example');
-  }
   const load: LoadOptions = {
     executor,
     writes: config.writes ?? (hasWriteCount ? LAB_LOAD.writes : null),

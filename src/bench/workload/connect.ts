@@ -26,6 +26,8 @@ export type Connect = () => LoadClient;
  * later than this after its duration.
  */
 const GIVE_UP_MS = 30_000;
+/** Timeout of a read that waits for no other node. */
+export const READ_TIMEOUT_MS: Ms = 5_000;
 
 /** The settings of the present leader, as far as a load needs them. */
 interface ConnectionSettings {
@@ -68,7 +70,7 @@ export async function readConnectorOf(cluster: Target, node: NodeAddress): Promi
   // A new client cannot sign in at a member of etcd that is cut off, because that needs a majority. The gateway stays signed in.
   const isDirect = cluster.store !== 'etcd';
   const toDatabase = isDirect ? await databaseConnectorOf(cluster, node, { quorum: 0, delays: [], onlyReads: true }) : null;
-  const connect = toDatabase ?? (() => new LoadConnection(node.url, GIVE_UP_MS, { readsLocally: true }));
+  const connect = toDatabase ?? (() => new LoadConnection(node.url, READ_TIMEOUT_MS, { readsLocally: true }));
   return () => Object.assign(connect(), { node: node.id });
 }
 
@@ -178,7 +180,7 @@ class DatabaseConnection implements LoadClient {
         resolve({ startMs, endMs: performance.now(), ok: status === 200, status, storeMs: null, quorumMs: null, ...outcome });
       };
       this.#cutOff = () => settle({ error: 'unreachable', ...NOTHING });
-      const timer = setTimeout(this.#cutOff, GIVE_UP_MS);
+      const timer = setTimeout(this.#cutOff, this.#settings.onlyReads ? READ_TIMEOUT_MS : GIVE_UP_MS);
       ask().then(settle, (error) => settle({ error: error instanceof KvctlError ? error.code : 'storage_failed', ...NOTHING }));
     });
   }

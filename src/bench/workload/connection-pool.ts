@@ -1,6 +1,8 @@
 /** The connections of a load to one node. Each node has its own, so that a node which does not respond holds up no request to another. */
-import type { LoadClient } from '../../store/client/load-client.ts';
+import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Connect } from './connect.ts';
+
+export type Ask = (connection: LoadClient) => Promise<LoadResponse>;
 
 export class ConnectionPool {
   readonly #connect: Connect;
@@ -15,19 +17,23 @@ export class ConnectionPool {
     return this.#all.length - this.#idle.length;
   }
 
+  get node(): string | undefined {
+    return this.#all[0]?.node;
+  }
+
   async open(count: number): Promise<void> {
     const added = Array.from({ length: count }, () => this.#add());
     this.#idle.push(...added.toReversed());
     await Promise.all(added.map((connection) => connection.open()));
   }
 
-  /** Returns a new connection if none is idle. */
-  take(): LoadClient {
-    return this.#idle.pop() ?? this.#add();
-  }
-
-  release(connection: LoadClient): void {
+  /** Opens another connection if none is idle. Adds the node to the response. */
+  async send(ask: Ask): Promise<LoadResponse> {
+    const connection = this.#idle.pop() ?? this.#add();
+    const { node } = connection;
+    const response = await ask(connection);
     this.#idle.push(connection);
+    return { ...response, node };
   }
 
   async close(): Promise<void> {

@@ -3,8 +3,9 @@
  * file has the connections and the clock.
  *
  * In a closed loop each connection sends its next request when it has the response to the last one. In an open loop every request starts
- * on time on its own connection. If MAX_OPEN_LOOP_REQUESTS are in flight to a node, further requests to it are dropped and counted, as k6
- * does: sending them late would keep the server overloaded long after the end of the load.
+ * on time on its own connection. If MAX_OPEN_LOOP_REQUESTS are in flight to the leader, further ones are dropped and counted, as k6
+ * does: sending them late would keep the server overloaded long after the end of the load. Reads at other nodes have their own limits
+ * (read-node.ts).
  *
  * The samples contain every request that was answered or that timed out. Requests that an interruption cut off are left out, because
  * their result is unknown.
@@ -16,7 +17,7 @@ import { sleep } from '../../io/wait.ts';
 import { NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
+import { type LoadClient, type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
 import type { Sample } from '../../store/client/sample.ts';
 import type { LoadOptions } from '../plan/load.ts';
 import { RequestMix } from '../plan/mix.ts';
@@ -24,6 +25,7 @@ import { type Pace, Pacer, type Ramp, rampAt } from '../plan/pacer.ts';
 import type { RequestLimit } from '../plan/request-limit.ts';
 import type { Connect } from './connect.ts';
 import { ConnectionPool } from './connection-pool.ts';
+import { ReadNode } from './read-node.ts';
 
 export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
   /** The quorum to record in the samples. The caller must have set it. */
@@ -90,8 +92,6 @@ const FAILURE_BACKOFF_MS = 20;
 const RAMP_STEP_MS = 10;
 /** Number of overdue requests that an open loop sends before it lets the event loop process responses. */
 const MAX_BURST = 64;
-/** Connections to each node of the reads that are opened before the load. A read waits for no follower, so few are in flight. */
-const MAX_OPENED_FOR_READS = 10;
 /** Interval of the timer that detects stalls of this process. */
 const STALL_CHECK_INTERVAL_MS = 100;
 
@@ -116,7 +116,7 @@ export async function runLoad(spec: LoadSpec, connect: Connect, hooks: LoadHooks
 class Load {
   readonly #spec: Required<LoadSpec>;
   readonly #leader: ConnectionPool;
-  readonly #readNodes: readonly ConnectionPool[];
+  readonly #readNodes: readonly ReadNode[];
   readonly #hooks: LoadHooks;
   readonly #mix: RequestMix;
   readonly #pacer: Pacer;
@@ -132,7 +132,7 @@ class Load {
   constructor(spec: LoadSpec, connect: Connect, hooks: LoadHooks) {
     this.#spec = { ...DEFAULTS, ...spec };
     this.#leader = new ConnectionPool(connect);
-    this.#readNodes = this.#spec.readNodes.map((each) => new ConnectionPool(each));
+    this.#readNodes = this.#spec.readNodes.map((each) => new ReadNode(each));
     this.#hooks = hooks;
     const prng = new Prng(spec.seed).fork(spec.phase);
     const { keyPrefix, keys, valueBytes, readShare, durationMs, rate } = this.#spec;
@@ -149,8 +149,7 @@ class Load {
     signal.addEventListener('abort', closeOnAbort);
     try {
       const { connections } = this.#spec;
-      const ofReads = this.#readNodes.map((pool) => pool.open(Math.min(connections, MAX_OPENED_FOR_READS)));
-      await Promise.all([this.#leader.open(connections), ...ofReads]);
+      await Promise.all([this.#leader, ...this.#readNodes].map((target) => target.open(connections)));
       const before = performance.eventLoopUtilization();
       const stopStallWatch = watchStalls();
       this.#originMs = performance.now();
@@ -187,7 +186,7 @@ class Load {
           isDone = true;
           return;
         }
-        const response = await this.#send(this.#poolFor(pace.index), pace);
+        const response = await this.#send(pace);
         if (this.#countsTowardQuota(pace.index)) remainingWrites -= 1;
         if (response.status === 0 || NOT_LEADING_ERRORS.has(response.error)) await sleep(FAILURE_BACKOFF_MS, signal);
       }
@@ -224,13 +223,12 @@ class Load {
         this.#busyWaitMs += await sleepUntil(performance.now() + pace.ms, signal);
         continue;
       }
-      const pool = this.#poolFor(pace.index);
-      if (pool.inUse >= MAX_OPEN_LOOP_REQUESTS) {
+      if (this.#leader.inUse >= MAX_OPEN_LOOP_REQUESTS && this.#isForLeader(pace.index)) {
         this.#dropped += 1;
         if (this.#dropped === 1) this.#hooks.onSample?.(this.#samples.length, 1);
         continue;
       }
-      const request = this.#send(pool, pace).then(() => {
+      const request = this.#send(pace).then(() => {
         inFlight.delete(request);
       });
       inFlight.add(request);
@@ -245,21 +243,20 @@ class Load {
     return this.#isAtLimit ? { kind: 'done' } : pace;
   }
 
-  /** Call it once for each request, in their order. */
-  #poolFor(index: number): ConnectionPool {
-    if (this.#readNodes.length === 0 || this.#mix.isWrite(index)) return this.#leader;
-    return this.#readNodes[this.#reads++ % this.#readNodes.length] as ConnectionPool;
+  #isForLeader(index: number): boolean {
+    return this.#readNodes.length === 0 || this.#mix.isWrite(index);
   }
 
-  async #send(pool: ConnectionPool, pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
+  #nextReadNode(): ReadNode {
+    return this.#readNodes[this.#reads++ % this.#readNodes.length] as ReadNode;
+  }
+
+  async #send(pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
     this.#sent += 1;
     const request = this.#mix.at(pace.index);
-    const connection = pool.take();
-    const { node } = connection;
-    const response = await (request.op === 'put'
-      ? connection.put(request.key, request.valueText, this.#spec.requestQuorum)
-      : connection.get(request.key));
-    pool.release(connection);
+    const ask = (connection: LoadClient): Promise<LoadResponse> =>
+      request.op === 'put' ? connection.put(request.key, request.valueText, this.#spec.requestQuorum) : connection.get(request.key);
+    const response = await (this.#isForLeader(pace.index) ? this.#leader : this.#nextReadNode()).send(ask);
     if (this.#hooks.signal.aborted) return response;
     const startMs = response.startMs - this.#originMs;
     this.#samples.push({
@@ -272,14 +269,13 @@ class Load {
       ...response,
       startMs,
       endMs: response.endMs - this.#originMs,
-      node,
     });
     this.#hooks.onSample?.(this.#samples.length, this.#dropped);
     return response;
   }
 
   async #close(): Promise<void> {
-    await Promise.all([this.#leader, ...this.#readNodes].map((pool) => pool.close()));
+    await Promise.all([this.#leader, ...this.#readNodes].map((target) => target.close()));
   }
 
   #nowMs(): Ms {

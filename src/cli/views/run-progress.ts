@@ -9,10 +9,10 @@ import type { QuorumResult, RunResult } from '../../bench/analysis/result-schema
 import { openFindings } from '../../bench/analysis/verdict/decide.ts';
 import type { ExperimentEvent, StepProgress } from '../../bench/execute/execute-plan.ts';
 import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
-import { UNTIL_STEADY, warmUpOf } from '../../bench/plan/warm-up.ts';
+import { warmUpTitles } from '../../bench/plan/warm-up.ts';
 import type { RunObserver } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
-import { count, visible } from '../../lib/text.ts';
+import { visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Output } from '../output/output.ts';
 import type { ShownStep } from '../output/progress.ts';
@@ -21,14 +21,6 @@ import type { ShownStep } from '../output/progress.ts';
 const REDRAW_MS = 100;
 /** The expected duration is not shown for shorter steps. */
 const MIN_TOLD_MS = 1_000;
-
-/** Existing databases and users' programs have no warm-up before the first step. */
-function warmUpTitles(plan: ExperimentPlan): string[] {
-  if (!isOnCluster(plan)) return [];
-  const { maxWrites, rehearsal } = warmUpOf(plan);
-  const condition = rehearsal === null ? '' : `${UNTIL_STEADY} `;
-  return maxWrites === 0 ? [] : [`warm-up: ${condition}${count(maxWrites, 'write')}`];
-}
 
 /** Returns what happens before the first step, and after the last one. */
 function setupAndTeardown({ testbed }: ExperimentPlan): readonly [setup: string, teardown: string] {
@@ -77,9 +69,11 @@ export class RunProgress implements RunObserver {
   onStart(plan: ExperimentPlan): void {
     const [setup, teardown] = setupAndTeardown(plan);
     const lineFor = (phase: Phase, title: string): ShownStep => ({ title, run: (progress) => this.#follow(phase, progress) });
+    // Existing databases and users' programs have no warm-up before the first step.
+    const warmUps = isOnCluster(plan) ? warmUpTitles(plan) : [];
     const lines = [
       lineFor(OPENING, setup),
-      ...warmUpTitles(plan).map((title) => lineFor(WARM_UP, title)),
+      ...warmUps.map((title) => lineFor(WARM_UP, title)),
       ...plan.steps.map((step) => lineFor(step.step, titleOf(step))),
       { title: teardown, run: () => this.#runEnded.promise },
     ];

@@ -134,18 +134,9 @@ export class LoadConnection implements LoadClient {
 
   #fail(cause: unknown): void {
     const { code } = cause as NodeJS.ErrnoException;
-    const unanswered = {
-      ok: false,
-      status: 0,
-      // Then it is this process that cannot open another connection; the node may be well.
-      error: code === 'EMFILE' || code === 'ENFILE' ? 'too_many_open_files' : 'unreachable',
-      version: null,
-      acks: null,
-      storeMs: null,
-      quorumMs: null,
-      floorMs: null,
-    };
-    this.#answer({ startMs: this.#startMs, endMs: performance.now(), ...unanswered });
+    // Then it is this process that cannot open another connection; the node may be well.
+    const isOutOfFiles = code === 'EMFILE' || code === 'ENFILE';
+    this.#answer(unanswered(this.#startMs, isOutOfFiles ? 'too_many_open_files' : 'unreachable'));
   }
 
   #answer(answer: LoadResponse): void {
@@ -153,6 +144,12 @@ export class LoadConnection implements LoadClient {
     this.#resolve = null;
     resolve?.(answer);
   }
+}
+
+/** Returns the result of a request that ends now, without a response. */
+export function unanswered(startMs: number, error: string): LoadResponse {
+  const unknown = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
+  return { startMs, endMs: performance.now(), ok: false, status: 0, error, ...unknown };
 }
 
 function parseBody(text: string): Record<string, unknown> | null {

@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { rampAt } from '../../../src/bench/plan/pacer.ts';
 import { toNode } from '../../../src/bench/workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../../src/bench/workload/load-generator.ts';
+import { MAX_READ_CONNECTIONS } from '../../../src/bench/workload/read-node.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../src/store/client/load-client.ts';
 import { answerJson, type Script, type ScriptedPeer, scriptedPeer } from '../../store/client/scripted-peer.ts';
 
@@ -216,19 +217,19 @@ test('the nodes of the reads take turns, and one that does not respond delays on
   const held: (() => void)[] = [];
   const leader = await peer(answers);
   const running = await peer(answers);
-  const paused = await peer((_request, response) => void held.push(() => answerJson(response, 200, WRITTEN)));
+  let isPaused = true;
+  const paused = await peer((request, response) =>
+    isPaused ? void held.push(() => answers(request, response)) : answers(request, response),
+  );
   const readNodes = [toNode(paused.url), toNode(running.url)];
-  const spec = { ...CLOSED, writes: null, durationMs: 200, rate: 500, connections: 1, readShare: 0.5, readNodes };
-  let ended = 0;
-  const load = runLoad(spec, toNode(leader.url), { signal: never, onSample: () => void ended++ });
-  await expect.poll(() => ended + held.length, { timeout: 20_000 }).toBe(100);
+  const spec = { ...CLOSED, writes: 100, rate: 1_000, connections: 1, readShare: 0.6, readNodes };
+  const load = runLoad(spec, toNode(leader.url), { signal: never });
+  await expect.poll(() => [dataCalls(leader).length, held.length], { timeout: 20_000 }).toEqual([100, MAX_READ_CONNECTIONS]);
+  expect(dataCalls(running).length).toBeGreaterThan(MAX_READ_CONNECTIONS);
+  isPaused = false;
   for (const answer of held) answer();
-  const reads = (await load).samples.filter(({ op }) => op === 'get').length;
-  expect([leader, paused, running].map((node) => dataCalls(node).length)).toEqual([
-    100 - reads,
-    Math.ceil(reads / 2),
-    Math.floor(reads / 2),
-  ]);
+  const reads = (await load).samples.filter(({ op, ok }) => op === 'get' && ok).length;
+  expect([paused, running].map((node) => dataCalls(node).length)).toEqual([Math.ceil(reads / 2), Math.floor(reads / 2)]);
 });
 
 test('waiting for due times does not count as being busy', async () => {

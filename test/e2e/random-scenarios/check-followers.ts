@@ -7,8 +7,10 @@ function partsOf({ version }: Write): [epoch: number, seq: number] {
 
 /** Returns when the first write that a read has missed was acknowledged, since the read's load began; undefined if it is not stale. */
 function staleSince(read: Write, load: RawLoad, run: RawRun): number | undefined {
-  const changes = load.events.filter(({ kind, beganMs }) => ['promote', 'takeover'].includes(kind) && beganMs <= read.endMs);
-  const change = changes.at(-1);
+  const past = load.events.filter(({ beganMs }) => beganMs <= read.endMs);
+  const succession = past.findLast(({ kind }) => ['promote', 'takeover'].includes(kind));
+  const leader = succession?.nodes[0] ?? 'n1';
+  const change = past.findLast((event) => event === succession || (event.kind === 'restart' && event.nodes.includes(leader)));
   // Undoing a fault of the leader begins a new epoch.
   const earlier = run.loads.slice(0, run.loads.indexOf(load));
   const sinceEpoch = earlier.slice(earlier.findLastIndex(({ events }) => events.some(endsEpoch)) + 1);
@@ -18,7 +20,7 @@ function staleSince(read: Write, load: RawLoad, run: RawRun): number | undefined
   const [epoch, seq] = partsOf(read);
   const missed = writes.filter((write) => {
     const isNewer = (partsOf(write)[0] - epoch || partsOf(write)[1] - seq) > 0;
-    const isOfLeader = change === undefined || (write.endMs >= change.beganMs && write.node === change.nodes[0]);
+    const isOfLeader = change === undefined || (write.endMs >= change.beganMs && write.node === leader);
     return write.ok && write.key === read.key && write.endMs <= read.startMs && isNewer && isOfLeader;
   });
   return read.ok && missed.length > 0 ? Math.min(...missed.map(({ endMs }) => endMs)) : undefined;

@@ -24,7 +24,9 @@ interface Observation extends LagSample {
 export class LagObserver {
   readonly #context: StepContext;
   readonly #observations: Observation[] = [];
-  readonly #stopping = new AbortController();
+  #isStopped = false;
+  /** Ends the pause before the next observation. */
+  #pause = new AbortController();
   #observing: Promise<void> = Promise.resolve();
   #beganMs: Ms = 0;
 
@@ -38,33 +40,39 @@ export class LagObserver {
     this.#observing = this.#observeUntilStopped();
   }
 
-  /** Waits for one last observation, so that even the shortest load has one. */
+  /** Call it when the load ends, so that even the shortest load is observed before its followers have caught up. */
+  observeNow(): void {
+    this.#pause.abort();
+  }
+
+  /** Waits for one last observation. */
   stop(): Promise<void> {
-    this.#stopping.abort();
+    this.#isStopped = true;
+    this.observeNow();
     return this.#observing;
   }
 
-  /** @param sendingMs for how long the load was sending requests */
-  samples(sendingMs: Ms): LagSample[] {
+  /** @param activeMs how long the load lasted */
+  samples(activeMs: Ms): LagSample[] {
     const byNode = Map.groupBy(this.#observations, ({ node }) => node);
-    const kept = [...byNode.values()].flatMap((own) => untilCaughtUp(own, this.#beganMs + sendingMs));
+    const kept = [...byNode.values()].flatMap((own) => untilCaughtUp(own, this.#beganMs + activeMs));
     const samples = kept.map(({ node, atMs, lagMs }) => ({ node, atMs: Math.round(atMs - this.#beganMs), lagMs }));
     return samples.sort((a, b) => a.atMs - b.atMs);
   }
 
   async #observeUntilStopped(): Promise<void> {
     const { cluster, nowMs } = this.#context;
-    const { signal } = this.#stopping;
     const client = new KvClient({ ...cluster.access, timeoutMs: GAP_MS });
     let pauseMs = SHORTEST_INTERVAL_MS;
     do {
-      await sleep(pauseMs, signal);
+      await sleep(pauseMs, this.#pause.signal);
+      this.#pause = new AbortController();
       const askedMs = nowMs();
       await this.#observe(client, askedMs);
       const tookMs = nowMs() - askedMs;
       const intervalMs = Math.min(LONGEST_INTERVAL_MS, Math.max(SHORTEST_INTERVAL_MS, INTERVAL_PER_RESPONSE_TIME * tookMs));
       pauseMs = Math.max(0, intervalMs - tookMs);
-    } while (!signal.aborted);
+    } while (!this.#isStopped);
     await client.close();
   }
 

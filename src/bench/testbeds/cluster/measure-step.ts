@@ -26,7 +26,7 @@ import { withQuorumsInForce } from '../../analysis/quorum-in-force.ts';
 import type { RowFigures } from '../../analysis/result-schema.ts';
 import { withStaleness } from '../../analysis/staleness.ts';
 import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
-import { cutLoad, eventsSince, shifted } from '../../analysis/timeline.ts';
+import { cutLoad, eventTimes, leaderChanges, shifted } from '../../analysis/timeline.ts';
 import { parityFromTrace } from '../../analysis/trace-parity.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
 import { isOpenLoop } from '../../plan/load.ts';
@@ -150,8 +150,7 @@ class RowMeasurement {
     if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
     const before = await reseedAndReadState(context, settings);
     const load = await runTimedLoad(context, step, settings, { target: connect, lag: this.lagObserver });
-    const ofWarmUp = this.#samples;
-    this.#samples = [...ofWarmUp, ...load.samples];
+    this.#samples = [...this.#samples, ...load.samples];
     this.#isBeyondModel = isBeyondModel(context, settings);
     if (load.isInterrupted) {
       // No action may still be under way when the cluster is removed.
@@ -160,16 +159,7 @@ class RowMeasurement {
     }
 
     const hasNewLeader = leaders.length > 1;
-    let after = await readStateAfter(context, step, { settings, leaders, before, load });
-    await this.lagObserver.stop();
-    const events = eventsSince(context.recorder.marks.list(context.nowMs()), load.beganMs);
-    const eventsMs = events.map(({ atMs }) => atMs);
-    this.#lag = thinLag(this.lagObserver.samples(load.sendingMs), eventsMs);
-    if (step.load.readShare > 0) {
-      const changes = events.flatMap(({ atMs, leader }) => (leader === undefined ? [] : { atMs, leader }));
-      const earlier = context.writtenKeys.versionsIn(before.status.epoch);
-      this.#samples = [...ofWarmUp, ...withStaleness(load.samples, { earlier, changes })];
-    }
+    let after = await readStateAfter(context, step, { settings, leaders, before, load }).finally(() => this.#addFollowers(load, before));
     this.#trace = await traceSince(cluster, before.status.head);
     if (context.otherClients !== null) {
       this.#trace = ownTrace(this.#trace, this.#samples);
@@ -190,6 +180,18 @@ class RowMeasurement {
     // An action can replace the leader after the last response.
     const isReplacedByAction = step.during.length > 0 && leaders.length > 1;
     return this.#record({ settings, leaders, hasNewLeader: hasNewLeader || isReplacedByAction, load, after, parity, lost });
+  }
+
+  /** Adds the lag and the staleness of each read to the raw data. Both need the times of the actions. */
+  async #addFollowers(load: TimedLoad, before: StateBefore): Promise<void> {
+    const { recorder, writtenKeys, nowMs } = this.#context;
+    await this.lagObserver.stop();
+    const marks = recorder.marks.list(nowMs());
+    this.#lag = thinLag(this.lagObserver.samples(load.activeMs), eventTimes(marks, load.beganMs));
+    if (this.#step.load.readShare === 0) return;
+    const history = { earlier: writtenKeys.versionsIn(before.status.epoch), changes: leaderChanges(marks, load.beganMs, before.leader.id) };
+    const ofWarmUp = this.#samples.filter(({ phase }) => phase === 'warmup');
+    this.#samples = [...ofWarmUp, ...withStaleness(load.samples, history)];
   }
 
   /** Returns what has been measured so far. */

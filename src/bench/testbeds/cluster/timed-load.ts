@@ -24,8 +24,8 @@ export interface ChangedSettings {
 
 export interface TimedLoad extends LoadOutcome {
   readonly beganMs: Ms;
-  /** `elapsedMs` without the wait for the last responses. */
-  readonly sendingMs: Ms;
+  /** `elapsedMs` without the wait for the last requests to time out. */
+  readonly activeMs: Ms;
   /** The settings after each change of the quorum or the network, by the time of the change in the load. */
   readonly settings: ReadonlyMap<Ms, ChangedSettings>;
   /** Resolves when all actions have ended, also those that come after the end of the load. Rejects with the first failure. */
@@ -101,10 +101,11 @@ export async function runTimedLoad(
     context.progress({ phase: 'load', done, dropped });
   };
   const outcome = await runLoad(spec, target, { signal, onBegin, onSample });
-  const lastSentMs = outcome.samples.reduce((last, { startMs }) => Math.max(last, startMs), 0);
+  lag.observeNow();
+  const lastMs = outcome.samples.reduce((last, { ok, startMs, endMs }) => Math.max(last, ok ? endMs : startMs), 0);
   // The clients of a closed loop may wait for responses until its time is over.
-  const sendingMs = Math.max(lastSentMs, Math.min(spec.durationMs ?? 0, outcome.elapsedMs));
-  return { ...outcome, beganMs, sendingMs, settings, actions };
+  const activeMs = Math.max(lastMs, Math.min(spec.durationMs ?? 0, outcome.elapsedMs));
+  return { ...outcome, beganMs, activeMs, settings, actions };
 }
 
 interface Timing {

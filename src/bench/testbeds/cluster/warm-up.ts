@@ -4,8 +4,6 @@ import { isResponding } from '../../../cluster/inspect/leader-rules.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
-import { LAB_LOAD } from '../../plan/load.ts';
-import { rowsOf } from '../../plan/plan.ts';
 import type { WarmUpPlan } from '../../plan/warm-up.ts';
 import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
@@ -33,15 +31,12 @@ const CONNECTIONS_WITH_DELAYS = 32;
 type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
 
 /** Returns the requests that were made, when all followers have their writes and the delays are as before. */
-export async function warmUpCluster(
-  cluster: ExperimentCluster,
-  run: PlanRun,
-  { writes, keepsDelays }: WarmUpPlan,
-): Promise<readonly Sample[]> {
+export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, warmUp: WarmUpPlan): Promise<readonly Sample[]> {
   const { plan, signal } = run;
+  const { writes, keepsDelays } = warmUp;
   if (writes === 0) return [];
   run.progress({ phase: 'warmup', done: 0 });
-  const { concurrency, keys, valueBytes } = rowsOf(plan)[0]?.load ?? LAB_LOAD;
+  const { concurrency, keys, valueBytes } = warmUp.load;
   const { client, leader, keyPrefix } = cluster;
   const { delays, quorum } = await readRowSettings(cluster);
   const before = withoutPartitions(await client.network(leader.url));
