@@ -761,3 +761,13 @@
       facts:
         - exit 0
       today: exit 99
+
+- kind: corrected result
+  reason: The entity tag of a key that an application wrote to Redis stayed the same when its value changed.
+  differences:
+    - releases: 5cd5ba0
+      steps:
+        - 'long/redis 8729121c: GET n1 /kv/theirs token'
+      facts:
+        - header etag
+      today: header cache-control
