@@ -4,10 +4,16 @@
  *
  * Loads and the step `stale-reads` apply this rule to their samples, afterwards.
  */
+
+import { isNewer, versionOf } from '../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { DumpedRow } from '../../store/api/api.ts';
 import type { Sample } from '../../store/client/sample.ts';
-import { isNewer, maxVersion, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
 import { partAt } from './boundary.ts';
+
+type Version = DumpedRow['version'];
+/** A read of a missing key has no version, and is older than any write. */
+const MISSING = '0.0';
 
 type Request = Pick<Sample, 'op' | 'key' | 'ok' | 'version' | 'startMs' | 'endMs' | 'node'>;
 
@@ -32,12 +38,11 @@ export function staleReadsAmong(requests: readonly Request[], { earlier, changes
     const change = changes[part - 1];
     const acknowledged = new Map(change === undefined ? earlier : []);
     for (const request of own.sort((a, b) => momentOf(a) - momentOf(b))) {
-      // A read of a missing key has no version.
-      const version = parseVersion(request.version ?? '') ?? ZERO;
-      const newest = acknowledged.get(request.key) ?? ZERO;
+      const version = versionOf(request.version ?? MISSING);
+      const newest = acknowledged.get(request.key) ?? versionOf(MISSING);
       // The old leader may acknowledge writes until the change is done.
       const isAtLeader = change === undefined || request.node === change.leader;
-      if (request.op === 'put' && isAtLeader) acknowledged.set(request.key, maxVersion(newest, version));
+      if (request.op === 'put' && isAtLeader && isNewer(version, newest)) acknowledged.set(request.key, version);
       if (request.op === 'get' && isNewer(newest, version)) stale.add(request);
     }
   }

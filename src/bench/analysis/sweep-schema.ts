@@ -7,6 +7,9 @@ import { MEASURED_STORES } from '../../store/api/store.ts';
 import { caveatSchema } from './caveats.ts';
 import { peakLagSchema } from './lag.ts';
 
+/** The default of `read_from`, and its only value that follows a change of the leader. */
+export const AT_LEADER = 'leader';
+
 const number = z.number();
 const count = z.int().min(0);
 const numberOrNull = z.number().nullable();
@@ -277,7 +280,7 @@ export const sweepSchema = z.object({
     /** 0 to 1. */
     read_share: number,
     /** The selector of the nodes that got the reads. Older versions read only at the leader. */
-    read_from: z.string().default('leader'),
+    read_from: z.string().default(AT_LEADER),
     /** Requests per second of an open loop; null in a closed one. */
     rate: numberOrNull,
     duration_ms: numberOrNull,

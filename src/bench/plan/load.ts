@@ -4,9 +4,11 @@
  * The executors have the names and the behaviour of those of the load generator k6. What k6 calls virtual users are requests in flight
  * here (`concurrency`), and what it calls iterations are writes. Source: https://grafana.com/docs/k6/latest/using-k6/scenarios/executors/
  */
+
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
+import { AT_LEADER } from '../analysis/sweep-schema.ts';
 import { type Ramp, rampDuration, rampPeak } from './pacer.ts';
 
 export const EXECUTORS = [
@@ -45,8 +47,6 @@ export interface LoadOptions extends Ramp {
   /** Number of writes before the row that are not measured. */
   readonly warmup: number;
 }
-
-export const AT_LEADER = 'leader';
 
 /** The load that the course's lab prescribes. */
 export const LAB_LOAD: LoadOptions = {

@@ -1,8 +1,9 @@
 /** The reads of all loads of a run: a line for each row and node. */
+
 import type { PeakLag } from '../analysis/lag.ts';
 import type { BenchResult, QuorumResult, ReadResult, RunResult } from '../analysis/result-schema.ts';
 import { isThinPercentile, LATENCY_PERCENTILES } from '../analysis/row-reliability.ts';
-import { AT_LEADER } from '../plan/load.ts';
+import { AT_LEADER } from '../analysis/sweep-schema.ts';
 import { LAG_GAP_NOTE, lagText, latencyCell, percent } from './format.ts';
 import { sweptHeading } from './sweep.ts';
 import { type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from './table.ts';

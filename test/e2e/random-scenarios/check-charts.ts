@@ -124,7 +124,7 @@ function headingsOf(load: RawLoad, run: RawRun): ((text: string) => boolean)[] {
   const ofLanes = `Reads at each node; ${staleAmong(reads, load, run) || 0} stale, marked by rings`;
   const checks: readonly (readonly [isDrawn: boolean, check: (text: string) => boolean])[] = [
     [true, (text) => text.split(';')[0] === outcomeOf(writes)],
-    [true, (text) => isPeak(text.replace('Lag of each follower; most: ', ''), lag)],
+    [true, (text) => isPeak(text.replace('Lag of each follower; most: ', '').replace('unknown', '-'), lag)],
     [reads.length > 0 && readFrom !== 'leader', (text) => text === ofLanes],
     [reads.length > 0, (text) => text.split(';')[0] === ofReads],
   ];

@@ -61,6 +61,6 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
     ...checkTerminal(stdout, tables),
     ...checkVerdict(run, JSON.parse(read('summary.json')), exitCode, [stdout, markdown, read('report.html')]),
   ];
-  expect(problems, account).toEqual([]);
+  expect(problems, [...problems, account].join('\n')).toEqual([]);
   expect(stdout.replaceAll('\n', ' ')).toContain(conclusion);
 });

@@ -3,7 +3,7 @@
 import { partAt } from '../../analysis/boundary.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { BenchResult, Outage, Phase } from '../../analysis/result-schema.ts';
-import { AT_LEADER } from '../../plan/load.ts';
+import { AT_LEADER } from '../../analysis/sweep-schema.ts';
 import type { TableLine } from '../columns.ts';
 import { explainChance } from '../explain/model.ts';
 import { LAG_GAP_NOTE, lagWithNode, latencyCell } from '../format.ts';

@@ -3,7 +3,7 @@
 import { greatestLag, knownByLag, type LagSample, type LagSamples, peakLags } from '../../analysis/lag.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import { countStale } from '../../analysis/staleness.ts';
-import { AT_LEADER } from '../../plan/load.ts';
+import { AT_LEADER } from '../../analysis/sweep-schema.ts';
 import { roundUp } from '../charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, lineColor, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
 import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } from '../charts/time.ts';

@@ -1,10 +1,12 @@
 /** The nodes that get the reads of a load, if it does not read at the leader. */
+
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { AT_LEADER, type LoadOptions } from '../../plan/load.ts';
+import { AT_LEADER } from '../../analysis/sweep-schema.ts';
+import type { LoadOptions } from '../../plan/load.ts';
 import { type ExperimentPlan, rowsOf } from '../../plan/plan.ts';
 import { type Connect, readConnectorOf } from '../../workload/connect.ts';
 import type { ExperimentCluster } from './open-cluster.ts';

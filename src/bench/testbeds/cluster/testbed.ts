@@ -8,9 +8,9 @@ import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.
 import { assert } from '../../../lib/assert.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
+import { AT_LEADER } from '../../analysis/sweep-schema.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { Condition } from '../../plan/condition.ts';
-import { AT_LEADER } from '../../plan/load.ts';
 import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
 import { warmUpOf } from '../../plan/warm-up.ts';
 import { runChaosStep } from './chaos-step.ts';
