@@ -7,7 +7,7 @@
  */
 
 import { unreachable } from '../../lib/assert.ts';
-import type { Distribution } from '../../lib/distribution.ts';
+import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import { formatAdvice } from '../../lib/next-step-text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Effect, Input, NodeId, WriteFailure } from '../../store/core/message.ts';
@@ -122,6 +122,11 @@ export class TimedCluster {
   get leader(): CoreNode | null {
     const open = this.core.nodes.filter((node) => node.isRunning && node.paused === null && node.replica.leader?.isOpen);
     return open.reduce<CoreNode | null>((best, node) => (best !== null && best.replica.epoch > node.replica.epoch ? best : node), null);
+  }
+
+  /** Of a delay without an upper end, the 99.9th percentile counts. */
+  get longestDelayMs(): Ms {
+    return Math.max(...[...this.#delays.values()].map((delay) => quantileOf(delay, 0.999)));
   }
 
   get lastLeader(): CoreNode {

@@ -17,8 +17,8 @@ import type { Lesson, LessonStep } from '../../store/api/lesson.ts';
 
 /** How long the cluster runs before the lesson. */
 const BEFORE_MS: Ms = 60_000;
-/** Time between the actions of a step that does not pause and the next step: enough for an automatic failover. */
-const SETTLED_MS: Ms = 5_000;
+/** Limits of the time between the actions of a step that does not pause and the next step. */
+const SETTLING_MS = { least: 5_000, most: 180_000 };
 /** Time between a loss and the pause, unless the step names one. */
 const LOST_MS: Ms = 500;
 const POLL_MS: Ms = 10;
@@ -57,8 +57,13 @@ export function runStep(session: Session, step: LessonStep): StepResult {
   const pauseAfterMs = step.pauseAfterMs ?? afterRead ?? afterLoss;
   const isPaused = pauseAfterMs !== null;
   const endMs = session.now + (pauseAfterMs ?? 0);
-  session.advanceTo(isPaused || responses.length === 0 ? endMs : endMs + SETTLED_MS);
+  session.advanceTo(isPaused || responses.length === 0 ? endMs : endMs + settlingMs(session));
   return { endMs, isPaused, responses };
+}
+
+/** Allows for an election, which begins within two timeouts, and for the writes that are under way. */
+function settlingMs({ settings, cluster }: Session): Ms {
+  return Math.min(SETTLING_MS.most, Math.max(SETTLING_MS.least, Math.ceil(3 * settings.failoverMs + cluster.longestDelayMs)));
 }
 
 function complete(session: Session, action: PageAction): ActionResponse {

@@ -128,8 +128,8 @@ function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment)
   return new Promise((resolve) => {
     const { session } = run;
     const perform = (): void => {
-      // The action replaces those that a running step has left.
-      stopPlaying();
+      // A running step ends first, because its explanation assumes all its actions.
+      if (playing !== null) finishStep(playing);
       const isInTask = location.hash === '';
       // Whole numbers make short links.
       session.advanceTo(Math.ceil(session.now));

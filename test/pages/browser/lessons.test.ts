@@ -137,6 +137,12 @@ test('without `pause_after`, time pauses only after a loss, and the next step wa
   ]);
 });
 
+test('a step without `pause_after` waits for a slow failover, too', () => {
+  const step = { say: '', ask: '', answers: [], right: 0, do: ['kill leader'], look: '' };
+  const session = sessionAt({ name: 'slow', title: 'Slow', cluster: 'failover=8000', steps: [step] }, 1);
+  expect(session.cluster.leader).not.toBeNull();
+});
+
 test.for([
   [0, {}, null],
   [1, { leader: null, away: { n1: 'stopped' } }, null],
