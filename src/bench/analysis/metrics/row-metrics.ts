@@ -283,7 +283,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['lag_max'],
-    meaning: 'greatest age of a write that a follower lacked; a lower bound if the lag has gaps',
+    meaning: 'greatest age of a write that any follower lacked, even one that was down; a lower bound if the lag has gaps',
     column: 'lag_max_ms',
     needs: 'followers, and a leader that reports their lag',
     whenSlow: 'higher',
