@@ -2,7 +2,7 @@
  * The metrics of a row of a load. metric.ts explains the members of an entry.
  *
  * To add a metric, compute it in summarize-row.ts, store it in an optional member of the row in sweep-schema.ts, and append an entry.
- * `npm run test:update test/docs/readme` then adds it to the manual.
+ * Its `column` puts it into summary.csv, and its `compared…` member into `compare`. `npm run test:update test/docs/readme` adds it to the manual.
  */
 
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
