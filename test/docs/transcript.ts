@@ -35,8 +35,8 @@ const VARYING: readonly RegExp[] = [
   /(?<=runs\/)\d[\d,TZ]*/g,
 ];
 
-/** A number with its sign and marks, a dash in its place, or the state of a follower. */
-const TABLE_CELL = /(?<!\S)(?:[+−>~]?\d[\d.]{0,20}[?*]{0,2}(?: m?s)?|✓|behind|-)(?!\S)/g;
+/** A number with its sign and marks, a lag with its follower, a dash in its place, or the state of a follower. */
+const TABLE_CELL = /(?<!\S)(?:[+−>~≥]?\d[\d.]{0,20}[?*]{0,2}(?: m?s(?:, n\d)?)?|✓|behind|-)(?!\S)/g;
 
 /** What a sweep concludes only from reliable means, which a busy machine does not give. */
 const OF_RELIABLE_MEANS = /^(?:The mean latency rises|Recommended:)/;
