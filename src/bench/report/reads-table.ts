@@ -23,7 +23,7 @@ const MACHINE_NOTE = 'All nodes share one machine, so reads per second do not sh
 const COLUMNS: readonly Column[] = [
   { heading: 'node', isBrief: true, value: ({ node }) => node },
   { heading: 'reads', isNumber: true, value: ({ requests }) => `${requests}` },
-  { heading: 'failed', isNumber: true, isBad: ({ fails }) => fails > 0, value: ({ fails }) => `${fails}` },
+  { heading: 'failed', isNumber: true, isBrief: true, isBad: ({ fails }) => fails > 0, value: ({ fails }) => `${fails}` },
   { heading: 'mean', isNumber: true, isBrief: true, value: (line) => latencyCell(line.avg_latency_ms) },
   { heading: 'median', isNumber: true, priority: 'lowest', value: (line) => latencyCell(line.median_latency_ms) },
   { ...percentileColumn('p95_latency_ms'), priority: 'medium' },

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { staleAmong } from './check-followers.ts';
-import { labelOf, placeOf, unsharedParts } from './check-labels.ts';
+import { labelOf, unsharedParts } from './check-labels.ts';
 import { hasPhases, isFigure, isPeak, phasesOf } from './check-tables.ts';
 import { failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
 
@@ -100,7 +100,7 @@ function isTrue(title: string, drawn: Drawn): boolean {
 /** Returns the subtitle without the legend that ends it. */
 function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
-  return text.replace(/(?: ·)? (?:[?×△]|rings:|A line of lag).*/, '').replace(/(?<=\d,) (?=n\d=)/, '');
+  return text.replace(/(?: ·)? (?:[?×△]|rings:|A line of lag|After a change).*/, '').replace(/(?<=\d,) (?=n\d=)/, '');
 }
 
 /** Each plot has two views: one with its heading, and one whose first layer has its events. */
@@ -120,8 +120,8 @@ function checkTimelines({ vconcat: views = [] }: Spec, { loads, run }: Drawn): s
 
 function headingsOf(load: RawLoad, run: RawRun): ((text: string) => boolean)[] {
   const { writes, reads, lag, readFrom } = load;
-  const ofReads = `${outcomeOf(reads, 'read')} at ${placeOf(readFrom)}`;
-  const ofLanes = `Reads at each node; ${staleAmong(reads, load, run) || 0} stale, marked by rings`;
+  const ofReads = outcomeOf(reads, 'read') + (readFrom === 'leader' ? ' at the leader' : '');
+  const ofLanes = `Reads at each node; ${staleAmong(reads, load, run) || 0} stale (rings), which missed an acknowledged write`;
   const checks: readonly (readonly [isDrawn: boolean, check: (text: string) => boolean])[] = [
     [true, (text) => text.split(';')[0] === outcomeOf(writes)],
     [true, (text) => isPeak(text.replace('Lag of each follower; most: ', '').replace('unknown', '-'), lag)],

@@ -40,6 +40,6 @@ function settingsOf({ during, duration, concurrency, quorum, delay, down, keys, 
   ];
 }
 
-export function placeOf(readFrom = ''): string {
+function placeOf(readFrom = ''): string {
   return { all: 'all nodes', followers: 'the followers', leader: 'the leader' }[readFrom] ?? readFrom;
 }

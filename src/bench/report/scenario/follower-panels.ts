@@ -101,7 +101,9 @@ export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf 
   });
   const names = byNode.map(([node, own], lane) => {
     const stale = own.filter(({ isStale }) => isStale).length;
-    return { lane, text: `${node}: ${stale} stale`, color: colorOf(node) };
+    const failed = own.filter(({ ok }) => !ok).length;
+    const failures = failed === 0 ? '' : `, ${failed} failed`;
+    return { lane, text: `${node}: ${stale} of ${own.length - failed} stale${failures}`, color: colorOf(node) };
   });
   const labels = {
     data: { values: names },
