@@ -28,7 +28,7 @@ const COLUMNS: readonly Column[] = [
   { heading: 'median', isNumber: true, priority: 'lowest', value: (line) => latencyCell(line.median_latency_ms) },
   { ...percentileColumn('p95_latency_ms'), priority: 'medium' },
   { ...percentileColumn('p99_latency_ms'), priority: 'lowest' },
-  { ...percentileColumn('p999_latency_ms'), priority: 'wide' },
+  { ...percentileColumn('p999_latency_ms'), priority: 'lowest' },
 ];
 /** These are left out if they have no value. */
 const STALE: Column = { heading: 'stale', isNumber: true, isBrief: true, value: staleShare };

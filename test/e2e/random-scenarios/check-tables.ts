@@ -220,6 +220,7 @@ function checkReads(run: RawRun, rows: readonly Row[]): string[] {
         median: percentileOf(reads, 50),
         p95: percentileOf(reads, 95),
         p99: percentileOf(reads, 99),
+        'p99.9': percentileOf(reads, 99.9),
         stale: (cell) => isFigure(cell.replace(' %', ''), share),
         'most lag': (cell) => reads[0]?.row !== load.name || isPeak(cell, lag),
       };
