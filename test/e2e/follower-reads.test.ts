@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { LagSample } from '../../src/bench/analysis/lag.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { atNode, expectLag, READING, runSteps } from './follower-reads.ts';
+import { IS_TIMED } from './scenario-result.ts';
 
 /** After a partition, the leader tries a follower again within this time. */
 const PROBE_MS = 1_500;
@@ -35,6 +36,8 @@ test('a partition of 3 s gives a lag of about 3 s, and without a leader the read
   expectLag(rows[0], 'n3', 3_200 - (partitioned?.done_ms ?? 0), { moreMs: PROBE_MS });
   expect(partitioned?.lag?.node).toBe('n3');
   expect(partitioned?.reads_stale).toBeGreaterThan((partitioned?.reads ?? 0) / 3);
+  // Injecting the partition does not hold up the other follower.
+  if (IS_TIMED) expect(atNode(rows[0], 'n2').p999_latency_ms).toBeLessThan(80);
 
   const killedMs = result.timelines?.[1]?.phases[1]?.done_ms ?? 0;
   const reads = linesOf<Sample & { row: string }>('samples.ndjson').filter(({ row, op }) => row === 'headless' && op === 'get');

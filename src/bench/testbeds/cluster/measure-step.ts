@@ -42,7 +42,7 @@ import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, r
 import { changesSince, type RowSettings, readRowSettings, settingsFor } from './row-settings.ts';
 import { detectSlowDisk } from './slow-disk.ts';
 import { forcesQuorum, hasFault, isBeyondModel, type StepContext } from './step-context.ts';
-import { type ChangedSettings, runTimedLoad, type TimedLoad, warmUp } from './timed-load.ts';
+import { type ChangedSettings, prepareForActions, runTimedLoad, type TimedLoad, warmUp } from './timed-load.ts';
 
 /** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
 const IDLE_WATCH_INTERVAL_MS: Ms = 500;
@@ -145,6 +145,7 @@ class RowMeasurement {
     // `leaders` is live: a watcher appends each new leader to it.
     const { connect, leaders } = await connectToLeader(context, step, settings, watching);
 
+    await prepareForActions(context, step, settings);
     this.#samples = await warmUp(context, step, settings.quorum, connect);
     context.writtenKeys.add(this.#samples);
     if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);

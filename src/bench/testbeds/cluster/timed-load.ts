@@ -1,6 +1,7 @@
 /** Sends the load of a row, and carries out the planned actions meanwhile. */
 
 import { idsOf } from '../../../cluster/spec/selector.ts';
+import { traitsOf } from '../../../databases/traits.ts';
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
@@ -46,6 +47,17 @@ export async function warmUp(context: StepContext, step: MeasureStep, quorum: nu
   const spec = { quorum, phase: 'warmup', writes, connections, keyPrefix, keys, valueBytes, seed: context.plan.seed } as const;
   const onSample = (done: number) => context.progress({ phase: 'warmup', done });
   return (await runLoad(spec, target, { signal: context.signal, onSample })).samples;
+}
+
+/**
+ * A follower loads its parser and schemas for the first request of an administrator, and serves nothing meanwhile. An empty change
+ * makes it do so before the load, where that pause would look like an effect of the first action.
+ */
+export async function prepareForActions(context: StepContext, { during }: MeasureStep, { up }: RowSettings): Promise<void> {
+  const { client, followers, store } = context.cluster;
+  if (during.length === 0 || traitsOf(store).hasGateway) return;
+  // The action itself reports a node that it cannot reach.
+  await Promise.allSettled(followers.filter(({ id }) => up.has(id)).map(({ url }) => client.setNetwork(url, {})));
 }
 
 /** Sends the load and carries out the planned actions at their times. An action that fails ends the load. */
