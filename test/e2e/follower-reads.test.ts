@@ -27,7 +27,7 @@ test('a partition of 3 s gives a lag of about 3 s, and without a leader the read
     { at: '3200ms', heal: 'all' },
   ];
   const steps = [
-    { name: 'cut', load: { ...READING, duration: '3500ms' }, during: cut },
+    { name: 'cut', load: { ...READING, ...(IS_TIMED && { rate: 200 }), duration: '3500ms' }, during: cut },
     { name: 'headless', load: { ...READING, duration: '2s' }, during: [{ at: '500ms', kill: 'n1' }] },
   ];
   const thresholds = { expect: { headless: ['lag_max<60s', 'reads_failed==0'] } };
@@ -37,7 +37,7 @@ test('a partition of 3 s gives a lag of about 3 s, and without a leader the read
   expect(partitioned?.lag?.node).toBe('n3');
   expect(partitioned?.reads_stale).toBeGreaterThan((partitioned?.reads ?? 0) / 3);
   // Injecting the partition does not hold up the other follower.
-  if (IS_TIMED) expect(atNode(rows[0], 'n2').p999_latency_ms).toBeLessThan(80);
+  if (IS_TIMED) expect(atNode(rows[0], 'n2').p999_latency_ms).toBeLessThan(60);
 
   const killedMs = result.timelines?.[1]?.phases[1]?.done_ms ?? 0;
   const reads = linesOf<Sample & { row: string }>('samples.ndjson').filter(({ row, op }) => row === 'headless' && op === 'get');
