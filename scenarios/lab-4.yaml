@@ -1,9 +1,10 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: lab-4
 description: >-
-  Delays of 0.1 to 1.0 ms, which are shorter than the cost of a request. In the first sweep, 20 clients saturate the processors, so the
-  latency is mostly their queue, and the curve is nearly flat. The second sweep sends one write at a time, so it shows the 0.6 ms by which
-  quorum 5 waits longer than quorum 1. Both depend on the machine, and the verdict reports this. kvctl does not round the delays.
+  Delays of 0.1 to 1.0 ms, and 10,000 writes per quorum. These delays are shorter than the cost of a request. In the first sweep, 20 clients
+  saturate the processors, so the latency is mostly their queue, and the curve is nearly flat. The second sweep sends 2,000 writes, one at a
+  time, so it shows the 0.6 ms by which quorum 5 waits longer than quorum 1. Both depend on the machine, and the verdict reports this. kvctl
+  does not round the delays.
 cluster:
   followers: 5
   store: memory
