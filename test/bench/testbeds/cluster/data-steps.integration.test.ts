@@ -8,6 +8,7 @@ import { planScenario } from '../../../../src/bench/scenario/plan-scenario.ts';
 import { runDataStep, runWaitStep } from '../../../../src/bench/testbeds/cluster/data-steps.ts';
 import type { ExperimentCluster } from '../../../../src/bench/testbeds/cluster/open-cluster.ts';
 import type { StepContext } from '../../../../src/bench/testbeds/cluster/step-context.ts';
+import { WrittenKeys } from '../../../../src/bench/testbeds/cluster/written-keys.ts';
 import type { ClusterControl } from '../../../../src/cluster/faults/control.ts';
 import type { NodeStatus, ReplicaStatus } from '../../../../src/store/api/api.ts';
 import { KvClient } from '../../../../src/store/client/kv-client.ts';
@@ -32,7 +33,8 @@ async function run(text: string, script: Script, isClosed = false) {
   const control = {
     leadership: { refresh: async () => undefined } as Partial<ClusterControl['leadership']>,
   } as Partial<ClusterControl> as ClusterControl;
-  const context = { cluster, control, recorder, signal: controller.signal } as Partial<StepContext> as StepContext;
+  const writtenKeys = new WrittenKeys();
+  const context = { cluster, control, recorder, writtenKeys, signal: controller.signal } as Partial<StepContext> as StepContext;
   if (isClosed) await peer.close();
   const [step] = plan.value.steps as [DataStep | WaitStep];
   const outcome = step.kind === 'wait' ? runWaitStep(context, step) : runDataStep(context, step);
