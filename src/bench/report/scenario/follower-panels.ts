@@ -28,8 +28,9 @@ export const GAP_LEGEND = 'A line of lag has a gap where the lag is unknown. In 
 export function lagPlot(samples: readonly LagSample[], topMs: number, { width, endMs, colorOf }: Frame): Plot {
   const y = onAxis('ms', [0, topMs], { title: null, values: [0, topMs / 2, topMs], format: ',.6~f' });
   const pieces = [...Map.groupBy(samples, ({ node }) => node).values()].flatMap(betweenGaps);
+  // No follower lags after `endMs`. Clipping instead would abort the PNG renderer if a whole line is outside the picture.
   const points = pieces.flatMap((own, piece) =>
-    own.map(({ node, atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs, color: colorOf(node), piece })),
+    own.filter(({ atMs }) => atMs <= endMs).map(({ node, atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs, color: colorOf(node), piece })),
   );
   const peaks = peakLags(samples).sort((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
   const names = peaks.slice(0, MAX_NAMES).map((peak, place) => ({
@@ -46,7 +47,7 @@ export function lagPlot(samples: readonly LagSample[], topMs: number, { width, e
     {
       data: { values: points },
       // The round cap shows a piece that has a single point.
-      mark: { type: 'line', strokeWidth: 1.75, strokeCap: 'round', clip: true },
+      mark: { type: 'line', strokeWidth: 1.75, strokeCap: 'round' },
       encoding: { y, color: COLOR, detail: { field: 'piece' } },
     },
     {
