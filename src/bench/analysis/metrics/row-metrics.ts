@@ -38,6 +38,11 @@ export interface RowEvidence {
 export interface RowMetric extends Metric<RowEvidence> {
   /** Its name in CSV and NDJSON, which are made from stored rows: `value` may then use only `row`. */
   readonly column?: string;
+  /**
+   * Set if the clients measure it alone: by counting their writes, or by timing commits that really waited. An existing database has
+   * rows with nothing else, to which only limits on such metrics apply.
+   */
+  readonly source?: 'counts' | 'commits';
   /** `figure` is the name in `compare`, and `statistic` the mean or a percentile. Its interval needs `minWrites` successful writes. */
   readonly comparedLatencies?: readonly { readonly figure: string; readonly statistic: 'mean' | number; readonly minWrites: number }[];
   /** `noun` completes "run b has more …". `count` gets the requests of a row, and the row unless the run ended before it had one. */
@@ -52,19 +57,27 @@ const TRACE = "kvctl's own store, and one leader that runs until the end of the 
 const REPLICATION_TIME = { needs: TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
 
 export const ROW_METRICS: readonly RowMetric[] = [
-  { names: ['n'], meaning: 'number of writes', column: 'requests', better: 'more', value: ({ row }) => row.requests },
+  { names: ['n'], meaning: 'number of writes', source: 'counts', column: 'requests', better: 'more', value: ({ row }) => row.requests },
   {
     names: ['failed'],
     meaning: 'number of failed writes',
+    source: 'counts',
     column: 'fails',
     ...FAILURES,
     value: ({ row }) => row.fails,
     comparedShare: { noun: 'failed writes', count: failedOrDropped },
   },
-  { names: ['failed_share'], meaning: 'fraction of the writes that failed', ...FAILURES, value: ({ row }) => row.fails / row.requests },
+  {
+    names: ['failed_share'],
+    meaning: 'fraction of the writes that failed',
+    source: 'counts',
+    ...FAILURES,
+    value: ({ row }) => row.fails / row.requests,
+  },
   {
     names: ['ok'],
     meaning: 'number of acknowledged writes',
+    source: 'counts',
     column: 'successes',
     ...FAILURES,
     better: 'more',
@@ -73,6 +86,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['mean', 'avg'],
     meaning: 'mean latency',
+    source: 'commits',
     column: 'avg_latency_ms',
     ...LATENCY,
     value: ({ row }) => row.avg_latency_ms,
@@ -82,6 +96,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['med', 'median'],
     meaning: 'median latency',
+    source: 'commits',
     column: 'median_latency_ms',
     ...LATENCY,
     value: ({ row }) => row.median_latency_ms,
@@ -90,6 +105,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['min'],
     meaning: 'lowest latency',
+    source: 'commits',
     ...LATENCY,
     value: ({ latencies }) => lowestOf(latencies),
     ideal: (data) => lowestOf(floorsOf(data)),
@@ -97,6 +113,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['max'],
     meaning: 'highest latency',
+    source: 'commits',
     column: 'max_latency_ms',
     ...LATENCY,
     value: ({ row }) => row.max_latency_ms,
@@ -106,6 +123,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['p'],
     hasArgument: true,
     meaning: 'a percentile of the latency, for example `p(99.9)`',
+    source: 'commits',
     ...LATENCY,
     value: ({ latencies }, rank) => percentileOf(latencies, rank),
     ideal: (data, rank) => percentileOf(floorsOf(data), rank),
@@ -118,6 +136,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['rate'],
     meaning: 'acknowledged writes per second',
+    source: 'commits',
     column: 'writes_per_s',
     better: 'more',
     whenSlow: 'lower',
@@ -209,6 +228,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['gap'],
     meaning: 'longest time without a successful write',
+    source: 'commits',
     column: 'gap_ms',
     whenSlow: 'higher',
     value: ({ row: { gap } }) => (gap?.is_over === false ? { atLeast: gap.ms } : (gap?.ms ?? null)),
@@ -221,10 +241,18 @@ export const ROW_METRICS: readonly RowMetric[] = [
     isMeasured: ({ atLastAck }) => atLastAck.length > 0,
     value: ({ row }) => row.parity_at_last_ack.match,
   },
-  { names: ['reads'], meaning: 'number of reads', column: 'reads_requests', better: 'more', value: ({ row }) => row.reads?.requests ?? 0 },
+  {
+    names: ['reads'],
+    meaning: 'number of reads',
+    source: 'commits',
+    column: 'reads_requests',
+    better: 'more',
+    value: ({ row }) => row.reads?.requests ?? 0,
+  },
   {
     names: ['reads_failed'],
     meaning: 'number of failed reads',
+    source: 'commits',
     column: 'reads_fails',
     covers: 'failed_reads',
     isMeasured: ({ row }) => row.reads !== null || row.requests > 0,
@@ -235,6 +263,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['reads_mean'],
     meaning: 'mean latency of reads',
+    source: 'commits',
     column: 'reads_avg_latency_ms',
     ...READ_LATENCY,
     value: ({ row }) => row.reads?.avg_latency_ms ?? null,
@@ -242,6 +271,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['reads_p95'],
     meaning: '95th percentile of the latency of reads',
+    source: 'commits',
     column: 'reads_p95_latency_ms',
     ...READ_LATENCY,
     value: ({ row }) => row.reads?.p95_latency_ms ?? null,

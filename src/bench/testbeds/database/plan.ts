@@ -99,9 +99,6 @@ export function basisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatab
   return untimed === undefined ? 'lags' : 'none';
 }
 
-const COUNTS = ['n', 'ok', 'failed', 'failed_share'];
-const COMMIT_METRICS = [...COUNTS, 'mean', 'med', 'min', 'max', 'p', 'rate', 'gap', 'reads', 'reads_failed', 'reads_mean', 'reads_p95'];
-
 /**
  * Returns the steps to which a limit applies that names none: those that have its metrics, including the commits of the present setting.
  * @param named the quorums that the user asked for, which fail a limit if they lack its metrics
@@ -113,11 +110,12 @@ export function subjectsOf(
   named: readonly number[],
 ): readonly string[] {
   const metrics = termsIn(threshold.text, ROW_METRICS);
-  const usesOnly = (allowed: readonly string[]): boolean => metrics.every(({ names }) => allowed.includes(names[0]));
+  const needsOnlyCounts = metrics.every(({ source }) => source === 'counts');
+  const needsOnlyCommits = metrics.every(({ source }) => source !== undefined);
   const present = found.topology?.present;
   const isSubject = ({ method, value, quorum }: DatabaseStep): boolean => {
-    if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && usesOnly(COMMIT_METRICS);
-    return named.includes(quorum) || basisOf(found, quorum) !== 'none' || usesOnly(COUNTS);
+    if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && needsOnlyCommits;
+    return named.includes(quorum) || basisOf(found, quorum) !== 'none' || needsOnlyCounts;
   };
   // A limit without any row would look like a success.
   return steps.filter(steps.some(isSubject) ? isSubject : ({ method }) => method !== 'level').map(({ step }) => step);
