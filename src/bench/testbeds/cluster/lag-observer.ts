@@ -10,7 +10,7 @@ import type { LagSample } from '../../analysis/lag.ts';
 import { hasFault, type StepContext } from './step-context.ts';
 
 /** A gateway asks all its servers. So that this does not slow the load, the interval grows with the response time, within these limits. */
-const INTERVAL_PER_RESPONSE_TIME = 20;
+const INTERVAL_PER_RESPONSE_TIME = 50;
 const SHORTEST_INTERVAL_MS: Ms = 100;
 const LONGEST_INTERVAL_MS: Ms = 500;
 /** A longer time between two observations is a gap. */
