@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
 import type { LagSample } from '../../src/bench/analysis/lag.ts';
+import { withLoads } from '../../src/bench/analysis/loads.ts';
+import type { RunResult } from '../../src/bench/analysis/result-schema.ts';
+import { expectationBlocks } from '../../src/bench/report/kinds/kind.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { atNode, expectLag, READING, runSteps } from './follower-reads.ts';
 import { IS_TIMED } from './scenario-result.ts';
@@ -7,18 +10,24 @@ import { IS_TIMED } from './scenario-result.ts';
 /** After a partition, the leader tries a follower again within this time. */
 const PROBE_MS = 1_500;
 
+function expectationsText(result: RunResult): string {
+  return JSON.stringify(expectationBlocks(withLoads(result)));
+}
+
 test('a follower that is 1.5 s away makes a third of the reads stale, unless it is in the quorum', async () => {
-  const { rows, result } = await runSteps({ followers: 3, delay: '5,n4=1500' }, [
+  const steps = [
     { sweep: { quorum: [2, 3] }, load: { ...READING, duration: '2500ms' } },
     { quorum: 2, load: { writes: 5 } },
-  ]);
+  ];
+  const { rows, result } = await runSteps({ followers: 3, delay: '5,n4=1500' }, steps, { expect: { 'sweep quorum=2': ['lag_max<100'] } });
   const [two, three, short] = rows;
   expect(['n2', 'n3'].map((id) => atNode(two, id).stale)).toEqual([0, 0]);
   expect((two?.reads?.stale ?? 0) / (two?.reads?.requests ?? 0)).toBeCloseTo(0.29, 1);
   expect(three?.reads).toMatchObject({ stale: 0, fails: 0 });
   // The last load has no reads, and ends long before n4 has its writes.
   for (const row of [two, three, short]) expectLag(row, 'n4', 1_500);
-  expect(result.answer?.sentence).toMatch(/^The number of stale reads ranges from 0 of \d+ at quorum 3 .* at quorum 2/);
+  expect(result.answer?.reason).toMatch(/^The number of stale reads ranges from 0 of \d+ at quorum 3 .* at quorum 2/);
+  expect(expectationsText(result)).toMatch(/✗ lag_max<100 \(sweep quorum=2: got >?\d+ at n4\)/);
 });
 
 test('a partition of 3 s gives a lag of about 3 s, and without a leader the reads go on and the lag has a gap', async () => {
@@ -44,6 +53,7 @@ test('a partition of 3 s gives a lag of about 3 s, and without a leader the read
   expect(new Set(reads.filter(({ startMs, ok }) => startMs > killedMs && ok).map(({ node }) => node))).toEqual(new Set(['n2', 'n3']));
   expect(linesOf<LagSample>('lag.ndjson').at(-1)).toMatchObject({ row: 'headless', lagMs: null });
   expect(result.expectations.map(({ is_met: isMet }) => isMet)).toEqual([false, true]);
+  expect(expectationsText(result)).toContain('a leader that reports their lag during the whole load');
 });
 
 test('a read is stale because of a write of an earlier step', async () => {

@@ -115,6 +115,12 @@ function thresholdFindings(expectation: ExpectationResult, run: Measured): Findi
   return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
 }
 
+/** Returns the nodes whose values an expectation has got. */
+export function worstNodes(expectation: ExpectationResult, run: Measured): string[] {
+  const { metrics, ...place } = resolveThreshold(expectation, run);
+  return metrics.flatMap(({ worstNode }) => worstNode?.(scopeOf(place, run)) ?? []);
+}
+
 function scopeOf({ step, row }: Place, { loads, parity }: Measured): Scope {
   const rowsOfLoad = loads.find(({ name }) => name === step)?.rows ?? [];
   const rows = row === step ? rowsOfLoad : rowsOfLoad.filter((each) => each.row === row);

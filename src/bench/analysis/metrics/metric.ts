@@ -14,7 +14,7 @@ export interface Metric<Data = never> extends Term {
   readonly value: (data: Data, argument: number) => Value;
   /** If false, the value meets no threshold: `failed==0` must not pass without a write. */
   readonly isMeasured?: (data: Data) => boolean;
-  /** Completes the hint "`NAME` needs …" for a threshold that got no value. */
+  /** Completes the hint "`NAME` needs …" for a threshold that got no value, or only a lower bound. */
   readonly needs?: string;
   /** By default, less is better. */
   readonly better?: 'more' | 'neither';
@@ -24,6 +24,8 @@ export interface Metric<Data = never> extends Term {
   readonly covers?: FindingKind;
   /** Says what the value leaves out, in words that follow the threshold; null if it is complete. */
   readonly whyPartial?: (scope: Scope) => string | null;
+  /** Returns the node that has the value, if it is the worst of several nodes. */
+  readonly worstNode?: (scope: Scope) => string | undefined;
   /** How a slow machine changes the value, for `accept_slow_machine`; absent if it does not. */
   readonly whenSlow?: 'higher' | 'lower';
   /** The value on a machine that takes no time, if it is known. */

@@ -315,8 +315,9 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['lag_max'],
     meaning: 'greatest age of a write that any follower lacked, even one that was down; a lower bound if the lag has gaps',
     column: 'lag_max_ms',
-    needs: 'followers, and a leader that reports their lag',
+    needs: 'followers, and a leader that reports their lag during the whole load',
     whenSlow: 'higher',
+    worstNode: ({ rows }) => greatestLag(rows.flatMap(({ lag = [] }) => lag))?.node,
     value: ({ row }) => {
       const greatest = greatestLag(row.lag);
       return greatest?.has_gaps ? { atLeast: greatest.max_ms } : (greatest?.max_ms ?? null);

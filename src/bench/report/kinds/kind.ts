@@ -2,7 +2,7 @@
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { ExpectationResult, RunResult } from '../../analysis/result-schema.ts';
-import { describeGot, resolveThreshold } from '../../analysis/run-verdict.ts';
+import { describeGot, resolveThreshold, worstNodes } from '../../analysis/run-verdict.ts';
 import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { expectationsTable } from '../run-tables.ts';
@@ -48,11 +48,13 @@ export function expectationBlocks(run: Run): Block[] {
     const met = own.filter(({ is_met: isMet }) => isMet);
     if (met.length > 0) lines.push({ text: `✓ ${threshold} (${subjectsText(met, run)})`, tone: 'good' });
     for (const each of own.filter((expectation) => missed.includes(expectation))) {
-      const text = `${threshold} (${subjectsText([each], run)})`;
+      const [node] = worstNodes(each, run);
+      const text = `${threshold} (${subjectsText([each], run)}${node === undefined ? '' : ` at ${node}`})`;
       lines.push(each.is_inconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' });
     }
   }
-  const unmeasured = missed.filter(({ got }) => got === null && run.kind === 'run');
+  // A text like `>900` is a lower bound.
+  const unmeasured = missed.filter(({ got }) => (got === null || `${got}`.startsWith('>')) && run.kind === 'run');
   for (const { names, needs } of new Set(unmeasured.flatMap((each) => resolveThreshold(each, run).metrics)))
     if (needs !== undefined) lines.push({ text: `\`${names[0]}\` needs ${needs}`, tone: 'doubtful' });
   return lines.length === 0 ? [] : [{ kind: 'list', title: 'Expectations', lines }];
