@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { runHere, succeed } from '../cli/here.ts';
-import { MEASURED } from '../cli/kvctl.ts';
+import { finished, MEASURED } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { sharedHome } from './home-per-test.ts';
 
@@ -71,4 +71,14 @@ test('a temporary cluster rehearses a row with short delays, records its writes,
   expect(summary.initial_warmup_writes).toBeGreaterThan(1_500);
   expect(samples).toHaveLength(5_001);
   expect(JSON.parse(samples[0] ?? '')).toMatchObject({ version: `1.${summary.initial_warmup_writes + 1}`, quorum: 1, floorMs: 50 });
+});
+
+test('after Ctrl-C in the warm-up, the progress does not go on to the first row', async () => {
+  const head = async (): Promise<string> => JSON.parse(await succeed(home, 'status', '-o', 'json')).nodes[0].head;
+  const before = await head();
+  const child = home.start(['bench', '--initial-warmup', '1000000']);
+  const ended = finished(child);
+  await expect.poll(head).not.toBe(before);
+  child.kill('SIGINT');
+  expect((await ended).stderr.match(/^(warm-up|quorum 1):/gm)).toEqual(['warm-up:']);
 });

@@ -161,7 +161,7 @@ class Execution {
   async runSteps(): Promise<void> {
     const { plan, signal, nowMs } = this.#run;
     await this.#testbed.prepare(this.#run);
-    this.#onEvent?.({ kind: 'ready' });
+    if (!signal.aborted) this.#onEvent?.({ kind: 'ready' });
     this.#originMs = performance.now();
     try {
       for (const step of plan.steps) {
