@@ -34,9 +34,10 @@ export function drawFaults(prng: Prng, nodes: readonly string[]): string[] {
   return [`quorum ${1 + prng.int(nodes.length - 1)}`, ...faults];
 }
 
-/** Returns the alternatives in the first line that advises a change. */
+/** Returns the alternatives in the first sentence or numbered list that advises a change. */
 function plansIn(text: string): string[] {
-  const line = text.split('\n').find((each) => each.match(REMEDY)) ?? '';
+  const inSentences = text.replace(/\nor\n +1\. /g, ', or ').replace(/\n +[2-9]\. /g, ' and ');
+  const line = inSentences.split('\n').find((each) => each.match(REMEDY)) ?? '';
   return line.split(', or ').filter((plan) => plan.match(REMEDY));
 }
 
