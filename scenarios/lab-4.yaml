@@ -18,5 +18,6 @@ steps:
     load: { writes: 2000, duration: 10s, concurrency: 1, keys: 100 }
 expect:
   # No acknowledgement may come before its delays. Delays rounded to whole milliseconds would have another mean.
-  all: [failed==0, parity==match, min>0.1, mean>floor, abs(floor-model)<0.04]
+  # The sampling error of that mean grows with the delays.
+  all: [failed==0, parity==match, min>0.1, mean>floor, abs(floor-model)<0.04+0.05*model]
 accept_inconclusive: true

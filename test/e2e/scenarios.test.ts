@@ -103,6 +103,12 @@ test.for(CASES)('$scenario shows what it promises', async (each, context) => {
   expect(listNames(home.path)).toEqual([]);
 });
 
+test('with longer delays, the sampling error of the short second sweep does not fail lab-4', async (context) => {
+  const cluster = ['cluster.followers=1', 'cluster.network.delay=0-8', 'steps.0.sweep.quorum=1'];
+  const shorter = [...cluster, 'steps.0.load.concurrency=100', 'steps.one-at-a-time.load.writes=300'];
+  await expectPromisesKept(await runScenario(homeOfTest(), { scenario: 'lab-4', shorter }), context);
+});
+
 const BROKEN = CASES.flatMap(({ broken, ...each }) => (broken === undefined ? [] : [{ ...each, ...broken }]));
 
 test.for(BROKEN)('$scenario notices nodes of the kind "$entry"', async ({ entry, exitCode, ...each }, { expect }) => {
