@@ -2,10 +2,13 @@
 import type { SettingDrift, SettingsReading } from '../engine.ts';
 import { externalReplicas } from '../external-replicas.ts';
 import type { Connection } from './connection.ts';
+import { applierStateOf } from './roles.ts';
 
 const ENABLED = 'rpl_semi_sync_master_enabled';
 /** Without it, no commit waits while no replica is connected, although the server reports that it is semi-synchronous. */
 const WAITS_ALONE = 'rpl_semi_sync_master_wait_no_slave';
+/** Without it, a replica does not count for the quorum. It takes effect when the replica connects. */
+const ACKNOWLEDGES = 'rpl_semi_sync_slave_enabled';
 const OF_EVERY_NODE = { sync_binlog: '1', innodb_flush_log_at_trx_commit: '1', rpl_semi_sync_master_timeout: '10000', [WAITS_ALONE]: 'ON' };
 
 export class SettingsReader {
@@ -44,13 +47,21 @@ export class SettingsReader {
 async function readVariables(server: Connection, quorum: number | null): Promise<SettingDrift[]> {
   const wanted: Record<string, string> = { ...OF_EVERY_NODE };
   if (quorum !== null) wanted[ENABLED] = quorum === 0 ? 'OFF' : 'ON';
+  // kvctl sets it only when it starts the replication.
+  else if ((await applierStateOf(server)) !== null) wanted[ACKNOWLEDGES] = 'ON';
   // As a text, a switch is ON or OFF.
   const columns = Object.keys(wanted).map((name) => `concat(@@global.${name}) as ${name}`);
   const [row = {}] = await server.query<Record<string, string>>(`select ${columns.join(', ')}`);
   return Object.entries(wanted).flatMap(([name, expected]) => {
     const value = `${row[name]}`;
     const missingCopies = name === ENABLED || name === WAITS_ALONE ? (quorum ?? 0) : 0;
-    const restore = name === ENABLED ? null : `SET GLOBAL ${name} = ${expected}`;
-    return value === expected ? [] : { name, value, expected, missingCopies, restore };
+    return value === expected ? [] : { name, value, expected, missingCopies, restore: restoringStatement(name, expected) };
   });
+}
+
+/** Returns null for the setting that `kvctl quorum` restores. */
+function restoringStatement(name: string, value: string): string | null {
+  if (name === ENABLED) return null;
+  const statement = `SET GLOBAL ${name} = ${value}`;
+  return name === ACKNOWLEDGES ? `${statement}; STOP SLAVE; START SLAVE` : statement;
 }

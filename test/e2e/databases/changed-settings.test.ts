@@ -77,6 +77,16 @@ test('mariadb: after its own timeout, status and put call the writes unreplicate
   await expect.poll(status).not.toHaveProperty('is_unreplicated');
 });
 
+test('mariadb: status names a replica that was made asynchronous, until the printed command restores it', async (context) => {
+  requireEngine(context, 'mariadb');
+  await start('mariadb', '--followers', '1', '--quorum', '1');
+  await sendTo('mariadb', 'n2', 'set global rpl_semi_sync_slave_enabled = 0');
+  await untilDrifts('rpl_semi_sync_slave_enabled');
+  const [, command = ''] = /is OFF on n2, instead of ON; `([^`]+)`/.exec(await printed('status')) ?? [];
+  await administer('mariadb', 'n2', command);
+  await untilDrifts();
+});
+
 test('mariadb: a benchmark counts its writes as unreplicated while the quorum is weaker', async (context) => {
   requireEngine(context, 'mariadb');
   await start('mariadb', '--followers', '1', '--quorum', '1');
