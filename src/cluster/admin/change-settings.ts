@@ -62,7 +62,7 @@ export async function changeQuorum(
     const answer = await client.setQuorum(node.url, quorum, isForced ? { force: true } : {});
     await updateBackup(cluster, ({ typed_quorums: typed = [] }) => ({ quorum, typed_quorums: [...typed, quorum] }));
     // The stored quorum takes precedence over this note, except after the end of a gateway that an earlier version has started.
-    await changeState(cluster, { signal }, (state) => withQuorum(state, node.id, quorum, isForced));
+    await changeState(cluster, { signal }, (state) => withQuorum(state, node.id, { quorum, previous: answer.previous, isForced }));
     return answer;
   };
   return withLockForChange(cluster, change, signal).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
@@ -112,7 +112,8 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   const failure = await changeState(cluster, { signal }, (state) => {
     const isUnchanged = wasLeader && response.write_quorum === before.write_quorum;
     const isForced = wasLeader && request.force === true;
-    return withLeader(isUnchanged ? state : withQuorum(state, node.id, quorum ?? state.spec.quorum, isForced), response.node);
+    const confirmed = { quorum: quorum ?? state.spec.quorum, previous: before.write_quorum ?? state.spec.quorum, isForced };
+    return withLeader(isUnchanged ? state : withQuorum(state, node.id, confirmed), response.node);
   });
   // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
   if (!isDatabase(cluster.spec.store)) {

@@ -21,11 +21,22 @@ export async function refuseReplacedLeader(cluster: Cluster, candidate: NodeStat
   throw error.shownAt(commandsFor(cluster), [steps]);
 }
 
+interface ConfirmedQuorum {
+  readonly quorum: number;
+  /** As the leader reported it. The state lacks a change that was made over HTTP. */
+  readonly previous: number;
+  readonly isForced: boolean;
+}
+
 /** Returns the state after a leader has confirmed a quorum. After an unforced change, a majority has stored the earlier quorums, too. */
-export function withQuorum({ forced, ...state }: ClusterState, leader: string, quorum: number, isForced: boolean): ClusterState {
+export function withQuorum(
+  { forced, ...state }: ClusterState,
+  leader: string,
+  { quorum, previous, isForced }: ConfirmedQuorum,
+): ClusterState {
   const changed = { ...state, spec: { ...state.spec, quorum } };
   if (!isForced) return changed;
-  if (quorum >= state.spec.quorum) return { ...changed, ...(forced && { forced }) };
+  if (quorum >= previous) return { ...changed, ...(forced && { forced }) };
   const lowest = forced?.leader === leader ? Math.min(forced.quorum, quorum) : quorum;
   return { ...changed, forced: { leader, quorum: lowest } };
 }

@@ -13,9 +13,12 @@ test.for([
 });
 
 test('only a forced lowering is recorded, until the next unforced change', () => {
-  const state = withQuorum(stateOf('default', '/unused'), 'n1', 1, false);
-  expect(withQuorum(state, 'n1', 2, true).forced).toBeUndefined();
-  const raised = withQuorum(withQuorum(state, 'n1', 0, true), 'n1', 2, true);
+  const state = withQuorum(stateOf('default', '/unused'), 'n1', { previous: 3, quorum: 1, isForced: false });
+  expect(withQuorum(state, 'n1', { previous: 1, quorum: 2, isForced: true }).forced).toBeUndefined();
+  // The quorum was raised over HTTP.
+  expect(withQuorum(state, 'n1', { previous: 2, quorum: 1, isForced: true }).forced).toEqual({ leader: 'n1', quorum: 1 });
+  const lowered = withQuorum(state, 'n1', { previous: 1, quorum: 0, isForced: true });
+  const raised = withQuorum(lowered, 'n1', { previous: 0, quorum: 2, isForced: true });
   expect(raised.forced).toEqual({ leader: 'n1', quorum: 0 });
-  expect(withQuorum(raised, 'n1', 2, false).forced).toBeUndefined();
+  expect(withQuorum(raised, 'n1', { previous: 2, quorum: 2, isForced: false }).forced).toBeUndefined();
 });
