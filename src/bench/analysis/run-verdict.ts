@@ -115,10 +115,10 @@ function thresholdFindings(expectation: ExpectationResult, run: Measured): Findi
   return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
 }
 
-/** Returns the nodes whose values an expectation has got. */
-export function worstNodes(expectation: ExpectationResult, run: Measured): string[] {
+/** Returns the node whose value an expectation on a single metric has got. */
+export function worstNodeOf(expectation: ExpectationResult, run: Measured): string | undefined {
   const { metrics, ...place } = resolveThreshold(expectation, run);
-  return metrics.flatMap(({ worstNode }) => worstNode?.(scopeOf(place, run)) ?? []);
+  return metrics.length === 1 ? metrics[0]?.worstNode?.(scopeOf(place, run)) : undefined;
 }
 
 function scopeOf({ step, row }: Place, { loads, parity }: Measured): Scope {

@@ -1,8 +1,9 @@
 /** What a kind of run contributes to its report, and the parts that all kinds share. */
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
+import type { Metric } from '../../analysis/metrics/metric.ts';
 import type { ExpectationResult, RunResult } from '../../analysis/result-schema.ts';
-import { describeGot, resolveThreshold, worstNodes } from '../../analysis/run-verdict.ts';
+import { describeGot, resolveThreshold, worstNodeOf } from '../../analysis/run-verdict.ts';
 import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { expectationsTable } from '../run-tables.ts';
@@ -48,16 +49,22 @@ export function expectationBlocks(run: Run): Block[] {
     const met = own.filter(({ is_met: isMet }) => isMet);
     if (met.length > 0) lines.push({ text: `✓ ${threshold} (${subjectsText(met, run)})`, tone: 'good' });
     for (const each of own.filter((expectation) => missed.includes(expectation))) {
-      const [node] = worstNodes(each, run);
+      const node = worstNodeOf(each, run);
       const text = `${threshold} (${subjectsText([each], run)}${node === undefined ? '' : ` at ${node}`})`;
       lines.push(each.is_inconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' });
     }
   }
-  // A text like `>900` is a lower bound.
-  const unmeasured = missed.filter(({ got }) => (got === null || `${got}`.startsWith('>')) && run.kind === 'run');
-  for (const { names, needs } of new Set(unmeasured.flatMap((each) => resolveThreshold(each, run).metrics)))
+  const unmeasured = run.kind === 'run' ? missed.flatMap((each) => unmeasuredMetrics(each, run)) : [];
+  for (const { names, needs } of new Set(unmeasured))
     if (needs !== undefined) lines.push({ text: `\`${names[0]}\` needs ${needs}`, tone: 'doubtful' });
   return lines.length === 0 ? [] : [{ kind: 'list', title: 'Expectations', lines }];
+}
+
+/** Returns the metrics that may have had no value, or the one that had only a lower bound like `>900`. */
+function unmeasuredMetrics(expectation: ExpectationResult, run: Run): readonly Metric[] {
+  const { metrics } = resolveThreshold(expectation, run);
+  const isBound = metrics.length === 1 && `${expectation.got}`.startsWith('>');
+  return expectation.got === null || isBound ? metrics : [];
 }
 
 /** Names a single subject with its value, and counts several. */
