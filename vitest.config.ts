@@ -3,6 +3,7 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { findChangedFiles } from './test/support/datadriven/changed.ts';
 import { ownersOf } from './test/support/datadriven/owner.ts';
+import FailureReporter from './test/support/failure-reporter.ts';
 import SkipReporter from './test/support/skip-reporter.ts';
 
 // The project of a test follows from its name or its directory; CONTRIBUTING.md has the table. `npm test` runs `unit` and `integration`.
@@ -57,7 +58,7 @@ if (Number.parseInt(process.versions.node, 10) < 24)
 
 export default defineConfig({
   test: {
-    reporters: ['default', new SkipReporter()],
+    reporters: ['default', new SkipReporter(), new FailureReporter()],
     globalSetup: ['test/support/run-directory.ts'],
     setupFiles: ['test/support/posix-only.ts', 'test/support/programs.ts', 'test/support/property-seed.ts'],
     watchTriggerPatterns: [{ pattern: /\/(golden|testdata)\//, testsToRun: ownersOf }],
