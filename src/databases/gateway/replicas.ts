@@ -23,6 +23,7 @@ export class Replicas {
   /** By node: the last `Leadership.linkGeneration` in which the replica has streamed. */
   readonly #streamedIn = new Map<number, number>();
   readonly #connecting = new Set<number>();
+  readonly #missedPromotion = new Set<number>();
   readonly #tracker: Tracker;
 
   constructor(ids: readonly string[], rollsBack: boolean, diverged: Stored<number[]>, tracker: Tracker) {
@@ -40,6 +41,11 @@ export class Replicas {
   /** The replicas that are ahead of a primary which has taken writes since, so that no log has all writes. */
   get diverged(): number[] {
     return this.ahead.filter((node) => this.#diverged.value.includes(node));
+  }
+
+  /** The nodes that cannot roll back, and have not streamed since a promotion by this gateway. */
+  get missedPromotion(): number[] {
+    return [...this.#missedPromotion];
   }
 
   /** True if a divergence is on record, even if this gateway has not confirmed it. */
@@ -125,7 +131,12 @@ export class Replicas {
   promoted(primary: number): void {
     this.#stranded.clear();
     this.#relations.clear();
-    if (this.#rollsBack) for (const node of this.#ids.keys()) if (node !== primary) this.#relations.set(node, 'unknown');
+    this.#missedPromotion.clear();
+    for (const node of this.#ids.keys()) {
+      if (node === primary) continue;
+      if (this.#rollsBack) this.#relations.set(node, 'unknown');
+      else this.#missedPromotion.add(node);
+    }
     if (this.#diverged.value.length > 0) this.#diverged.save([]);
   }
 
@@ -147,6 +158,7 @@ export class Replicas {
 
   streams(node: number, linkGeneration: number): void {
     this.#connecting.delete(node);
+    this.#missedPromotion.delete(node);
     this.#streamedIn.set(node, linkGeneration);
   }
 }
