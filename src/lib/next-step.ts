@@ -36,6 +36,8 @@ export type NextStep =
   /** `wait`: the nodes elect a leader by themselves. `renew`: recreate a cluster in which no node has data. */
   | { readonly kind: 'wait' | 'renew' | 'status' };
 
+export type Promotion = Extract<NextStep, { kind: 'promote' }>;
+
 /** Alternatives, the safest first. The steps of each are taken in their order. */
 export type Plans = readonly (readonly NextStep[])[];
 

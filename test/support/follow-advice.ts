@@ -1,6 +1,9 @@
 /** An operator who breaks a cluster at random, and then types only the commands that kvctl prints. */
 import { expect } from 'vitest';
+import type { NextStep } from '../../src/lib/next-step.ts';
+import { commandsOf } from '../../src/lib/next-step-text.ts';
 import type { Prng } from '../../src/lib/prng.ts';
+import type { RanHere } from '../cli/here.ts';
 
 export interface Typed {
   readonly isOk: boolean;
@@ -14,6 +17,8 @@ export interface Terminal {
   /** Gives the nodes time to react, and returns true if a write then succeeds. */
   isWritable(): Promise<boolean>;
   hasLostWrites(): Promise<boolean>;
+  /** True if every node that has lost its data responds. One plan of `status` must then be enough. */
+  isEveryLossVisible?(): boolean;
 }
 
 /** How often the operator may have to ask for advice. */
@@ -53,10 +58,13 @@ export async function followAdvice(terminal: Terminal, prng: Prng, questions: re
     return typed;
   };
   const followed: string[] = [];
+  let mustBeWritable = false;
   const commandsIn = (plan: string): string[] => [...plan.matchAll(REMEDY)].map(([, line = '']) => line);
   for (let round = 0; round === 0 || !(await terminal.isWritable()); round++) {
     expect(round, `no write succeeds\n${story.join('\n')}`).toBeLessThan(MAX_ROUNDS);
-    const { text } = await type(questions[round] ?? 'status');
+    expect(mustBeWritable, `the advice of status is not enough\n${story.join('\n')}`).toBe(false);
+    const question = questions[round] ?? 'status';
+    const { text } = await type(question);
     const [, write] = /^ +kvctl (put .*)/m.exec(text) ?? [];
     if (write !== undefined) expect((await type(`${write} --timeout 60s`)).isOk, `the advised write fails\n${story.join('\n')}`).toBe(true);
     const plans = write === undefined ? plansIn(text) : [];
@@ -64,9 +72,26 @@ export async function followAdvice(terminal: Terminal, prng: Prng, questions: re
     const plan = pick(prng, plans);
     expect(followed.map(commandsIn), `the advice goes in a circle\n${story.join('\n')}`).not.toContainEqual(commandsIn(plan));
     followed.push(plan);
+    mustBeWritable = question === 'status' && terminal.isEveryLossVisible?.() === true;
     for (const line of commandsIn(plan)) await type(line);
   }
   if (!followed.some((plan) => /\b(lose|lost|discards?)\b/.test(plan)))
     expect(await terminal.hasLostWrites(), `a loss was not announced\n${story.join('\n')}`).toBe(false);
   return followed.flatMap(commandsIn);
+}
+
+/** Takes the steps of one plan. Each must succeed, except that a restart before a promotion reports the missing leader. */
+export async function takeSteps(
+  steps: readonly NextStep[],
+  type: (line: string) => Promise<RanHere>,
+  told = (): string => '',
+): Promise<void> {
+  const promotion = steps.findIndex(({ kind }) => kind === 'promote');
+  for (const [index, step] of steps.entries()) {
+    for (const line of commandsOf(step)) {
+      const { exitCode, stderr } = await type(line);
+      const lacksLeader = index < promotion && /started, but (there is no leader|all running nodes are followers)/.test(stderr);
+      expect(exitCode, told() || stderr).toBe(lacksLeader ? 4 : 0);
+    }
+  }
 }

@@ -293,9 +293,9 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
   return [
     ...waiting,
     ...Object.entries(commandByState).flatMap(([condition, command]) => {
-      const ids = nodesInState(condition);
-      const words = `${command} ${ids.join(',')}`;
-      return ids.length === 0 || advised.includes(words) ? [] : [`${condition}: ${suggest(words)}`];
+      const commandFor = (id: string): string => (command === 'resume' && status.missed_promotion?.includes(id) ? 'restart' : command);
+      const lines = [...Map.groupBy(nodesInState(condition), commandFor)].map(([name, ids]) => `${name} ${ids.join(',')}`);
+      return lines.filter((words) => !advised.includes(words)).map((words) => `${condition}: ${suggest(words)}`);
     }),
   ];
 }

@@ -133,12 +133,13 @@ export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next
 }
 
 /** Returns the condition of each node, with the partitions that nodes report, and for the others the state file. */
-export function conditionsOf(cluster: Cluster, { leader, nodes }: ClusterStatus): Availability[] {
+export function conditionsOf(cluster: Cluster, { leader, nodes, missed_promotion: missed = [] }: ClusterStatus): Availability[] {
   const reported = nodes.flatMap(({ node, cut_from: others }) => others?.map((other) => `${node} ${other}`) ?? []);
   const isSilent = (id: string): boolean => nodes.some(({ node, cut_from: others }) => node === id && others === null);
   const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []).filter((link) => link.split(' ').some(isSilent));
   const seen = nodes.map((row) => ({ id: row.node, condition: conditionOfRow(row), isBlank: row.is_blank ?? false }));
-  return withPartitions(seen, leader, new Set([...reported, ...recorded]));
+  const cuts = new Set([...reported, ...recorded]);
+  return withPartitions(seen, leader, cuts).map((node) => ({ ...node, hasMissedPromotion: missed.includes(node.id) }));
 }
 
 /** @param changed stopped nodes whose rows are known to be changed */
@@ -158,6 +159,7 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
       isOutdated: row.is_outdated ?? false,
       isEmpty: row.is_empty ?? false,
       hasDiverged: row.has_diverged ?? false,
+      isNotedLeader: row.node === notedLeaderOf(cluster),
       logPosition: row.log_position,
       connectingMs: row.connecting_ms,
       ...(row.stuck && { repair: decodePlans(row.stuck.next) }),

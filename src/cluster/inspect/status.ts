@@ -33,7 +33,7 @@ import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node
 import { copyDirectories } from './replaced-data.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
-export interface ClusterStatus extends Pick<NodeStatus, 'drifts' | 'effective_quorum' | 'is_unreplicated'> {
+export interface ClusterStatus extends Pick<NodeStatus, 'drifts' | 'effective_quorum' | 'is_unreplicated' | 'missed_promotion'> {
   readonly name: string;
   readonly target: string;
   /** The machine that last started nodes; null for a cluster that kvctl did not start. */
@@ -149,6 +149,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     ...(leader?.drifts && { drifts: leader.drifts }),
     ...(leader?.effective_quorum !== undefined && { effective_quorum: leader.effective_quorum }),
     ...(leader?.is_unreplicated && { is_unreplicated: true }),
+    ...(newest?.missed_promotion && { missed_promotion: newest.missed_promotion }),
     ...(leader?.is_full && { is_full: true }),
     ...(statuses.some(({ is_held }) => is_held) && { is_held: true }),
     failover: failoverOf(cluster, leader?.phase === 'open' || reported !== null, statuses, running),

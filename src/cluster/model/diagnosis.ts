@@ -5,7 +5,7 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf } from '../../lib/majority.ts';
-import type { Advice, NextStep, Plans, Recovery } from '../../lib/next-step.ts';
+import type { Advice, NextStep, Plans, Promotion, Recovery } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
 import type { CommandsFor } from '../../lib/suggested-command.ts';
 import type { StoreName } from '../../store/api/store.ts';
@@ -69,6 +69,10 @@ export interface SeenNode {
   readonly isEmpty?: boolean;
   /** True for a database's replica whose promotion would give up the writes of all other nodes. */
   readonly hasDiverged?: boolean;
+  /** True for a database's node that has not followed the last leader yet, and may need a new copy of the data from a running one. */
+  readonly hasMissedPromotion?: boolean;
+  /** True if the state file names it as the leader. */
+  readonly isNotedLeader?: boolean;
   /** Higher for the diverged replica with the longer log. */
   readonly logPosition?: number | undefined;
   /** How long it has been `connecting`. */
@@ -126,7 +130,7 @@ export function isAvailable({ condition }: Pick<SeenNode, 'condition'>): boolean
   return condition === 'running' || condition === 'connecting' || condition === 'catching up';
 }
 
-export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'isBlank'>;
+export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'isBlank' | 'hasMissedPromotion'>;
 
 /**
  * Marks the nodes that a partition keeps from the leader, or without one from the available node that has lost the fewest links.
@@ -139,7 +143,10 @@ export function withPartitions(nodes: readonly Availability[], leader: string | 
     // A node without data also needs its links to the other followers; see `canRefillBlankNodes`.
     if (isBlank && cutFrom(id).length > 0) return { id, condition: 'cut off', isCut: true };
     const isCutOff = cutFrom(centre).includes(id);
-    if (isAvailable({ condition }) || condition === 'cut off') return { id, condition: isCutOff ? 'cut off' : condition };
+    // A `heal` that names two nodes leaves the link between them cut, and a candidate needs it.
+    const isCutFromPeer = leader === null && isCutOff && cutFrom(id).some((other) => cutFrom(centre).includes(other));
+    if (isAvailable({ condition }) || condition === 'cut off')
+      return { id, condition: isCutOff ? 'cut off' : condition, isCut: isCutFromPeer };
     return { id, condition, isCut: leader === null ? cutFrom(id).length > 0 : isCutOff };
   });
 }
@@ -203,19 +210,23 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const cutOffLeader = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
   if (cutOffLeader !== undefined) return { kind: 'too few', available, unresponsiveLeader: null, plans: [bringBack([cutOffLeader])] };
   // Nodes that need no new data come first, because they are cheaper to bring back.
-  const needsData = (node: SeenNode): boolean => isDamaged(node) || isStuck(node);
+  const needsData = (node: SeenNode): boolean => isDamaged(node) || needsRepair(node) || needsCopy(node);
   const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(needsData(a)) - Number(needsData(b)));
   // Blank followers wait until all other nodes are back, unless an operator decides that those never will.
   const areBlanksBlocked = followers.some((node) => node.isBlank && isAvailable(node)) && !canRefillBlankNodes(nodes);
-  // Nodes that kept their data in memory come back without them, and are filled under the same condition.
-  const needsAll = areBlanksBlocked || (store === 'memory' && !canRefillBlankNodes(nodes));
-  const needed = needsAll ? unavailable : unavailable.slice(0, quorum - available);
-  const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !needsData(node)));
-  recoverySteps.push(...needed.filter(isStuck).flatMap((node) => (node.repair ?? [bringBack([node])])[0] ?? []));
+  // Nodes that come back without their data are filled under the same condition.
+  const needsAll = (store === 'memory' || followers.some(({ isBlank }) => isBlank)) && !canRefillBlankNodes(nodes);
+  // A leader that is cut off may not know that it was replaced. Its successor then needs a majority to lead again.
+  const mayBeReplaced = unavailable.some(({ isNotedLeader, isCut }) => isNotedLeader && isCut);
+  const needed = needsAll || mayBeReplaced ? unavailable : unavailable.slice(0, quorum - available);
+  const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !isDamaged(node) && !isStuck(node)));
+  recoverySteps.push(...needed.filter(needsRepair).flatMap((node) => (node.repair ?? [bringBack([node])])[0] ?? []));
   if (needed.some(isDamaged)) recoverySteps.push(...purgeSteps(nodes, true));
   // The new epoch of a refill needs a majority, too.
   const mayRefill = areBlanksBlocked && nodes.filter(isAvailable).length >= majorityOf(nodes.length);
-  const refill: readonly NextStep[] = mayRefill ? [{ kind: 'refill', nodes: [leader] }] : [];
+  const refill: readonly NextStep[] = mayRefill
+    ? [{ kind: 'refill', nodes: [leader] }, ...lowerQuorumSteps(cluster, followers.length - unavailable.length)]
+    : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
   const stuck = followers.some(isStuck) && { hasStuckFollower: true as const };
   return { kind: 'too few', available, unresponsiveLeader: null, ...stuck, plans: plans.filter((plan) => plan.length > 0) };
@@ -223,6 +234,16 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
 
 function isStuck({ condition }: Availability): boolean {
   return condition === 'stuck';
+}
+
+/** A replica that is cut off can be stuck, too. */
+function needsRepair(node: SeenNode): boolean {
+  return isStuck(node) || node.repair !== undefined;
+}
+
+/** The log of a node that does not respond cannot be compared, so it returns by a restart, which makes a copy if it needs one. */
+function needsCopy({ condition, hasMissedPromotion = false }: Availability): boolean {
+  return hasMissedPromotion && (condition === 'paused' || condition === 'stopped' || condition === 'unreachable');
 }
 
 /** A stuck replica is repaired only under a leader, because its restart could otherwise discard the only copy of a write. */
@@ -260,10 +281,10 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   const unavailable = nodes.filter((node) => !isAvailable(node));
   const last = unavailable.find(({ id }) => id === lastLeader);
   const unresponsiveLeader = last?.condition === 'unreachable' ? last.id : null;
-  // A leader that kept its data in memory starts empty, and must not lead those that have some.
-  const isEmptied = store === 'memory' && last?.condition === 'stopped';
-  // Nodes that kept their data in memory come back without them, so they come last.
-  const returning = unavailable.filter(({ condition }) => store !== 'memory' || condition !== 'stopped');
+  const noLeader = (plans: Plans): Diagnosis => ({ kind: 'no leader', available, unresponsiveLeader, plans });
+  const returning = unavailable.filter((node) => returnsWithData(node, store));
+  // A leader without its data must not lead those that have some.
+  const isEmptied = last !== undefined && !returning.includes(last);
   const others = [...new Set([...returning, ...unavailable])].filter((node) => node !== last);
   // Unless the store can promote any node by itself, every leader needs the votes of a majority, even the last one.
   const { successor } = traitsOf(store);
@@ -273,60 +294,57 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   const neededNodes = Math.max(missingVotes, Math.min(quorum + 1 - available, unavailable.length));
   if (successor === 'elected') {
     const steps: readonly NextStep[] = missingVotes === 0 ? [{ kind: 'wait' }] : bringBack(unavailable.slice(0, missingVotes));
-    return { kind: 'no leader', available, unresponsiveLeader, plans: [steps] };
+    return noLeader([steps]);
   }
-  if (needsVotes && available + returning.length < majorityOf(nodes.length))
-    return { kind: 'no leader', available, unresponsiveLeader, plans: [forcedRefillSteps(cluster, returning)] };
-  const hasLostLeader = isEmptied || nodes.some(({ id, isBlank }) => id === lastLeader && isBlank);
-  if (missingVotes > 0 && hasLostLeader && !hasSuccessor)
-    return { kind: 'no leader', available, unresponsiveLeader, plans: [promotionAfterReturn(cluster, returning)] };
+  if (needsVotes && available + returning.length < majorityOf(nodes.length)) return noLeader([forcedRefillSteps(cluster, returning)]);
+  const hasLostLeader = isEmptied || nodes.some(({ id, isBlank, isOutdated }) => id === lastLeader && (isBlank || isOutdated));
+  if (missingVotes > 0 && hasLostLeader && !hasSuccessor) return noLeader([promotionAfterReturn(cluster, returning)]);
   const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(cluster);
   // A dry run would only report that nodes are missing.
   const haveAllDeclined = nodes.filter(isAvailable).every(({ candidacy, isEmpty }) => isEmpty || candidacy?.kind === 'impossible');
-  if (promotionSteps[0]?.kind === 'ask' && haveAllDeclined && returning.length > 0)
-    return { kind: 'no leader', available, unresponsiveLeader, plans: [bringBack(returning)] };
-  const followers = [...others, ...(last ? [last] : [])].slice(0, neededNodes);
-  const byPromotion = withFollowers(cluster, promotionSteps, followers);
-  // A promotion is an alternative to the return of nodes only if it does not need them all, too.
-  const byReturnOrPromotion = (returned: readonly SeenNode[]): Plans => {
-    const needsAll = promotionSteps[0]?.kind === 'promote' && returned.every((node) => followers.includes(node));
-    if (!needsAll) return promotionSteps.length === 0 ? [bringBack(returned)] : [bringBack(returned), byPromotion];
-    return [bringBack(returned), [...promotionSteps, ...lowerQuorumSteps(cluster, Math.max(0, available - 1))]];
-  };
-  // Only empty nodes run.
-  if (last === undefined && byPromotion.length === 0)
-    return {
-      kind: 'no leader',
-      available,
-      unresponsiveLeader,
-      plans: [returning.length > 0 ? bringBack(returning) : [{ kind: 'status' }]],
-    };
-  // A leader that lost its data must not lead the others again.
-  if (last === undefined || isEmptied) {
-    const mayBecomeSafe = promotionSteps.some((step) => step.kind === 'promote' && step.isForced) && returning.length > 0;
-    return { kind: 'no leader', available, unresponsiveLeader, plans: mayBecomeSafe ? byReturnOrPromotion(returning) : [byPromotion] };
+  if (promotionSteps[0]?.kind === 'ask' && haveAllDeclined && returning.length > 0) return noLeader([bringBack(returning)]);
+  const returned = last === undefined || isEmptied ? null : [last, ...others].slice(0, Math.max(1, neededNodes));
+  const [step] = promotionSteps;
+  if (step?.kind !== 'promote') {
+    const withoutLast = [...bringBack(others.slice(0, neededNodes)), ...promotionSteps];
+    const plans = returned === null ? [withoutLast] : [bringBack(returned), ...(step === undefined ? [] : [withoutLast])];
+    // Without any step, only empty nodes run.
+    const fallback: readonly NextStep[] = returning.length > 0 ? bringBack(returning) : [{ kind: 'status' }];
+    return noLeader(plans.flat().length > 0 ? plans : [fallback]);
   }
-  const returned = [last, ...others].slice(0, Math.max(1, neededNodes));
-  return { kind: 'no leader', available, unresponsiveLeader, plans: byReturnOrPromotion(returned) };
+  const holders = returning.filter((node) => node !== last);
+  const refilled = unavailable.filter((node) => !returning.includes(node));
+  const byPromotion = promotionPlan(cluster, step, holders, refilled);
+  if (returned !== null) return noLeader([bringBack(returned), byPromotion]);
+  if (!step.isForced || holders.length === 0) return noLeader([byPromotion]);
+  // A replica of a database counts for a safe promotion only after it has caught up, so its return may not make force unnecessary.
+  const withHolders = needsVotes ? promotionAfterReturn(cluster, holders) : byPromotion;
+  return noLeader([withHolders, promotionPlan(cluster, step, [], refilled)]);
+}
+
+function returnsWithData(node: SeenNode, store: StoreName): boolean {
+  return !node.isBlank && !needsCopy(node) && (store !== 'memory' || node.condition !== 'stopped');
 }
 
 /**
- * Adds to a promotion the steps that bring back the followers which its quorum needs. A restart comes afterwards, because it fails
- * without a leader, unless the node may make force unnecessary, which a database that has restarted cannot. So does the last leader,
- * which would otherwise lead again.
+ * Adds to a promotion the steps that bring back the followers which its quorum needs, or else lower the quorum. A restart comes afterwards,
+ * because it reports a missing leader as an error. But all holders precede a forced promotion: each may have the only copy of a write.
+ * @param holders the unavailable nodes that return with their data
+ * @param refilled those that get their data from the new leader
  */
-function withFollowers({ lastLeader, store }: SeenCluster, promotion: readonly NextStep[], needed: readonly SeenNode[]): NextStep[] {
-  const [step] = promotion;
-  const others = needed.filter(({ id }) => id !== lastLeader);
-  if (step?.kind !== 'promote') return [...bringBack(others), ...promotion];
-  const mayAvoidForce = step.isForced && !traitsOf(store).hasGateway;
-  const before = others.filter(({ condition }) => mayAvoidForce || condition === 'paused' || condition === 'cut off');
-  return [...bringBack(before), step, ...bringBack(needed.filter((node) => !before.includes(node)))];
+function promotionPlan(cluster: SeenCluster, step: Promotion, holders: readonly SeenNode[], refilled: readonly SeenNode[]): NextStep[] {
+  const retired = traitsOf(cluster.store).copiesOldLeader ? cluster.lastLeader : null;
+  const followers = cluster.nodes.filter((node) => isAvailable(node) && node.id !== retired && !step.nodes.includes(node.id)).length;
+  const needed = [...holders, ...refilled].slice(0, Math.max(0, cluster.quorum - followers));
+  const isRunning = ({ condition }: SeenNode): boolean => condition === 'paused' || condition === 'cut off';
+  const before = holders.filter((node) => step.isForced || (needed.includes(node) && isRunning(node)));
+  const lowering = lowerQuorumSteps(cluster, followers + needed.length);
+  return [...bringBack(before), step, ...bringBack(needed.filter((node) => !before.includes(node))), ...lowering];
 }
 
-/** The last leader has lost its data, and too few nodes are available for a dry run. All nodes with data return, and one is promoted. */
+/** The last leader has lost data, and no dry run is safe yet. All nodes with data return, and one is promoted. */
 function promotionAfterReturn({ nodes, quorum, kMin = quorum }: SeenCluster, returning: readonly SeenNode[]): NextStep[] {
-  const holders = [...intactNodes(nodes), ...returning.filter(({ isBlank }) => !isBlank)];
+  const holders = [...intactNodes(nodes), ...returning];
   const isForced = !keepsAllWrites(losslessQuorum(nodes.length - holders.length, false), kMin);
   const emptied = nodes.filter((node) => !isAvailable(node) && !returning.includes(node));
   const lacking = Math.max(0, quorum + 1 - (nodes.length - emptied.length));
@@ -401,16 +419,16 @@ function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
 }
 
 /** Where a majority decides who leads, a lower quorum is in force once a majority has stored it. */
-function lowerQuorumSteps({ nodes, store }: SeenCluster, available: number): readonly NextStep[] {
+function lowerQuorumSteps({ nodes, store, quorum }: SeenCluster, available: number): readonly NextStep[] {
   const { onlyQuorum, successor } = traitsOf(store);
   const isPossible = onlyQuorum === null && (successor === 'any' || available + 1 >= majorityOf(nodes.length));
-  return isPossible ? [{ kind: 'quorum', quorum: available }] : [];
+  return isPossible && available < quorum ? [{ kind: 'quorum', quorum: available }] : [];
 }
 
 /** Returns the steps that make these nodes available, in this order: a paused node would miss a heal, and a restart waits for the links. */
 export function bringBack(unavailable: readonly Availability[]): Recovery[] {
   const select = (...conditions: readonly NodeCondition[]) =>
-    unavailable.flatMap(({ id, condition }) => (conditions.includes(condition) ? id : []));
+    unavailable.flatMap((node) => (conditions.includes(needsCopy(node) ? 'stopped' : node.condition) ? node.id : []));
   const healsAll = unavailable.some(({ isCut }) => isCut);
   const steps: readonly Recovery[] = [
     { kind: 'resume', nodes: select('paused') },

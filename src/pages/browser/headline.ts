@@ -6,7 +6,7 @@ import type { Reading, StoredValue } from '../../cluster/simulation/timed-cluste
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
-import type { NextStep, Recovery } from '../../lib/next-step.ts';
+import type { NextStep, Promotion, Recovery } from '../../lib/next-step.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Cost, mean, predictedMs } from './costs.ts';
@@ -117,12 +117,10 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
     return alarm(finding, reason);
   }
   if (steps.some((step) => step.kind === 'renew')) return alarm(finding, 'No node has data any more. Create the cluster again.');
-  const recovery = recoveryText(steps);
+  const [first = []] = options;
   const promotion = steps.find((step) => step.kind === 'promote');
-  if (promotion !== undefined && options.every((option) => option.length > 1 && option.includes(promotion))) {
-    const risk = promotion.isForced ? ' by force. Acknowledged writes may be lost.' : '.';
-    return alarm(finding, `${capitalised(recovery)}, then promote ${list(promotion.nodes)}${risk}`);
-  }
+  if (promotion !== undefined && first.length > 1 && first.includes(promotion)) return alarm(finding, promotionPlanText(first, promotion));
+  const recovery = recoveryText(first);
   const endangered = columnsAt(feed, cluster, nowMs).filter(
     ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isAvailable(node)),
   );
@@ -156,6 +154,13 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
       `${capitalised(recovery)}. With ${available} of ${nodes.length} nodes available, a promotion may lose acknowledged writes.`,
     );
   return alarm(finding, `${recovery === '' ? '' : `${capitalised(recovery)}. `}The other nodes are asked whether one of them can lead.`);
+}
+
+function promotionPlanText(steps: readonly NextStep[], promotion: Promotion): string {
+  const index = steps.indexOf(promotion);
+  const promote = `promote ${list(promotion.nodes)}${promotion.isForced ? ' by force' : ''}`;
+  const parts = [recoveryText(steps.slice(0, index)), promote, recoveryText(steps.slice(index))].filter((part) => part !== '');
+  return `${capitalised(parts.join(', then '))}.${promotion.isForced ? ' Acknowledged writes may be lost.' : ''}`;
 }
 
 /** Says why the last leader, which is back, does not lead yet. */

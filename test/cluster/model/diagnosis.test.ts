@@ -10,7 +10,7 @@ import {
   type SeenNode,
 } from '../../../src/cluster/model/diagnosis.ts';
 
-type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' | 'diverged' | 'diverged further' | 'overdue';
+type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' | 'diverged' | 'diverged further' | 'overdue' | 'missed';
 
 /** By default n1 leads n2 to n6 with quorum 3, and all run. */
 interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'store' | 'hasSuccessor'>> {
@@ -31,6 +31,7 @@ function nodeOf(id: `n${number}`, situation: Situation): SeenNode {
     isBlank: data === 'blank',
     isEmpty: data === 'empty',
     hasDiverged: data === 'diverged' || data === 'diverged further',
+    hasMissedPromotion: data === 'missed',
     logPosition: data === 'diverged further' ? 2 : 1,
     connectingMs: data === 'overdue' ? 30_000 : 29_000,
     isOutdated: data === 'outdated',
@@ -222,13 +223,13 @@ test('a node that lost the end of its log does not count. If force is needed, it
     adviceFor({ leader: null, size: 3, quorum: 1, candidacy: 'unsafe', n1: ['running', 'outdated'], n3: ['stopped'] }),
   ).toMatchInlineSnapshot(`
     "every write fails: there is no leader
-    start n3 again with \`kvctl restart -n lab n3\`"
+    start n3 again with \`kvctl restart -n lab n3\` and make another node lead with \`kvctl promote -n lab n2\`"
   `);
   expect(
     adviceFor({ leader: null, size: 5, quorum: 1, candidacy: 'unsafe', n1: ['running', 'outdated'], n5: ['stopped'] }),
   ).toMatchInlineSnapshot(`
     "every write fails: there is no leader
-    start n5 again with \`kvctl restart -n lab n5\`, or make n1 lead again with \`kvctl promote -n lab n1 --force\`, which may lose acknowledged writes"
+    start n5 again with \`kvctl restart -n lab n5\` and make another node lead with \`kvctl promote -n lab n2\`, or make n1 lead again with \`kvctl promote -n lab n1 --force\`, which may lose acknowledged writes"
   `);
   expect(
     adviceFor({
@@ -278,12 +279,19 @@ test.each<[string, Situation, string]>([
   ['a diverged replica comes last', { n2: ['running', 'diverged'] }, '`restart n1` or `promote n3 --force`'],
   ['an empty replica is left out', { n2: ['running', 'empty'], n3: ['stuck'] }, '`restart n1` or `promote n3 --force`'],
   ['there is none if all are empty', { n2: ['running', 'empty'], n3: ['running', 'empty'] }, '`restart n1`'],
-  ['a restart follows it', { n2: ['stopped'] }, '`restart n1` or `promote n3 --force` `restart n2`'],
+  ['a restart follows a safe one', { n2: ['stopped'], candidacy: 'safe' }, '`restart n1` or `promote n3` `restart n2`'],
+  ['a restart precedes a forced one', { n2: ['stopped'] }, '`restart n1` or `restart n2` `promote n3 --force`'],
+  [
+    'force waits for more nodes than the quorum needs',
+    { size: 5, n4: ['paused'], n5: ['stopped'] },
+    '`restart n1` or `resume n4` `restart n5` `promote n2 --force`',
+  ],
+  ['a node that needs a copy follows it', { n2: ['paused', 'missed'] }, '`restart n1` or `promote n3 --force` `restart n2`'],
   ['it does without the old leader', { quorum: 2, candidacy: 'safe' }, '`restart n1` or `promote n2` `quorum 1`'],
   [
-    'it does without the node that may avoid force',
+    'only the second plan does without a stopped node',
     { n1: ['catching up', 'outdated'], n3: ['stopped'] },
-    '`restart n3` or `promote n2 --force` `quorum 0`',
+    '`restart n3` `promote n2 --force` or `promote n2 --force` `quorum 0`',
   ],
 ])('the advice for a promotion: %s', (_, situation, commands) => {
   expect(commandsFor({ store: 'postgres', size: 3, quorum: 1, leader: null, candidacy: 'unsafe', n1: ['stopped'], ...situation })).toBe(

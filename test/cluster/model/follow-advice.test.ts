@@ -41,6 +41,7 @@ class SimulatedTerminal implements Terminal {
   readonly #cuts = new Set<string>();
   /** What the state file records. */
   #recorded = { leader: 'n1', quorum: 1 };
+  #promoted = 'n1';
 
   constructor(followers: number, seed: number) {
     const delays = { all: { kind: 'uniform', min: 0, max: 200 }, perNode: new Map() } as const;
@@ -61,6 +62,7 @@ class SimulatedTerminal implements Terminal {
       const node = core.node(selector);
       if (processOf(node) !== 'running') return { isOk: false, text: '' };
       const result = this.#promote(node, line.includes('--force'), line.includes('--dry-run'));
+      if (result.ok && !line.includes('--dry-run')) this.#promoted = node.id;
       if (result.ok) return { isOk: true, text: '' };
       const next = refinePlans(result.next ?? [], this.#conditions());
       return { isOk: false, text: formatAdvice({ finding: result.finding ?? result.message, next }, COMMANDS) };
@@ -99,6 +101,10 @@ class SimulatedTerminal implements Terminal {
 
   async hasLostWrites(): Promise<boolean> {
     return this.#cluster.lost.length > 0;
+  }
+
+  isEveryLossVisible(): boolean {
+    return this.#cluster.core.nodes.every((node) => processOf(node) === 'running' || !node.replica.follower.isBlank);
   }
 
   #act(line: string): Typed {
@@ -155,7 +161,7 @@ class SimulatedTerminal implements Terminal {
     const { core, leader } = this.#cluster;
     const nodes = this.#conditions().map((seen) => {
       const node = core.node(seen.id);
-      return { ...seen, candidacy: this.#candidacyOf(node), isBlank: isBlank(node) };
+      return { ...seen, candidacy: this.#candidacyOf(node), isBlank: isBlank(node), isNotedLeader: node.id === this.#promoted };
     });
     const seen = {
       nodes,
@@ -177,6 +183,7 @@ test('the advice leads to a successful write, without a circle, and without a lo
     const prng = new Prng(seed);
     const terminal = new SimulatedTerminal(1 + prng.int(5), seed);
     const faults = drawFaults(prng, terminal.nodes);
+    if (seed % 2 === 0) faults.splice(1 + prng.int(faults.length), 0, `promote ${pick(prng, terminal.nodes)}`);
     for (const fault of faults) {
       await terminal.type('put');
       await terminal.type(fault);

@@ -4,12 +4,11 @@
  */
 import { expect, test } from 'vitest';
 import { decodePlans, type NextStep, type Plans } from '../../../src/lib/next-step.ts';
-import { commandsOf } from '../../../src/lib/next-step-text.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { ENGINES, type StoreName } from '../../../src/store/api/store.ts';
 import { type RanHere, runHere } from '../../cli/here.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
-import { pick } from '../../support/follow-advice.ts';
+import { pick, takeSteps } from '../../support/follow-advice.ts';
 import { requireEngine } from '../../support/require.ts';
 import { selectedSeeds } from '../../support/seeds.ts';
 import { homeOfTest } from '../home-per-test.ts';
@@ -58,6 +57,15 @@ class Round {
     for (const [fault, id] of faults) if (fault === 'pause') await this.#inject(fault, id);
   }
 
+  /** Promotes a node while the faults last, so that others miss the promotion, and then takes more nodes away. */
+  async replaceLeader(): Promise<void> {
+    const running = this.#nodes.slice(1).filter((id) => !this.#down.has(id));
+    if (running.length === 0 || this.#store === 'etcd') return;
+    const { forced } = verdictOf(await this.#type(`promote ${pick(this.#prng, running)} --force -o json`));
+    if (forced) this.#acknowledged.length = 0;
+    for (const id of running) if (this.#prng.next() < 0.4) await this.#inject(pick(this.#prng, ['kill', 'pause']), id);
+  }
+
   async promote(): Promise<void> {
     const candidates = this.#nodes.filter((id) => !this.#down.has(id));
     if (candidates.length === 0) return this.followAdvice();
@@ -81,7 +89,11 @@ class Round {
     });
     const steps = plans.length === 0 ? [] : pick(this.#prng, plans);
     this.#story.push(`advised: ${JSON.stringify(plans)}`);
-    for (const line of steps.flatMap(commandsOf)) await this.#must(line);
+    await takeSteps(
+      steps,
+      (line) => this.#type(line),
+      () => this.#told('a command fails'),
+    );
     await expect.poll(async () => (await this.#status()).trouble, { message: this.#told('the advice is not enough') }).toBeNull();
     await this.#write('afterwards');
     const isMemoryGone = this.#store === 'memory' && steps.some((step) => step.kind === 'restart' && step.nodes.length === 0);
@@ -91,7 +103,10 @@ class Round {
   /** After a second fault, the elections of etcd could change the state at any time. */
   async #breakOneMember(): Promise<void> {
     const id = pick(this.#prng, this.#nodes);
-    await this.#inject(this.#drawFault(), id);
+    const fault = this.#drawFault();
+    await this.#inject(fault, id);
+    // A partition of the leader cuts the links of all members, so none is elected.
+    if (fault === 'partition' && id === 'n1') return;
     await until('another member leads', async () => ![null, id].includes((await this.#status()).leader));
   }
 
@@ -150,5 +165,6 @@ test.for(rounds)('seed $seed: on $store, the $promise comes true', { timeout: 30
   if (store !== 'sqlite' && store !== 'memory') requireEngine(context, store);
   const round = new Round(new Prng(seed), store);
   await round.breakCluster();
+  if (new Prng(seed).fork('replacement').next() < 0.5) await round.replaceLeader();
   await (promise === 'advice' ? round.followAdvice() : round.promote());
 });
