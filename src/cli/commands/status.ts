@@ -139,6 +139,7 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
         is_empty,
         has_diverged,
         log_position,
+        needs_copy,
         stuck,
         replaced_data,
         damage,
@@ -266,6 +267,7 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
     const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (condition === 'failed' && damage === undefined);
     return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
   };
+  const needsCopy = (id: string): boolean => nodes.some((row) => row.node === id && row.needs_copy);
   const waiting = waitingReasons(status, diagnosis !== null, commands);
   const { cuts, is_held: isHeld } = view.settings;
   if (cuts.length > 0) waiting.push(`cut: ${cuts.join(', ')}; ${suggest('heal')} restores these links`);
@@ -275,7 +277,9 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
   if (connecting !== '') waiting.push(`connecting: if that lasts, see ${suggest('network')} and ${logs}`);
   if (target === 'remote') {
     const down = bringBack(
-      nodes.flatMap(({ node: id, state }) => (state === 'stopped' || state === 'paused' ? { id, condition: state } : [])),
+      nodes.flatMap(({ node: id, state }) =>
+        state === 'stopped' || state === 'paused' ? { id, condition: state, needsCopy: needsCopy(id) } : [],
+      ),
     );
     return [...waiting, ...(diagnosis === null ? down.map((step) => formatPlans([[step]], commands)) : []), ...unreachedLines(status)];
   }
@@ -293,7 +297,7 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
   return [
     ...waiting,
     ...Object.entries(commandByState).flatMap(([condition, command]) => {
-      const commandFor = (id: string): string => (command === 'resume' && status.missed_promotion?.includes(id) ? 'restart' : command);
+      const commandFor = (id: string): string => (command === 'resume' && needsCopy(id) ? 'restart' : command);
       const lines = [...Map.groupBy(nodesInState(condition), commandFor)].map(([name, ids]) => `${name} ${ids.join(',')}`);
       return lines.filter((words) => !advised.includes(words)).map((words) => `${condition}: ${suggest(words)}`);
     }),

@@ -133,13 +133,13 @@ export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next
 }
 
 /** Returns the condition of each node, with the partitions that nodes report, and for the others the state file. */
-export function conditionsOf(cluster: Cluster, { leader, nodes, missed_promotion: missed = [] }: ClusterStatus): Availability[] {
+export function conditionsOf(cluster: Cluster, { leader, nodes }: ClusterStatus): Availability[] {
   const reported = nodes.flatMap(({ node, cut_from: others }) => others?.map((other) => `${node} ${other}`) ?? []);
   const isSilent = (id: string): boolean => nodes.some(({ node, cut_from: others }) => node === id && others === null);
   const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []).filter((link) => link.split(' ').some(isSilent));
   const seen = nodes.map((row) => ({ id: row.node, condition: conditionOfRow(row), isBlank: row.is_blank ?? false }));
   const cuts = new Set([...reported, ...recorded]);
-  return withPartitions(seen, leader, cuts).map((node) => ({ ...node, hasMissedPromotion: missed.includes(node.id) }));
+  return withPartitions(seen, leader, cuts).map((node, index) => ({ ...node, needsCopy: nodes[index]?.needs_copy ?? false }));
 }
 
 /** @param changed stopped nodes whose rows are known to be changed */

@@ -33,7 +33,7 @@ import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node
 import { copyDirectories } from './replaced-data.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
-export interface ClusterStatus extends Pick<NodeStatus, 'drifts' | 'effective_quorum' | 'is_unreplicated' | 'missed_promotion'> {
+export interface ClusterStatus extends Pick<NodeStatus, 'drifts' | 'effective_quorum' | 'is_unreplicated'> {
   readonly name: string;
   readonly target: string;
   /** The machine that last started nodes; null for a cluster that kvctl did not start. */
@@ -95,6 +95,8 @@ export interface NodeRow
   readonly is_empty?: true;
   readonly has_diverged?: true;
   readonly log_position?: number;
+  /** Present if a database's node is down, and returns only by a restart that copies the data of a running leader. */
+  readonly needs_copy?: true;
   /** Present if earlier data of a database's node were set aside: the directory of the newest copy. */
   readonly replaced_data?: string;
   readonly lag_ms: number | null;
@@ -149,7 +151,6 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     ...(leader?.drifts && { drifts: leader.drifts }),
     ...(leader?.effective_quorum !== undefined && { effective_quorum: leader.effective_quorum }),
     ...(leader?.is_unreplicated && { is_unreplicated: true }),
-    ...(newest?.missed_promotion && { missed_promotion: newest.missed_promotion }),
     ...(leader?.is_full && { is_full: true }),
     ...(statuses.some(({ is_held }) => is_held) && { is_held: true }),
     failover: failoverOf(cluster, leader?.phase === 'open' || reported !== null, statuses, running),
@@ -165,6 +166,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
         ...(status !== null && !leader?.replicas.length && leader?.phase !== 'open' && lagWithoutLeader(status, statuses)),
         ...(isConnecting && { is_connecting: true as const, connecting_ms: connectingMsOf(status, leader) }),
         ...(replaced !== undefined && { replaced_data: replaced }),
+        ...(status === null && needsCopy(item, newest) && { needs_copy: true as const }),
         ...fromOthers,
         is_replaced: isOld,
         is_outdated: status?.is_outdated ?? null,
@@ -172,6 +174,11 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       };
     }),
   };
+}
+
+/** A paused standby can catch up across a promotion, but one that starts gets a copy. */
+function needsCopy({ id, process }: InspectedNode, reporter: NodeStatus | null): boolean {
+  return (process === 'paused' ? reporter?.needs_copy : reporter?.missed_promotion)?.includes(id) ?? false;
 }
 
 /** Compares a node with the newest write that any responding node knows of. The last leader may have had later ones. */

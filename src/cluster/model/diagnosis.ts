@@ -69,8 +69,8 @@ export interface SeenNode {
   readonly isEmpty?: boolean;
   /** True for a database's replica whose promotion would give up the writes of all other nodes. */
   readonly hasDiverged?: boolean;
-  /** True for a database's node that has not followed the last leader yet, and may need a new copy of the data from a running one. */
-  readonly hasMissedPromotion?: boolean;
+  /** True for a database's node that is down, and returns only by a restart that copies the data of a running leader. */
+  readonly needsCopy?: boolean;
   /** True if the state file names it as the leader. */
   readonly isNotedLeader?: boolean;
   /** Higher for the diverged replica with the longer log. */
@@ -130,7 +130,7 @@ export function isAvailable({ condition }: Pick<SeenNode, 'condition'>): boolean
   return condition === 'running' || condition === 'connecting' || condition === 'catching up';
 }
 
-export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'isBlank' | 'hasMissedPromotion'>;
+export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'isBlank' | 'needsCopy'>;
 
 /**
  * Marks the nodes that a partition keeps from the leader, or without one from the available node that has lost the fewest links.
@@ -210,7 +210,7 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const cutOffLeader = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
   if (cutOffLeader !== undefined) return { kind: 'too few', available, unresponsiveLeader: null, plans: [bringBack([cutOffLeader])] };
   // Nodes that need no new data come first, because they are cheaper to bring back.
-  const needsData = (node: SeenNode): boolean => isDamaged(node) || needsRepair(node) || needsCopy(node);
+  const needsData = (node: SeenNode): boolean => isDamaged(node) || needsRepair(node) || node.needsCopy === true;
   const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(needsData(a)) - Number(needsData(b)));
   // Blank followers wait until all other nodes are back, unless an operator decides that those never will.
   const areBlanksBlocked = followers.some((node) => node.isBlank && isAvailable(node)) && !canRefillBlankNodes(nodes);
@@ -239,11 +239,6 @@ function isStuck({ condition }: Availability): boolean {
 /** A replica that is cut off can be stuck, too. */
 function needsRepair(node: SeenNode): boolean {
   return isStuck(node) || node.repair !== undefined;
-}
-
-/** The log of a node that does not respond cannot be compared, so it returns by a restart, which makes a copy if it needs one. */
-function needsCopy({ condition, hasMissedPromotion = false }: Availability): boolean {
-  return hasMissedPromotion && (condition === 'paused' || condition === 'stopped' || condition === 'unreachable');
 }
 
 /** A stuck replica is repaired only under a leader, because its restart could otherwise discard the only copy of a write. */
@@ -323,19 +318,21 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
 }
 
 function returnsWithData(node: SeenNode, store: StoreName): boolean {
-  return !node.isBlank && !needsCopy(node) && (store !== 'memory' || node.condition !== 'stopped');
+  return !node.isBlank && !node.needsCopy && (store !== 'memory' || node.condition !== 'stopped');
 }
 
 /**
  * Adds to a promotion the steps that bring back the followers which its quorum needs, or else lower the quorum. A restart comes afterwards,
- * because it reports a missing leader as an error. But all holders precede a forced promotion: each may have the only copy of a write.
- * @param holders the unavailable nodes that return with their data
+ * because it reports a missing leader as an error. But the holders precede a forced promotion: each may have the only copy of a write.
+ * @param holders the unavailable nodes with data on which the plan may count
  * @param refilled those that get their data from the new leader
  */
 function promotionPlan(cluster: SeenCluster, step: Promotion, holders: readonly SeenNode[], refilled: readonly SeenNode[]): NextStep[] {
   const retired = traitsOf(cluster.store).copiesOldLeader ? cluster.lastLeader : null;
-  const followers = cluster.nodes.filter((node) => isAvailable(node) && node.id !== retired && !step.nodes.includes(node.id)).length;
-  const needed = [...holders, ...refilled].slice(0, Math.max(0, cluster.quorum - followers));
+  const others = cluster.nodes.filter((node) => isAvailable(node) && !step.nodes.includes(node.id));
+  const stuck = others.flatMap((node): SeenNode[] => (node.id === retired || needsRepair(node) ? [{ ...node, condition: 'stuck' }] : []));
+  const followers = others.length - stuck.length;
+  const needed = [...holders, ...refilled, ...stuck].slice(0, Math.max(0, cluster.quorum - followers));
   const isRunning = ({ condition }: SeenNode): boolean => condition === 'paused' || condition === 'cut off';
   const before = holders.filter((node) => step.isForced || (needed.includes(node) && isRunning(node)));
   const lowering = lowerQuorumSteps(cluster, followers + needed.length);
@@ -381,7 +378,7 @@ function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly Ne
   return [{ kind: 'purge', nodes: nodes.flatMap((node) => (isDamaged(node) ? node.id : [])), isForced }];
 }
 
-/** Too few nodes have data to elect a leader. One of them has to be forced, as soon as a majority runs and can be refilled from it. */
+/** Too few nodes have data to elect a leader. They all return, and one is forced as soon as a majority runs and can be refilled from it. */
 function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[]): readonly NextStep[] {
   const { nodes, quorum } = cluster;
   // A blank node reports that it can be forced if it has rows left, and all others are blank, too.
@@ -389,9 +386,9 @@ function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[])
   const candidates = [...byPreference(cluster).filter((node) => isAvailable(node) && hasRows(node)), ...returning];
   const next = candidates.find(({ candidacy }) => candidacy?.kind === 'unsafe') ?? candidates[0];
   if (next === undefined) return [{ kind: 'renew' }];
-  const unavailable = nodes.filter((node) => !isAvailable(node) && node !== next);
-  const missing = Math.max(majorityOf(nodes.length), quorum + 1) - nodes.filter((node) => isAvailable(node) || node === next).length;
-  const recoverySteps = bringBack([...(isAvailable(next) ? [] : [next]), ...unavailable.slice(0, Math.max(0, missing))]);
+  const emptied = nodes.filter((node) => !isAvailable(node) && !returning.includes(node));
+  const missing = Math.max(majorityOf(nodes.length), quorum + 1) - (nodes.length - emptied.length);
+  const recoverySteps = bringBack([...returning, ...emptied.slice(0, Math.max(0, missing))]);
   return [...recoverySteps, { kind: 'promote', nodes: [next.id], isForced: true }];
 }
 
@@ -428,7 +425,7 @@ function lowerQuorumSteps({ nodes, store, quorum }: SeenCluster, available: numb
 /** Returns the steps that make these nodes available, in this order: a paused node would miss a heal, and a restart waits for the links. */
 export function bringBack(unavailable: readonly Availability[]): Recovery[] {
   const select = (...conditions: readonly NodeCondition[]) =>
-    unavailable.flatMap((node) => (conditions.includes(needsCopy(node) ? 'stopped' : node.condition) ? node.id : []));
+    unavailable.flatMap((node) => (conditions.includes(node.needsCopy ? 'stopped' : node.condition) ? node.id : []));
   const healsAll = unavailable.some(({ isCut }) => isCut);
   const steps: readonly Recovery[] = [
     { kind: 'resume', nodes: select('paused') },
@@ -486,6 +483,6 @@ export function formatForOwnQuorum(cluster: DescribedCluster, diagnosis: Diagnos
   if (kind !== 'too few') return formatDiagnosis(cluster, diagnosis, target);
   const next = plans.filter((steps) => steps.every((step) => step.kind !== 'quorum'));
   const finding = `--quorum ${cluster.quorum} needs more followers than the ${available} that can store the write`;
-  const lowering = next.length < plans.length ? `lower the option to --quorum ${available}` : '';
+  const lowering = plans.some(([step]) => step?.kind === 'quorum') ? `lower the option to --quorum ${available}` : '';
   return { finding, next, advice: [formatPlans(next, target), lowering].filter((text) => text !== '').join(', or ') };
 }

@@ -24,6 +24,7 @@ export class Replicas {
   readonly #streamedIn = new Map<number, number>();
   readonly #connecting = new Set<number>();
   readonly #missedPromotion = new Set<number>();
+  readonly #needingCopy = new Set<number>();
   readonly #tracker: Tracker;
 
   constructor(ids: readonly string[], rollsBack: boolean, diverged: Stored<number[]>, tracker: Tracker) {
@@ -46,6 +47,11 @@ export class Replicas {
   /** The nodes that cannot roll back, and have not streamed since a promotion by this gateway. */
   get missedPromotion(): number[] {
     return [...this.#missedPromotion];
+  }
+
+  /** Those of them that can never follow with their data. */
+  get needingCopy(): number[] {
+    return this.missedPromotion.filter((node) => this.#needingCopy.has(node));
   }
 
   /** True if a divergence is on record, even if this gateway has not confirmed it. */
@@ -140,6 +146,12 @@ export class Replicas {
     if (this.#diverged.value.length > 0) this.#diverged.save([]);
   }
 
+  /** A replaced primary needs a new copy, and so does a replica that was last seen beyond the position of the promotion. */
+  replaced(oldPrimary: number, position: number): void {
+    for (const node of this.#missedPromotion)
+      if (node === oldPrimary || (this.#tracker.of(node).stored ?? UNKNOWN_POSITION) > position) this.#needingCopy.add(node);
+  }
+
   hasStreamed(node: number, linkGeneration: number): boolean {
     return this.#streamedIn.get(node) === linkGeneration;
   }
@@ -159,6 +171,7 @@ export class Replicas {
   streams(node: number, linkGeneration: number): void {
     this.#connecting.delete(node);
     this.#missedPromotion.delete(node);
+    this.#needingCopy.delete(node);
     this.#streamedIn.set(node, linkGeneration);
   }
 }

@@ -41,7 +41,7 @@ export class Reporter {
       throw error;
     });
     const { roles, quorum } = leadership;
-    const { missedPromotion } = this.#context.replicas;
+    const { missedPromotion, needingCopy } = this.#context.replicas;
     const version = seen === null ? '0.0' : formatSeq(seen.head);
     const { replicas, ...condition } = await (node === roles.primary ? this.#primaryCondition(seen) : this.#replicaCondition(node, seen));
     return {
@@ -56,7 +56,7 @@ export class Reporter {
       ...(this.#context.hold.isOn && { is_held: true }),
       ...(seen?.isFull && { is_full: true }),
       ...(this.#context.replicas.mayHaveDiverged(node) && !seen?.isEmpty && { has_diverged: true, log_position: seen?.received }),
-      ...(missedPromotion.length > 0 && { missed_promotion: servers.idsOf(missedPromotion) }),
+      ...(missedPromotion.length > 0 && { missed_promotion: servers.idsOf(missedPromotion), needs_copy: servers.idsOf(needingCopy) }),
       is_draining: false,
       members: [...config.members],
       leader: servers.idOf(roles.primary),

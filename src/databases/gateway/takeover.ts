@@ -58,6 +58,7 @@ export class Takeover {
     quorums.willUse(quorum);
     leadership.commitPromotion(candidate, { ...seen, position: seen.hasReplayFailed ? seen.position : seen.received }, quorum);
     replicas.promoted(candidate);
+    replicas.replaced(this.#oldPrimary, seen.received);
     return { assessment, candidate: seen };
   }
 

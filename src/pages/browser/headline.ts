@@ -120,7 +120,7 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   const [first = []] = options;
   const promotion = steps.find((step) => step.kind === 'promote');
   if (promotion !== undefined && first.length > 1 && first.includes(promotion)) return alarm(finding, promotionPlanText(first, promotion));
-  const recovery = recoveryText(first);
+  const recovery = recoveryText(steps);
   const endangered = columnsAt(feed, cluster, nowMs).filter(
     ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isAvailable(node)),
   );
@@ -133,7 +133,7 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
     return alarm(
       finding,
       `Only ${holdersOf(endangered, cluster)} ${hasOrHave(endangered, cluster)} the last ${writes}. ` +
-        `${capitalised(recovery)}, or promote another node without ${endangered.length === 1 ? 'it' : 'them'}.`,
+        `${capitalised(recoveryText(first))}, or promote another node without ${endangered.length === 1 ? 'it' : 'them'}.`,
     );
   }
   if (promotion !== undefined) {
@@ -227,7 +227,7 @@ function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
     return alarm(`Every write fails: the leader, ${leader}, is cut off from all followers.`, `Heal ${leader}, ${next}.`);
   }
   const steps = diagnosis.plans.flat();
-  const lower = steps.flatMap((step) => (step.kind === 'quorum' ? `lower the quorum to ${step.quorum}` : []));
+  const lower = diagnosis.plans.flatMap(([step]) => (step?.kind === 'quorum' ? `lower the quorum to ${step.quorum}` : []));
   const options = [recoveryText(steps), ...lower].filter((option) => option !== '');
   return alarm(
     `Every write fails: ${count(cluster.quorum, 'follower')} must store it, and ${diagnosis.available === 0 ? 'none' : `only ${diagnosis.available}`} can.`,
@@ -237,8 +237,9 @@ function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
 
 /** Returns what brings nodes back, like `restart n1 and n2`; an empty text if none is needed. */
 function recoveryText(steps: readonly NextStep[]): string {
-  const isReturn = (step: NextStep): step is Recovery => ['restart', 'resume', 'heal'].includes(step.kind);
-  return list(steps.filter(isReturn).map((step) => `${step.kind} ${list(step.nodes)}`));
+  const recoveries = steps.filter((step): step is Recovery => ['restart', 'resume', 'heal'].includes(step.kind));
+  const byKind = [...Map.groupBy(recoveries, ({ kind }) => kind)];
+  return list(byKind.map(([kind, same]) => `${kind} ${list([...new Set(same.flatMap(({ nodes }) => nodes))])}`));
 }
 
 function isLeaderCut({ nodes, leader }: ShownCluster): boolean {

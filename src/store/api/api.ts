@@ -189,8 +189,9 @@ export const nodeStatus = z.object({
   has_diverged: z.optional(z.literal(true)),
   /** With `has_diverged`: a number that is higher for a longer log. */
   log_position: z.optional(z.number()),
-  /** The nodes of a database that have not followed since the last promotion, and may need a new copy of the data. */
+  /** The nodes of a database that have not followed since the last promotion, and those of them that need a new copy of the data. */
   missed_promotion: z.optional(z.array(z.string())),
+  needs_copy: z.optional(z.array(z.string())),
   /** `waiting_for` without its advice. Absent if the node does not wait, or runs an older kvctl. */
   waiting_finding: z.optional(z.string()),
   /** The variable HOSTNAME, which identifies the container of the node. */

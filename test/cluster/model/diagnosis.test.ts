@@ -10,7 +10,7 @@ import {
   type SeenNode,
 } from '../../../src/cluster/model/diagnosis.ts';
 
-type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' | 'diverged' | 'diverged further' | 'overdue' | 'missed';
+type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' | 'diverged' | 'diverged further' | 'overdue' | 'replaced';
 
 /** By default n1 leads n2 to n6 with quorum 3, and all run. */
 interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'store' | 'hasSuccessor'>> {
@@ -31,7 +31,7 @@ function nodeOf(id: `n${number}`, situation: Situation): SeenNode {
     isBlank: data === 'blank',
     isEmpty: data === 'empty',
     hasDiverged: data === 'diverged' || data === 'diverged further',
-    hasMissedPromotion: data === 'missed',
+    needsCopy: data === 'replaced',
     logPosition: data === 'diverged further' ? 2 : 1,
     connectingMs: data === 'overdue' ? 30_000 : 29_000,
     isOutdated: data === 'outdated',
@@ -273,9 +273,9 @@ test.each<[string, Situation, string]>([
   [
     'the longer of two diverged logs wins',
     { n2: ['stuck', 'diverged'], n3: ['stuck', 'diverged further'] },
-    '`restart n1` or `promote n3 --force`',
+    '`restart n1` or `promote n3 --force` `restart n2`',
   ],
-  ['a stuck replica comes last', { n2: ['stuck'] }, '`restart n1` or `promote n3 --force`'],
+  ['a stuck replica comes last', { n2: ['stuck'] }, '`restart n1` or `promote n3 --force` `restart n2`'],
   ['a diverged replica comes last', { n2: ['running', 'diverged'] }, '`restart n1` or `promote n3 --force`'],
   ['an empty replica is left out', { n2: ['running', 'empty'], n3: ['stuck'] }, '`restart n1` or `promote n3 --force`'],
   ['there is none if all are empty', { n2: ['running', 'empty'], n3: ['running', 'empty'] }, '`restart n1`'],
@@ -286,12 +286,12 @@ test.each<[string, Situation, string]>([
     { size: 5, n4: ['paused'], n5: ['stopped'] },
     '`restart n1` or `resume n4` `restart n5` `promote n2 --force`',
   ],
-  ['a node that needs a copy follows it', { n2: ['paused', 'missed'] }, '`restart n1` or `promote n3 --force` `restart n2`'],
+  ['a node that needs a copy follows it', { n2: ['paused', 'replaced'] }, '`restart n1` or `promote n3 --force` `restart n2`'],
   ['it does without the old leader', { quorum: 2, candidacy: 'safe' }, '`restart n1` or `promote n2` `quorum 1`'],
   [
     'only the second plan does without a stopped node',
     { n1: ['catching up', 'outdated'], n3: ['stopped'] },
-    '`restart n3` `promote n2 --force` or `promote n2 --force` `quorum 0`',
+    '`restart n3` `promote n2 --force` or `promote n2 --force` `restart n1`',
   ],
 ])('the advice for a promotion: %s', (_, situation, commands) => {
   expect(commandsFor({ store: 'postgres', size: 3, quorum: 1, leader: null, candidacy: 'unsafe', n1: ['stopped'], ...situation })).toBe(
@@ -304,4 +304,11 @@ test('a leader that has lost its memory is replaced, even if its followers must 
   expect(adviceFor({ ...situation, quorum: 1 })).toMatch(/`kvctl resume -n lab n2,n3`.*`kvctl promote -n lab n2`$/);
   expect(adviceFor({ ...situation, quorum: 2 })).toMatch(/`kvctl promote -n lab n2`.*`kvctl restart -n lab n1`$/);
   expect(adviceFor({ ...situation, quorum: 0 })).toContain('`kvctl promote -n lab n2 --force`');
+});
+
+test('every node with data returns before a forced refill', () => {
+  const stopped = { n1: ['stopped'], n2: ['stopped'], n3: ['stopped'] } as const;
+  expect(commandsFor({ size: 5, quorum: 1, store: 'memory', leader: null, ...stopped, n5: ['paused'] })).toBe(
+    '`resume n5` `restart n1` `promote n4 --force`',
+  );
 });

@@ -86,3 +86,16 @@ test('postgres: a standby that is cut off and ahead of the new primary needs a h
   await run('promote', 'n2', '--force', '--quorum', '2');
   await followPlan('heal', 'restart n1', 'restart n3');
 });
+
+test('postgres: a paused standby that has missed a promotion returns before the next one is forced', async (context) => {
+  requireEngine(context, 'postgres');
+  await start('postgres', '--followers', '3', '--quorum', '2');
+  await run('partition', 'n4');
+  await run('put', 'a', '1', '--timeout', '60s');
+  await run('pause', 'n3');
+  await run('promote', 'n2', '--quorum', '1');
+  await run('kill', 'n2');
+  await run('heal');
+  await followPlan('resume n3', 'promote n4 --force');
+  expect(await run('get', 'a')).toBe('1\n');
+});
