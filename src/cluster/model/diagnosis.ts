@@ -385,7 +385,8 @@ function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[])
   const hasRows = ({ isBlank, candidacy }: SeenNode): boolean => !isBlank || candidacy?.kind === 'unsafe';
   const candidates = [...byPreference(cluster).filter((node) => isAvailable(node) && hasRows(node)), ...returning];
   const next = candidates.find(({ candidacy }) => candidacy?.kind === 'unsafe') ?? candidates[0];
-  if (next === undefined) return [{ kind: 'renew' }];
+  const unasked = nodes.filter((node) => node.isBlank && !isAvailable(node));
+  if (next === undefined) return unasked.length > 0 ? bringBack(unasked) : [{ kind: 'renew' }];
   const emptied = nodes.filter((node) => !isAvailable(node) && !returning.includes(node));
   const missing = Math.max(majorityOf(nodes.length), quorum + 1) - (nodes.length - emptied.length);
   const recoverySteps = bringBack([...returning, ...emptied.slice(0, Math.max(0, missing))]);

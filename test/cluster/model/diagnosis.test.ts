@@ -312,3 +312,7 @@ test('every node with data returns before a forced refill', () => {
     '`resume n5` `restart n1` `promote n4 --force`',
   );
 });
+
+test('the cluster is not given up while a blank node that may have rows is cut off', () => {
+  expect(commandsFor({ size: 2, quorum: 1, leader: null, n1: ['running', 'blank'], n2: ['cut off', 'blank'] })).toBe('`heal n2`');
+});
