@@ -41,12 +41,17 @@ export function estimate({ database, writes: all, isConcurrent }: Observation, {
   if (writes.length === 0) return unknown('too few of these replicas acknowledged the writes');
 
   const doubts = replicas.map((id) => {
-    const lags = writes.flatMap((write) => ackLags(write).get(id) ?? []);
-    if (lags.length === 0) return undefined;
-    const shortestMs = lags.reduce((a, b) => Math.min(a, b));
-    const stalls = lags.filter((ms) => ms > shortestMs + STALL.ms).length;
+    const times = writes.flatMap((write) => {
+      const lagMs = ackLags(write).get(id) ?? null;
+      return lagMs === null ? [] : { lagMs, totalMs: latencyOf(write.sample) + lagMs };
+    });
+    if (times.length === 0) return undefined;
+    const shortestMs = times.map(({ lagMs }) => lagMs).reduce((a, b) => Math.min(a, b));
+    // An apply delay runs while the primary flushes. So a slow flush shortens one lag, and the others are no stalls.
+    const shortestTotalMs = times.map(({ totalMs }) => totalMs).reduce((a, b) => Math.min(a, b));
+    const stalls = times.filter(({ lagMs, totalMs }) => lagMs > shortestMs + STALL.ms && totalMs > shortestTotalMs + STALL.ms).length;
     // A stall holds up all writes behind it, so its share of a mean depends on how many there are.
-    const hasStalled = stalls >= Math.max(STALL.writes, STALL.share * lags.length);
+    const hasStalled = stalls >= Math.max(STALL.writes, STALL.share * times.length);
     const stalling = hasStalled ? `${id} stalled at times, so the mean depends on the pace of the writes` : undefined;
     return database.doubtAbout?.(id, shortestMs, isConcurrent) ?? stalling;
   });

@@ -19,3 +19,8 @@ test.each([
 ])('an estimate %s', (_, quorum, replicas, expected) => {
   expect(estimate({ database: { found: {} }, writes, isConcurrent: false }, { quorum, replicas })).toMatchObject(expected);
 });
+
+test('a slow flush of the primary during an apply delay does not turn the other writes into stalls', () => {
+  const delayed = [2, 2, 2, 2, 260].map((endMs) => ({ sample: { ...sample, endMs }, lags: new Map([['n2', 400 - endMs]]) }));
+  expect(estimate({ database: { found: {} }, writes: delayed, isConcurrent: false }, { quorum: 1, replicas: ['n2'] })).toEqual({ ms: 400 });
+});
