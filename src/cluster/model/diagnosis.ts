@@ -340,8 +340,8 @@ function promotionPlan(cluster: SeenCluster, step: Promotion, holders: readonly 
 }
 
 /** The last leader has lost data, and no dry run is safe yet. All nodes with data return, and one is promoted. */
-function promotionAfterReturn({ nodes, quorum, kMin = quorum }: SeenCluster, returning: readonly SeenNode[]): NextStep[] {
-  const holders = [...intactNodes(nodes), ...returning];
+function promotionAfterReturn({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster, returning: readonly SeenNode[]): NextStep[] {
+  const holders = [...intactNodes(nodes), ...returning].filter(({ id }) => id !== lastLeader);
   const isForced = !keepsAllWrites(losslessQuorum(nodes.length - holders.length, false), kMin);
   const emptied = nodes.filter((node) => !isAvailable(node) && !returning.includes(node));
   const lacking = Math.max(0, quorum + 1 - (nodes.length - emptied.length));

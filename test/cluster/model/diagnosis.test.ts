@@ -316,3 +316,7 @@ test('every node with data returns before a forced refill', () => {
 test('the cluster is not given up while a blank node that may have rows is cut off', () => {
   expect(commandsFor({ size: 2, quorum: 1, leader: null, n1: ['running', 'blank'], n2: ['cut off', 'blank'] })).toBe('`heal n2`');
 });
+
+test('a last leader that runs and cannot lead is not promoted without force, even if it is not known to be outdated', () => {
+  expect(commandsFor({ size: 3, quorum: 1, leader: null, candidacy: 'unsafe', n3: ['stopped'] })).toMatch(/^`restart n3` `promote n2` or/);
+});
