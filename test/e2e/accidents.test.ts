@@ -1,13 +1,14 @@
 /** What kvctl says after ordinary accidents, and where a log is incomplete. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { endProcesses } from '../../src/cluster/drivers/process/spawn.ts';
 import { loadState } from '../../src/cluster/state/state-file.ts';
 import { host } from '../../src/io/host/host.ts';
+import { runHere, succeed } from '../cli/here.ts';
 import { finished, KVCTL, NODE } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { needs } from '../support/capabilities.ts';
@@ -102,4 +103,49 @@ test('a log counts the lines that a full pipe did not take, even if no further l
     total += JSON.parse(line).lines ?? 1;
   });
   await expect.poll(() => total).toBe(50_000);
+});
+
+test('status and down report deleted data files, and the advice saves the keys', async () => {
+  await up('--followers 2');
+  await succeed(home, 'put', 'a', '1');
+  const data = join(home.path, 'clusters/default/data');
+  const warningOfStatus = async (): Promise<string> => (await runHere(home, ['status'])).stderr;
+  rmSync(join(data, 'n2'), { recursive: true });
+  expect(await warningOfStatus()).toMatch(/files of n2 are missing.*`kvctl restart n2`/s);
+  await succeed(home, 'restart', 'n2');
+  expect(await warningOfStatus()).toBe('');
+
+  rmSync(data, { recursive: true });
+  expect(await warningOfStatus()).toMatch(/files of n1, n2, n3 are missing.*`kvctl list -o ndjson > keys.ndjson`/s);
+  const saved = join(home.path, 'keys.ndjson');
+  writeFileSync(saved, await succeed(home, 'list', '-o', 'ndjson'));
+  expect(await succeed(home, 'down')).toContain('its data was not found');
+  await succeed(home, 'down', '--purge');
+  await up('--followers 0');
+  await succeed(home, 'put', '--from', saved);
+  expect(await succeed(home, 'get', 'a')).toBe('1\n');
+});
+
+test.each([
+  { linked: '', file: 'data/n1/data.sqlite' },
+  { linked: 'data', file: 'n1/data.sqlite' },
+  { linked: 'data/n1', file: 'data.sqlite' },
+])('down --purge follows no link to $file, and says what it has left', async ({ linked, file }) => {
+  await up('--followers 0');
+  await succeed(home, 'down');
+  const link = join(home.path, 'clusters/default', linked);
+  const target = join(home.path, 'other-disk');
+  renameSync(link, target);
+  symlinkSync(target, link);
+  expect(await succeed(home, 'down', '--purge')).toMatch(/it has left .*other-disk\n$/);
+  expect(existsSync(join(target, file))).toBe(true);
+  expect(existsSync(join(home.path, 'clusters/default'))).toBe(false);
+});
+
+test('down names the clusters that keep running, if it has stopped nothing', async () => {
+  await up('--followers 0 -n homework');
+  const { exitCode, stderr } = await runHere(home, ['down']);
+  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: 'cluster "homework" keeps running: `kvctl down -n homework` stops it\n' });
+  await succeed(home, 'down', '-n', 'homework');
+  expect((await runHere(home, ['down'])).stderr).toBe('');
 });

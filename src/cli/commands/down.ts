@@ -1,14 +1,18 @@
 /** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
 
 import type { Command } from 'commander';
+import { driverOf } from '../../cluster/drivers/select-driver.ts';
+import { nodesWithoutFiles } from '../../cluster/inspect/data-files.ts';
+import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
 import { findOrphans } from '../../cluster/lifecycle/orphans.ts';
 import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
+import { nodeIdsOf } from '../../cluster/state/cluster-state.ts';
 import { isOwnerAlive } from '../../cluster/state/observe.ts';
 import { clusterPaths, stateHome } from '../../cluster/state/paths.ts';
-import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
+import { hasState, listNames, readableStates, readState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { noteUnusedContainers } from '../compose-target.ts';
@@ -24,6 +28,8 @@ interface DownOptions {
 interface Stopped extends DownOutcome {
   /** True if settings of its database were changed outside kvctl. */
   readonly hasDrifted?: boolean;
+  /** The nodes whose data should be kept, but were not found. */
+  readonly withoutData?: readonly string[];
 }
 
 const STATUS_TIMEOUT_MS = 2_000;
@@ -46,6 +52,17 @@ export async function run(context: Context, options: DownOptions): Promise<void>
   const advice = outcome.store === null ? await (await import('../no-cluster.ts')).composeAdvice(context, 'down', options) : null;
   if (advice === null) await noteUnusedContainers(context);
   context.out.result({ table: () => advice ?? sentence(name, outcome), json: rowOf(name, outcome) });
+  if (outcome.ended.length === 0) await noteRunningClusters(context);
+}
+
+/** A user who has stopped nothing has probably forgotten or mistyped a name. */
+async function noteRunningClusters({ out }: Context): Promise<void> {
+  for (const state of readableStates()) {
+    if (isOwnerAlive(state)) continue;
+    // A failure of Docker for another cluster is no failure of this command.
+    const isKnownToRun = await isRunning(state).catch(() => false);
+    if (isKnownToRun) out.note(`cluster "${state.name}" keeps running: ${suggest('down', ` -n ${state.name}`)} stops it`);
+  }
 }
 
 /** Stops one cluster after the other. If one cannot be stopped, the others are, and then its error is thrown. */
@@ -70,7 +87,7 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
     table: () => (lines.length === 0 ? 'no cluster was stopped' : lines.join('\n')),
     json: { clusters: rows },
     rows,
-    columns: ['name', 'was_known', 'ended', 'is_purged'],
+    columns: ['name', 'was_known', 'ended', 'is_purged', 'left_paths', 'without_data'],
   });
   await noteUnusedContainers(context);
   const orphans = await findOrphans(stateHome());
@@ -95,7 +112,18 @@ async function stop({ out, signal }: Context, name: string, { purge = false }: D
   const drifts = purge ? [] : await findDrifts(name);
   for (const drift of drifts) out.warn(drift);
   const outcome = await out.step(`stopping cluster "${name}"`, (progress) => down(name, { purge, signal, onStep: progress.detail }));
-  return { ...outcome, hasDrifted: drifts.length > 0 };
+  return { ...outcome, hasDrifted: drifts.length > 0, withoutData: await findNodesWithoutData(name, outcome) };
+}
+
+async function findNodesWithoutData(name: string, { ended }: DownOutcome): Promise<string[]> {
+  const paths = clusterPaths(name);
+  const state = readState(paths);
+  if (state === null || state.spec.store === 'memory') return [];
+  if (state.target === 'local') return nodesWithoutFiles(state);
+  // The volume of a running container cannot be removed.
+  if (ended.length > 0) return [];
+  const driver = await driverOf(state);
+  return (await driver.hasData(state, paths)) ? [] : nodeIdsOf(state);
 }
 
 /** Returns a warning for each setting of a running database that was changed outside kvctl. Any node reports those of all. */
@@ -107,19 +135,29 @@ async function findDrifts(name: string): Promise<string[]> {
   return status === undefined ? [] : driftWarnings(status, nameOption(name));
 }
 
-function rowOf(name: string, { store, ended, isPurged }: DownOutcome): object {
-  return { name, was_known: store !== null, ended, is_purged: isPurged };
+function rowOf(name: string, { store, ended, isPurged, leftPaths, withoutData = [] }: Stopped): object {
+  return { name, was_known: store !== null, ended, is_purged: isPurged, left_paths: leftPaths, without_data: withoutData };
 }
 
-function sentence(name: string, { ended, isPurged, store, hasDrifted }: Stopped): string {
-  if (store === null) return `no cluster "${name}" is known: nothing to stop${isPurged ? '; what was left of it is removed' : ''}`;
+function sentence(name: string, outcome: Stopped): string {
+  const { ended, isPurged, leftPaths, store } = outcome;
+  const unknown = `no cluster "${name}" is known: nothing to stop`;
   const stopped = ended.length === 0 ? `cluster "${name}" was stopped already` : `cluster "${name}" is stopped (${ended.join(', ')})`;
-  if (isPurged) return `${stopped}; its data is deleted`;
+  if (leftPaths.length > 0)
+    return `${store === null ? unknown : stopped}; it is removed, but --purge follows no link, so it has left ${leftPaths.join(', ')}`;
+  if (store === null) return isPurged ? `${unknown}; what was left of it is removed` : unknown;
+  return `${stopped}; ${isPurged ? 'its data is deleted' : describeData(name, outcome)}`;
+}
+
+/** Says what the next start will find. */
+function describeData(name: string, { store, hasDrifted, withoutData = [] }: Stopped): string {
   const up = suggest('up', nameOption(name));
-  if (store === 'memory') return `${stopped}; its data was in memory, and ${up} starts it again without any`;
+  if (store === 'memory') return `its data was in memory, and ${up} starts it again without any`;
   const state = readState(clusterPaths(name));
+  if (withoutData.length === state?.nodes.length) return `its data was not found in ${state.data_root}`;
+  if (withoutData.length > 0) return `the data of ${withoutData.join(', ')} was not found, and that of the other nodes is kept`;
   const temporary = state && describeTemporary(state, 'stopped');
-  if (temporary !== null) return `${stopped}; ${temporary}`;
+  if (temporary !== null) return temporary;
   const kept = hasDrifted ? 'its files are kept, with the writes that the changed settings have stored' : 'its data is kept';
-  return `${stopped}; ${kept}: ${up} starts it again, ${suggest('down --purge', nameOption(name))} deletes the data`;
+  return `${kept}: ${up} starts it again, ${suggest('down --purge', nameOption(name))} deletes the data`;
 }

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
 import { adviceFor, commandsFor, memberWarnings, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { lostFilesWarning } from '../../cluster/inspect/data-files.ts';
 import { readSettings } from '../../cluster/inspect/read-settings.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
@@ -83,19 +84,17 @@ ${EXAMPLES}`,
     );
 }
 
-export async function run(context: Context, { wide = false, watch = false }: StatusOptions): Promise<void> {
+export async function run(context: Context, options: StatusOptions): Promise<void> {
   const { out, signal } = context;
-  if (!watch) {
-    return out.result(await fetchStatus(context, wide));
-  }
+  if (!options.watch) return out.result(await fetchStatus(context, options));
   if (out.format !== 'table' && out.format !== 'ndjson') throw usage(`--watch: expected -o table or -o ndjson, got ${out.format}`);
   while (!signal.aborted) {
-    out.redraw(await fetchStatus(context, wide));
+    out.redraw(await fetchStatus(context, options));
     await sleep(WATCH_INTERVAL_MS, signal);
   }
 }
 
-async function fetchStatus(context: Context, isWide: boolean): Promise<CommandResult> {
+async function fetchStatus(context: Context, { wide: isWide = false, watch }: StatusOptions): Promise<CommandResult> {
   const cluster = (await stoppedClusterOf(context)) ?? (await clusterOf(context));
   const status = await clusterStatus(cluster);
   const [diagnosis, leftovers, settings] = await Promise.all([
@@ -113,6 +112,13 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   const drifts = isAdvised ? [] : driftWarnings(status, commandsFor(cluster).option);
   const warnings = [...memberWarnings(cluster), ...tablespaceWarnings(cluster), ...drifts];
   const warningLines = warnings.map((warning) => context.out.paint('red', `warning: ${warning}`));
+  const lostFiles = lostFilesWarning(cluster, status);
+  if (lostFiles !== null) {
+    warnings.push(lostFiles);
+    // Each redrawing of the screen would erase stderr.
+    if (watch) warningLines.push(context.out.paint('red', `warning: ${lostFiles}`));
+    else context.out.warn(lostFiles);
+  }
   const caveat = status.is_unreplicated ? null : quorumCaveat(storeOf(cluster), status.write_quorum ?? 0);
   const view = { isWide, caveat, settings, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
   return {

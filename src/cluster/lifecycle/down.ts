@@ -10,6 +10,7 @@ import type { ProcessIdentity } from '../../io/host/types.ts';
 import { removePath } from '../../io/private-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { driverOf } from '../drivers/select-driver.ts';
+import { isLink, linkedPaths } from '../inspect/data-files.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import { type ClusterState, nodeIdsOf, withoutProcesses } from '../state/cluster-state.ts';
 import { holderOf, withLock } from '../state/lock.ts';
@@ -23,6 +24,8 @@ export interface DownOutcome {
   /** Ids of the nodes that were running. */
   readonly ended: readonly string[];
   readonly isPurged: boolean;
+  /** What a purge has not deleted, because the cluster's directory only had a link to it. */
+  readonly leftPaths: readonly string[];
   /** Where the cluster keeps its data; null if no such cluster was known. */
   readonly store: ClusterSpec['store'] | null;
 }
@@ -36,7 +39,7 @@ export async function down(name: string, options: LifecycleOptions & { purge?: b
   // Check this first: to another user, the directory would seem not to exist.
   requirePrivateHome(paths.home);
   const isPurged = options.purge === true && existsSync(paths.directory);
-  if (!existsSync(paths.directory)) return { ended: [], isPurged, store: null };
+  if (!existsSync(paths.directory)) return { ended: [], isPurged, leftPaths: [], store: null };
   return withLock(paths.lock, { ...options, doing: 'kvctl down' }, () => stopCluster(paths, isPurged, options));
 }
 
@@ -58,8 +61,8 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   const copy = isPurged ? readCopy(paths) : null;
   if (copy !== null) {
     // The processes and containers that its state file names are those of the original.
-    removeClusterDirectory(paths);
-    return { ended: [], isPurged, store: copy.state.spec.store };
+    const leftPaths = removeClusterDirectory(paths);
+    return { ended: [], isPurged, leftPaths, store: copy.state.spec.store };
   }
   const state = readState(paths);
   const hasStateFile = existsSync(paths.stateFile);
@@ -67,9 +70,9 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
   // Without the state file, the nodes were found in its spare. An older kvctl may have started others without updating that.
   if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
-  if (isPurged) removeClusterDirectory(paths);
-  else if (state !== null) recordStop(state, paths);
-  return { ended, isPurged, store: state?.spec.store ?? null };
+  const leftPaths = isPurged ? removeClusterDirectory(paths) : [];
+  if (!isPurged && state !== null) recordStop(state, paths);
+  return { ended, isPurged, leftPaths, store: state?.spec.store ?? null };
 }
 
 /**
@@ -81,14 +84,19 @@ function recordStop(state: ClusterState, paths: ClusterPaths): void {
   } catch {}
 }
 
-/** Removes the cluster's directory, even if the state file is missing. Throws `node_failed` if a process still uses the data. */
-function removeClusterDirectory({ directory, dataRoot }: ClusterPaths): void {
+/**
+ * Removes the cluster's directory, even if the state file is missing. It follows no link, and returns their targets. Throws
+ * `node_failed` if a process still uses the data.
+ */
+function removeClusterDirectory({ directory, dataRoot }: ClusterPaths): string[] {
   for (const id of existsSync(dataRoot) ? readdirSync(dataRoot) : []) {
     const holder = holderOf(join(dataRoot, id));
     if (holder === null) continue;
     throw new KvctlError('node_failed', `process ${holder} uses the data of ${id}: end that process first`);
   }
+  const leftPaths = linkedPaths(directory);
   // The state file goes last, so that it still names the owner if this fails.
-  removePath(dataRoot);
+  if (!isLink(directory)) removePath(dataRoot);
   removePath(directory);
+  return leftPaths;
 }

@@ -3,6 +3,7 @@ import { count } from '../../lib/text.ts';
 import { sendSettingsAfterStart } from '../admin/change-settings.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { adviceOnDamage } from '../inspect/advice.ts';
+import { linkedPaths } from '../inspect/data-files.ts';
 import { waitForLeader } from '../inspect/leader.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
 import { crashedNodes } from '../inspect/status.ts';
@@ -73,7 +74,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     await driver.exportCopies?.(state, paths, options.purge ? wanted : stuck);
     await stopNodes(state, wanted, options);
     if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
-    if (options.purge) await driver.removeData(state, wanted);
+    if (options.purge) await purgeNodes(state, wanted, options);
     return options.force && !options.purge
       ? startWithDamagedData(state, wanted, paths, options)
       : startNodes(state, wanted, paths, options);
@@ -103,6 +104,14 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   if (started.state.born_at === null)
     await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
   return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
+}
+
+async function purgeNodes(state: ClusterState, ids: readonly string[], { onLoss }: RestartOptions): Promise<void> {
+  const directories = state.nodes.filter(({ id }) => ids.includes(id)).flatMap(({ data_dir: directory }) => directory ?? []);
+  const leftPaths = state.target === 'local' ? directories.flatMap(linkedPaths) : [];
+  const driver = await driverOf(state);
+  await driver.removeData(state, ids);
+  if (leftPaths.length > 0) onLoss?.(`--purge follows no link, so it has left ${leftPaths.join(', ')}`);
 }
 
 /** Throws `node_failed` if the cluster cannot do without the data of these nodes, unless that is forced. */

@@ -1,0 +1,76 @@
+/** Looks at the files of a cluster on this machine, before a command says anything about them. */
+
+import { existsSync, lstatSync, readdirSync } from 'node:fs';
+import { join, sep } from 'node:path';
+import { suggest } from '../../lib/suggested-command.ts';
+import { nameOption } from '../spec/names.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+import { realPath } from '../state/paths.ts';
+import type { Cluster } from './cluster-ref.ts';
+import type { ClusterStatus } from './status.ts';
+
+/** Repeated from store/node/store/sqlite-format.ts, so that `kvctl status` need not load SQLite. */
+const DATA_FILE = 'data.sqlite';
+
+/** Returns the ids of the nodes whose data are not on the disk. The volumes of containers are not seen from here. */
+export function nodesWithoutFiles({ target, spec, nodes, born_at: bornAt }: ClusterState): string[] {
+  if (target !== 'local' || bornAt === null) return [];
+  const lacksData = (directory: string): boolean => {
+    const names = namesIn(directory);
+    if (names === null) return false;
+    return spec.store === 'sqlite' ? !names.includes(DATA_FILE) : names.length === 0;
+  };
+  return nodes.filter(({ data_dir: directory }) => directory !== null && lacksData(directory)).map(({ id }) => id);
+}
+
+/** A process keeps working with files that were deleted, until it ends. Returns a warning with the remedy, or null. */
+export function lostFilesWarning(cluster: Cluster, { nodes, leader }: ClusterStatus): string | null {
+  if (cluster.target === 'remote') return null;
+  const isAlive = (id: string): boolean => nodes.some(({ node, state }) => node === id && (state === 'running' || state === 'paused'));
+  const lost = nodesWithoutFiles(cluster).filter(isAlive);
+  if (lost.length === 0) return null;
+  const option = nameOption(cluster.name);
+  const save = suggest('list -o ndjson > keys.ndjson', option);
+  const canLeaderRefill = leader !== null && !lost.includes(leader);
+  const refill = `copy the data of the leader with ${suggest(`restart ${lost.join(',')}`, option)}`;
+  const renew = `run ${suggest('down --purge', option)}, ${suggest('up', option)} and ${suggest('put --from keys.ndjson', option)}`;
+  return [
+    `the data files of ${lost.join(', ')} are missing in ${cluster.data_root}, so a stop loses these data`,
+    `first save the keys with ${save}`,
+    `then ${canLeaderRefill ? refill : renew}`,
+  ].join('\n');
+}
+
+/** Returns what removing this path would leave behind: the targets of its symbolic links, if they are outside of it. */
+export function linkedPaths(path: string): string[] {
+  if (isLink(path)) return existsSync(path) ? [realPath(path)] : [];
+  const inside = `${realPath(path)}${sep}`;
+  const targets = linksBelow(path).filter(existsSync).map(realPath);
+  return targets.filter((target) => !`${target}${sep}`.startsWith(inside));
+}
+
+export function isLink(path: string): boolean {
+  return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+}
+
+function linksBelow(directory: string): string[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+      const path = join(directory, entry.name);
+      if (entry.isSymbolicLink()) return [path];
+      return entry.isDirectory() ? linksBelow(path) : [];
+    });
+  } catch {
+    // The removal reports a directory that cannot be read.
+    return [];
+  }
+}
+
+/** Returns no names for a directory that does not exist, and null for one that cannot be read. */
+function namesIn(directory: string): string[] | null {
+  try {
+    return readdirSync(directory);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT' ? [] : null;
+  }
+}
