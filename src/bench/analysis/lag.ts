@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import type { Document } from '../../lib/document.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { Bound } from './bound.ts';
 import { partAt } from './boundary.ts';
 
 /** A line of lag.ndjson without the name of its load. The descriptions appear in the manual. */
@@ -12,14 +13,21 @@ export const lagSampleSchema = z.object({
   node: z.string().describe('the follower'),
   atMs: z.number().describe('when its lag was observed, counted from the start of the whole load'),
   lagMs: z.number().nullable().describe('the age of the oldest write that it lacked; null in a gap'),
+  isBound: z.literal(true).optional().describe('present if the leader had not reached the follower, so that the lag may be greater'),
+  pollMs: z.number().optional().describe('the longest time between two polls; absent if the trace covers all writes of the load'),
 });
 export type LagSample = Document<z.infer<typeof lagSampleSchema>>;
 
 /** By the names of the loads, each in the order of the times. */
 export type LagSamples = ReadonlyMap<string, readonly LagSample[]>;
 
-/** The greatest lag of a follower in some time; null if it was never observed. With gaps, it is a lower bound. */
-export const peakLagSchema = z.object({ node: z.string(), max_ms: z.number().nullable(), has_gaps: z.boolean() });
+/** The greatest lag of a follower in some time; null if it was never observed. It has `poll_ms` if a peak may lie between two polls. */
+export const peakLagSchema = z.object({
+  node: z.string(),
+  max_ms: z.number().nullable(),
+  has_gaps: z.boolean(),
+  poll_ms: z.number().optional(),
+});
 export type PeakLag = Document<z.infer<typeof peakLagSchema>>;
 
 /** A stored load is divided into this many intervals, and further at its events. */
@@ -29,7 +37,8 @@ export function peakLags(samples: readonly LagSample[]): PeakLag[] {
   return [...Map.groupBy(samples, ({ node }) => node)].map(([node, own]) => ({
     node,
     max_ms: knownByLag(own).at(-1)?.lagMs ?? null,
-    has_gaps: own.some(({ lagMs }) => lagMs === null),
+    has_gaps: own.some(({ lagMs, isBound }) => lagMs === null || isBound),
+    ...(own[0]?.pollMs !== undefined && { poll_ms: own[0].pollMs }),
   }));
 }
 
@@ -37,7 +46,14 @@ export function peakLags(samples: readonly LagSample[]): PeakLag[] {
 export function greatestLag(peaks: readonly PeakLag[] = []): (PeakLag & { readonly max_ms: Ms }) | undefined {
   const [greatest] = peaks.toSorted((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
   if (greatest?.max_ms == null) return undefined;
-  return { node: greatest.node, max_ms: greatest.max_ms, has_gaps: peaks.some((peak) => peak.has_gaps) };
+  return { ...greatest, max_ms: greatest.max_ms, has_gaps: peaks.some((peak) => peak.has_gaps) };
+}
+
+/** Returns null if a greatest lag is exact. */
+export function lagBound(peak: PeakLag | undefined): Bound | null {
+  if (peak?.has_gaps) return { side: 'lower', doubt: 'the lag of a follower while no leader reported it' };
+  if (peak?.poll_ms === undefined) return null;
+  return { side: 'lower', within: peak.poll_ms, doubt: 'whether the lag passed its limit between two polls, which are 0.1 to 0.5 s apart' };
 }
 
 /** Returns the samples of one of the parts of a load that begin at `startsMs`. */

@@ -122,6 +122,8 @@ export const runSchema = z.object({
       threshold: z.string(),
       /** The figure or word that was compared; null: there was none, and the expectation is not met. */
       got: z.union([number, z.string(), z.null()]),
+      /** Present if `got` is only a bound of the true value. */
+      bound: z.enum(['lower', 'upper']).optional(),
       is_met: z.boolean(),
       /** Present if it is not met, and the scenario accepts that a slow machine misses it. */
       is_inconclusive: z.literal(true).optional(),

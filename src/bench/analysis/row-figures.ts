@@ -18,6 +18,10 @@ export function isUntimed(row: RowFigures): boolean {
   return row.successes > 0 && row.avg_latency_ms === null;
 }
 
+export function hasOnlyReads({ requests, reads }: RowFigures): boolean {
+  return requests === 0 && reads !== null;
+}
+
 export function hasOnlyFailures({ requests, successes }: RowFigures): boolean {
   return requests > 0 && successes === 0;
 }

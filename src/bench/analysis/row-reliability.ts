@@ -37,6 +37,7 @@ type JudgedRow = Pick<
 > & {
   /** The mean number of writes in flight; null for an open loop, which has no clients. */
   readonly inFlight?: number | null;
+  readonly plansOnlyReads?: boolean;
 };
 
 /** `changes` are caveats from outside the row. `slowDisk` is set if the disk is slow, and then explains a high overhead. */
@@ -57,7 +58,7 @@ export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDi
   const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
   const isOwn = !isStill && !isDisturbed;
   const caveats: readonly (readonly [isFound: boolean, Caveat])[] = [
-    [requests === 0, { code: 'no_writes' }],
+    [requests === 0 && !row.plansOnlyReads, { code: 'no_writes' }],
     [successes > 0 && fails > MAX_FAILED_SHARE * requests, { code: 'failed_writes' }],
     [dropped > 0, { code: 'dropped_requests' }],
     [isStill, { code: 'generator_stalled' }],

@@ -1,5 +1,6 @@
 /** Concludes a run: collects the findings in its data, has verdict/decide.ts judge them, and words the reason. */
 import { count } from '../../lib/text.ts';
+import { withBound } from './bound.ts';
 import { isDisturbed, type Run, withLoads } from './loads.ts';
 import type { Scope } from './metrics/metric.ts';
 import { ROW_METRICS } from './metrics/row-metrics.ts';
@@ -7,7 +8,7 @@ import { PARITY_METRICS, STALE_METRICS } from './metrics/step-metrics.ts';
 import type { ExpectationResult, RunResult } from './result-schema.ts';
 import { termsIn } from './threshold.ts';
 import { chaosFindings } from './verdict/chaos-findings.ts';
-import { decide, decidingFindings, type JudgedThreshold, type Policy, worstFirst } from './verdict/decide.ts';
+import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './verdict/decide.ts';
 import { describeFinding, type Finding, findingAt, type Place, runFinding } from './verdict/finding.ts';
 import { loadFindings } from './verdict/load-findings.ts';
 
@@ -33,17 +34,22 @@ type Measured = Run<Unconcluded>;
 /** @param recorded the findings of the steps that the other data of the run do not show */
 export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted, recorded: readonly Finding[] = []): Conclusion {
   const run = withLoads(result);
+  const ofLoads = run.loads.flatMap(loadFindings);
+  const isRepeated = ({ row, text }: Finding): boolean => ofLoads.some((each) => each.text === text && [each.step, each.row].includes(row));
   const found = [
     ...endingFindings(ending),
     ...(run.chaos === null ? [] : chaosFindings(run.chaos)),
     ...durabilityFindings(run),
     ...parityFindings(run),
     ...programFindings(run),
-    ...run.loads.flatMap(loadFindings),
+    ...ofLoads,
     ...run.expectations.flatMap((expectation) => thresholdFindings(expectation, run)),
-    ...recorded,
+    ...recorded.filter((finding) => finding.kind !== 'unchecked' || !isRepeated(finding)),
   ];
-  const { verdict, findings } = decide(found, policyOf(run, accepted));
+  const policy = policyOf(run, accepted);
+  const decision = decide(found, policy);
+  const { verdict } = decision;
+  const findings = [...decision.findings, ...omittedFailures(decision, policy)];
   const [first, ...others] = decidingFindings(findings);
   if (first === undefined) return { verdict, reason: describeSuccess(run), findings };
   const more = others.length === 0 ? '' : `, and ${count(others.length, 'similar finding')}`;
@@ -109,7 +115,7 @@ function thresholdFindings(expectation: ExpectationResult, run: Measured): Findi
     const omissions = new Set(metrics.flatMap(({ whyPartial }) => whyPartial?.(scopeOf(place, run)) ?? []));
     return [...omissions].map((omission) => findingAt(place, 'unchecked', `${expectation.threshold} ${omission}`));
   }
-  const text = `expected ${expectation.threshold}, got ${describeGot(expectation.got)}`;
+  const text = `expected ${expectation.threshold}, got ${describeGot(expectation)}`;
   if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', `${text}; this machine may be too slow or too busy`)];
   // Chaos always requires that the replicas become equal. That is not a threshold of the user.
   return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
@@ -133,9 +139,10 @@ export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult)
   return isMeasured || steps.some(({ status, kind }) => status === 'done' && kind !== 'durability');
 }
 
-export function describeGot(got: ExpectationResult['got']): string {
+export function describeGot({ got, bound: side }: ExpectationResult): string {
   if (got === null) return 'no measured value';
-  return typeof got === 'number' ? `${Number(got.toPrecision(6))}` : got;
+  if (typeof got === 'string') return got;
+  return withBound(`${Number(got.toPrecision(6))}`, side === undefined ? null : { side });
 }
 
 function describeSuccess({ durability, chaos, expectations, loads }: Measured): string {

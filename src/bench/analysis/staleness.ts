@@ -9,6 +9,7 @@ import { isNewer, versionOf } from '../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { DumpedRow } from '../../store/api/api.ts';
 import type { Sample } from '../../store/client/sample.ts';
+import type { Bound } from './bound.ts';
 import { partAt } from './boundary.ts';
 
 type Version = DumpedRow['version'];
@@ -58,6 +59,16 @@ export function withStaleness(samples: readonly Sample[], history: History): rea
 /** Returns undefined if no read was judged: all failed, or the run is of an older version, an existing database or a user's program. */
 export function countStale(reads: readonly Pick<Sample, 'isStale'>[]): number | undefined {
   return reads.some(({ isStale }) => isStale !== undefined) ? reads.filter(({ isStale }) => isStale).length : undefined;
+}
+
+export function countUnjudged(reads: readonly Pick<Sample, 'isUnjudged'>[]): number {
+  return reads.filter(({ isUnjudged }) => isUnjudged).length;
+}
+
+/** Returns null if a count of stale reads is exact. */
+export function staleBound(unjudged = 0): Bound | null {
+  if (unjudged === 0) return null;
+  return { side: 'lower', within: unjudged, doubt: 'whether more reads were stale: some missed a write that may be lost' };
 }
 
 function momentOf({ op, startMs, endMs }: Request): Ms {

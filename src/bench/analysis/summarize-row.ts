@@ -23,7 +23,7 @@ import type { ReadResult, RowFigures } from './result-schema.ts';
 import { compareNodeIds, toleratedOutagesIn } from './row-figures.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 import { awaitedFollower } from './slow-follower.ts';
-import { countStale } from './staleness.ts';
+import { countStale, countUnjudged } from './staleness.ts';
 import { longestGap } from './write-outage.ts';
 
 interface RowInput {
@@ -36,6 +36,8 @@ interface RowInput {
   readonly beganMs: Ms;
   /** All requests, including those of the warm-up, which are not counted. */
   readonly samples: readonly Sample[];
+  /** The planned share of reads. With 1, the load plans no write. */
+  readonly readShare?: number;
   /** Trace of all writes, including those of the warm-up, read when the followers had caught up: it has late acks as well. */
   readonly trace: readonly WriteTrace[];
   /** Absent if the lag of the followers was not observed. */
@@ -114,7 +116,7 @@ export function summarizeRow(run: RowInput): RowFigures {
     errors: Object.fromEntries([...failuresByCode].map(([code, failed]) => [code, failed.length])),
   };
   const inFlight = run.offeredMs === null ? latencies.reduce((sum, ms) => sum + ms, 0) / run.elapsedMs : null;
-  const reliability = judgeRow({ ...figures, inFlight }, run.changes, run.slowDisk);
+  const reliability = judgeRow({ ...figures, inFlight, plansOnlyReads: run.readShare === 1 }, run.changes, run.slowDisk);
   // A fault during the load makes slow writes follow each other by design, and an unreliable mean already has its note.
   const isOrdinary = run.isSteady && reliability.verdict === 'ok';
   const correlated = isOrdinary ? correlatedInterval(latencies, latency?.ci95 ?? null) : null;
@@ -182,7 +184,16 @@ function summarizeReads(samples: readonly Sample[]): Pick<RowFigures, 'reads' | 
 function readFigures(reads: readonly Sample[]): ReadResult {
   const latency = summarise(reads.filter((sample) => sample.ok).map(latencyOf));
   const stale = countStale(reads);
-  return { ...requestCounts(reads), ...latencyFields(latency), ...(stale !== undefined && { stale }) };
+  const spanMs = reads.reduce((last, { intendedMs }) => Math.max(last, intendedMs), 0);
+  const unjudged = countUnjudged(reads);
+  const withoutValue = reads.filter(({ version, isStale, isUnjudged }) => version === null && isStale === false && !isUnjudged).length;
+  return {
+    ...requestCounts(reads),
+    ...latencyFields(latency),
+    ...(stale !== undefined && { stale, span_ms: spanMs }),
+    ...(unjudged > 0 && { unjudged }),
+    ...(withoutValue > 0 && { without_value: withoutValue }),
+  };
 }
 
 function requestCounts(samples: readonly Sample[]): Pick<RowFigures, 'requests' | 'successes' | 'fails'> {

@@ -27,8 +27,16 @@ const requests = z.object({
   p999_latency_ms: numberOrNull.optional(),
 });
 
-/** `stale` is absent if no read was judged (staleness.ts). */
-const reads = requests.extend({ stale: count.optional() });
+const reads = requests.extend({
+  /** Absent if no read was judged (staleness.ts). */
+  stale: count.optional(),
+  /** The reads that missed only writes which may be lost; absent if none. With them, `stale` is a lower bound. */
+  unjudged: count.optional(),
+  /** The reads that rightly found no value; absent if none. */
+  without_value: count.optional(),
+  /** From the beginning of the row until its last read was due; absent if no read was judged. */
+  span_ms: number.optional(),
+});
 
 /** What happened in a load as a whole. All rows of a split load have the same record. */
 const load = z.object({

@@ -30,6 +30,8 @@ const phase = z.object({
   reads_failed: count,
   /** Absent if no read was judged. */
   reads_stale: count.optional(),
+  /** The reads that missed only writes which may be lost; absent if none. */
+  reads_unjudged: count.optional(),
   /** The greatest of all followers; absent if none was observed. */
   lag: peakLagSchema.optional(),
 });

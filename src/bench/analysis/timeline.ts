@@ -15,7 +15,7 @@ import { type Load, withLoads } from './loads.ts';
 import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
 import { compareNodeIds } from './row-figures.ts';
 import { judgePhase } from './row-reliability.ts';
-import { countStale, type LeaderChange } from './staleness.ts';
+import { countStale, countUnjudged, type LeaderChange } from './staleness.ts';
 import { outagesOf } from './write-outage.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
@@ -168,6 +168,7 @@ function countsOf(requests: readonly Sample[]): Omit<Phase, 'from_ms' | 'events'
   const { put: writes = [], get: reads = [] } = Object.groupBy(requests, ({ op }) => op);
   const latency = summarise(writes.filter(({ ok }) => ok).map(latencyOf));
   const stale = countStale(reads);
+  const unjudged = countUnjudged(reads);
   const unreplicated = writes.filter(({ isUnreplicated }) => isUnreplicated).length;
   return {
     writes: writes.length,
@@ -178,5 +179,6 @@ function countsOf(requests: readonly Sample[]): Omit<Phase, 'from_ms' | 'events'
     reads: reads.length,
     reads_failed: reads.filter(({ ok }) => !ok).length,
     ...(stale !== undefined && { reads_stale: stale }),
+    ...(unjudged > 0 && { reads_unjudged: unjudged }),
   };
 }

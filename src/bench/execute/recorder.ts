@@ -13,7 +13,7 @@ import type { Ms } from '../../lib/units.ts';
 import { reliabilityOf } from '../analysis/caveats.ts';
 import { counterfactual } from '../analysis/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
-import { isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
+import { boundOfLeft, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
 import { ROW_METRICS, type RowEvidence } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import {
@@ -316,7 +316,11 @@ export class Recorder {
     const { got, isMet } = judge(threshold, lookupOf(metrics, data));
     this.#judged.add(expectation);
     const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, metrics, data);
-    this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...(isTooSlow && { is_inconclusive: true }) });
+    const bound = got === null ? undefined : boundOfLeft(threshold, metrics, data);
+    const remarks = { ...(bound && { bound }), ...(isTooSlow && { is_inconclusive: true as const }) };
+    this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...remarks });
+    const doubts = isMet ? doubtsAbout(threshold, metrics, data) : [];
+    this.recordFindings(doubts.map((doubt) => findingAt(wholeStep(name), 'unchecked', doubt)));
   }
 }
 
@@ -344,7 +348,7 @@ function sweptValue(step: MeasureStep, { parameter }: SweepPlan, row: RowFigures
 }
 
 function isAboutLatency({ threshold }: Expectation): boolean {
-  return termsIn(threshold.text, ROW_METRICS).some(({ latencyOf }) => latencyOf === 'writes');
+  return termsIn(threshold.text, ROW_METRICS).some(({ isLatency, omitsFailed }) => isLatency && omitsFailed === 'writes');
 }
 
 function workloadOf(load: LoadOptions): Workload {

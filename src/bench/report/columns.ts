@@ -1,6 +1,8 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
 
+import { withBound } from '../analysis/bound.ts';
 import { greatestLag } from '../analysis/lag.ts';
+import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
 import { halfInterval, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
 import { lagWithNode, latencyCell, percent, signed } from './format.ts';
@@ -80,7 +82,7 @@ const COLUMNS: readonly Column[] = [
     tables: ['latency'],
     priority: 'high',
     isShown: hasNewLeader,
-    value: of(({ lost }) => lost?.toString() ?? null),
+    value: of(lostCell),
   },
   {
     heading: 'mean',
@@ -239,6 +241,11 @@ export function hasProtectionColumns(facts: TableFacts): boolean {
 
 function hasNewLeader({ lines }: TableFacts): boolean {
   return lines.some(({ row }) => row?.load.has_new_leader || (row?.lost ?? 0) > 0);
+}
+
+function lostCell(row: SweptRow): string | null {
+  const lost = readMetric('lost', row);
+  return lost === null ? null : withBound(`${lost.value}`, lost.bound);
 }
 
 function outageOf({ gap = null }: SweptRow): number | string | null {

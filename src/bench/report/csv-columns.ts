@@ -1,8 +1,9 @@
 /**
- * The columns of a row of a load in CSV and NDJSON. Programs read columns by their position, so the two lists here never change. The
+ * The columns of a row of a load in CSV and NDJSON. Programs read columns by their position, so the three lists here never change. The
  * column of any other metric follows all columns of the file.
  */
-import { ROW_METRICS, type RowMetric } from '../analysis/metrics/row-metrics.ts';
+import type { Bound } from '../analysis/bound.ts';
+import { ROW_METRICS, type RowMetric, readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { RowFigures } from '../analysis/result-schema.ts';
 import { toleratedOutagesIn } from '../analysis/row-figures.ts';
 import { termNamed } from '../analysis/threshold.ts';
@@ -53,13 +54,25 @@ export const READ_COLUMNS: readonly Column[] = [
   { column: 'reads_p999_latency_ms', value: ({ row }) => row.reads?.p999_latency_ms ?? null },
 ];
 
-export const LAST_COLUMNS = ROW_METRICS.filter((each) => each.column && !WRITE_COLUMNS.includes(each) && !READ_COLUMNS.includes(each));
+const APPENDED_COLUMNS: readonly Column[] = [
+  ...metrics('unreplicated', 'reads_stale', 'lag_max'),
+  { column: 'lower_bounds', value: ({ row }) => columnsWithBound('lower', row) },
+  { column: 'upper_bounds', value: ({ row }) => columnsWithBound('upper', row) },
+];
+
+const PLACED_COLUMNS = new Set([...WRITE_COLUMNS, ...READ_COLUMNS, ...APPENDED_COLUMNS]);
+export const LAST_COLUMNS = [...APPENDED_COLUMNS, ...ROW_METRICS.filter((each) => each.column && !PLACED_COLUMNS.has(each))];
+
+function columnsWithBound(side: Bound['side'], row: RowFigures): string {
+  const bounded = ROW_METRICS.filter(({ names, column }) => column && readMetric(names[0], row)?.bound?.side === side);
+  return bounded.map(({ column }) => column).join(' ');
+}
 
 function metrics(...names: readonly string[]): Column[] {
   return names.flatMap((name) => termNamed(ROW_METRICS, name) ?? []);
 }
 
-/** A lower bound is written as its number. */
+/** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
 export function cellsOf(columns: readonly Column[], row: RowFigures): FlatRow {
   const cells = columns.map(({ column, value }) => {
     const cell = value({ row, latencies: [], atLastAck: [], settled: [] }, 0);

@@ -25,7 +25,13 @@ function withAllColumns(rows: readonly FlatRow[]): FlatRow[] {
 
 /** Returns all that a run found, for `-o ndjson`. The member `kind` of each row is row, stale_reads, expectation, parity, mark or step. */
 export function runRecords(result: RunResult): readonly FlatRow[] {
-  const expectations = result.expectations.map(({ step, threshold, got, is_met }) => ({ step, threshold, got, is_met: Number(is_met) }));
+  const expectations = result.expectations.map(({ step, threshold, got, is_met, bound }) => ({
+    step,
+    threshold,
+    got,
+    is_met: Number(is_met),
+    ...(bound && { bound }),
+  }));
   const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') }));
   return [
     ...withKind('row', sweepRows(result)),

@@ -2,7 +2,9 @@
 
 import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import type { PeakLag } from '../analysis/lag.ts';
+import { BOUND_MARKS, withBound } from '../analysis/bound.ts';
+import { lagBound, type PeakLag } from '../analysis/lag.ts';
+import { staleBound } from '../analysis/staleness.ts';
 
 /** Formats a number with three significant digits and no unit. */
 export function figure(value: number): string {
@@ -30,14 +32,20 @@ export function latencyText(value: number): string {
   return `${figure(value)} ms`;
 }
 
-export const BOUND_MARK = '≥';
-export const LAG_GAP_NOTE = `${BOUND_MARK} The leader did not report the lag of a follower for some of this time.`;
+export const BOUND_MARK = BOUND_MARKS.lower;
+export const BOUND_NOTE = `${BOUND_MARK} marks what the run can prove; the true value may be greater.`;
 
-/** Formats the greatest lag of a follower. With gaps, it is a lower bound. */
-export function lagText({ max_ms: maxMs, has_gaps: hasGaps }: PeakLag): string | null {
+/** Formats the greatest lag of a follower. */
+export function lagText(peak: PeakLag): string | null {
+  const { max_ms: maxMs } = peak;
   if (maxMs === null) return null;
   const time = maxMs < 1000 ? `${Math.round(maxMs)} ms` : `${(maxMs / 1000).toFixed(1)} s`;
-  return hasGaps ? BOUND_MARK + time : time;
+  return withBound(time, lagBound(peak));
+}
+
+/** Formats a number of stale reads. With unjudged reads, it is a lower bound. */
+export function staleText(stale: number, unjudged?: number): string {
+  return withBound(`${stale}`, staleBound(unjudged));
 }
 
 /** Adds the follower, unless none lagged. */

@@ -27,7 +27,10 @@ export interface ReportInput {
 export type RunInput = ReportInput & { readonly result: Run };
 
 export interface RawRequest
-  extends Pick<Sample, 'quorum' | 'op' | 'key' | 'ok' | 'status' | 'error' | 'isUnreplicated' | 'isStale' | 'version' | 'node'> {
+  extends Pick<
+    Sample,
+    'quorum' | 'op' | 'key' | 'ok' | 'status' | 'error' | 'isUnreplicated' | 'isStale' | 'isUnjudged' | 'version' | 'node'
+  > {
   /** Name of the row or step to which the request belongs. */
   readonly row: string;
   /** When the request was to start, in ms since the run began. */

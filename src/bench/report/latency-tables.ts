@@ -7,13 +7,13 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
-import { greatestLag } from '../analysis/lag.ts';
+import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
 import { columnsOf, hasProtectionColumns, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
-import { LAG_GAP_NOTE } from './format.ts';
+import { BOUND_NOTE } from './format.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { rowsInRunOrder, sweptHeading, titleWithWorkload } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
@@ -80,7 +80,7 @@ function faultNotes(rows: readonly QuorumResult[], facts: TableFacts): string[] 
 export function detailsTable(sweep: BenchResult): Table {
   const comparesSeparateLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
   const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
-  if (sweep.results.some(({ lag }) => greatestLag(lag)?.has_gaps)) notes.push(LAG_GAP_NOTE);
+  if (sweep.results.some((row) => readMetric('lag_max', row)?.bound)) notes.push(BOUND_NOTE);
   const facts = tableFacts([sweep], {});
   const columns = [...labelColumns(sweep), ...columnsOf('details', facts)];
   return tableOf(columns, facts.lines, [...notes, ...correlationNotes(sweep.results), ...smallSampleNote(sweep.results)]);

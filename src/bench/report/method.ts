@@ -78,13 +78,13 @@ const WITHOUT_FSYNC: Terms = {
 };
 const LAG: Terms = {
   Lag:
-    'age of the oldest write that a follower lacks, as the leader reported it every 0.1 to 0.5 s. A peak between two reports can be higher. ' +
-    'It is unknown without a leader, after a second without a report, and until a new leader has reached the follower.',
+    'age of the oldest write that a follower lacks. kvctl polls the leader for it every 0.1 to 0.5 s, and adds the peaks that the trace ' +
+    'and stale reads prove. Without a complete trace, or with a time in which no leader reported the lag, the greatest lag is a lower bound.',
 };
 const STALE_IN_LOAD: Terms = {
   'Stale read of a load':
-    'a read that missed a write of its key which was acknowledged before the read was sent. Failed writes, and writes before a change of ' +
-    'the leader, make no read stale. With more keys, each is written less often, so the same lag makes fewer reads stale.',
+    'a read that missed a write of its key which was acknowledged before the read was sent. Failed writes, and writes that a change of ' +
+    'the leader may have lost, make no read stale. With more keys, each is written less often, so the same lag makes fewer reads stale.',
 };
 const STALE: Terms = {
   'Stale read':

@@ -1,10 +1,14 @@
 /** The reads of all loads of a run: a line for each row and node. */
 
-import type { PeakLag } from '../analysis/lag.ts';
+import { withBound } from '../analysis/bound.ts';
+import { lagBound, type PeakLag } from '../analysis/lag.ts';
 import type { BenchResult, QuorumResult, ReadResult, RunResult } from '../analysis/result-schema.ts';
+import { hasOnlyReads } from '../analysis/row-figures.ts';
 import { isThinPercentile, LATENCY_PERCENTILES } from '../analysis/row-reliability.ts';
+import { staleBound } from '../analysis/staleness.ts';
 import { AT_LEADER } from '../analysis/sweep-schema.ts';
-import { LAG_GAP_NOTE, lagText, latencyCell, percent } from './format.ts';
+import { BOUND_NOTE, lagText, latencyCell, percent } from './format.ts';
+import { readNotes } from './read-notes.ts';
 import { sweptHeading } from './sweep.ts';
 import { type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
@@ -24,7 +28,13 @@ const COLUMNS: readonly Column[] = [
   { heading: 'node', isBrief: true, value: ({ node }) => node },
   { heading: 'reads', isNumber: true, value: ({ requests }) => `${requests}` },
   { heading: 'failed', isNumber: true, isBrief: true, isBad: ({ fails }) => fails > 0, value: ({ fails }) => `${fails}` },
-  { heading: 'mean', isNumber: true, isBrief: true, value: (line) => latencyCell(line.avg_latency_ms) },
+  {
+    heading: 'mean',
+    isNumber: true,
+    isBrief: true,
+    value: (line) => latencyCell(line.avg_latency_ms),
+    isUnreliable: ({ row }) => hasOnlyReads(row) && row.verdict !== 'ok',
+  },
   { heading: 'median', isNumber: true, priority: 'lowest', value: (line) => latencyCell(line.median_latency_ms) },
   { ...percentileColumn('p95_latency_ms'), priority: 'medium' },
   { ...percentileColumn('p99_latency_ms'), priority: 'lowest' },
@@ -35,13 +45,15 @@ const STALE: Column = { heading: 'stale', isNumber: true, isBrief: true, value: 
 const LAG: Column = { heading: 'most lag', isNumber: true, priority: 'high', value: ({ lag }) => (lag ? lagText(lag) : null) };
 
 /** Returns null if there were no reads. */
-export function readsTable({ sweeps }: RunResult): TitledTable | null {
+export function readsTable(result: RunResult): TitledTable | null {
+  const { sweeps } = result;
   const lines = sweeps.flatMap(({ results }) => results.flatMap(linesOf));
   if (lines.length === 0) return null;
   const measured = [STALE, LAG].filter(({ value }) => lines.some((line) => value(line) !== null));
   const notes: string[] = [];
   if (measured.includes(STALE)) notes.push(STALE_NOTE);
-  if (lines.some(({ lag }) => lag?.has_gaps && lag.max_ms !== null)) notes.push(LAG_GAP_NOTE);
+  notes.push(...readNotes(result));
+  if (lines.some(({ lag, unjudged }) => lagBound(lag) ?? staleBound(unjudged))) notes.push(BOUND_NOTE);
   if (sweeps.some(spreadsReadsOnOneMachine)) notes.push(MACHINE_NOTE);
   if (lines.some((line) => COLUMNS.some(({ isThin }) => isThin?.(line)))) notes.push(THIN_NOTE);
   return { title: 'Reads by node, with their latency in ms', table: tableOf([labelColumn(sweeps), ...COLUMNS, ...measured], lines, notes) };
@@ -65,9 +77,12 @@ function percentileColumn(member: keyof typeof LATENCY_PERCENTILES): Column {
 }
 
 /** Of the successful reads. A share that is rounded to 0 would deny a stale read. */
-function staleShare({ stale, successes }: Line): string | null {
+function staleShare({ stale, unjudged, successes }: Line): string | null {
   if (stale === undefined) return null;
-  return stale > 0 && stale < successes / 1000 ? '<0.1 %' : percent(stale / successes);
+  const bound = staleBound(unjudged);
+  const isTiny = stale > 0 && stale < successes / 1000;
+  if (isTiny) return bound === null ? '<0.1 %' : '>0 %';
+  return withBound(percent(stale / successes), bound);
 }
 
 function spreadsReadsOnOneMachine({ workload, cluster }: BenchResult): boolean {

@@ -21,7 +21,7 @@ export function expectationsTable({ expectations }: RunResult): Table {
   const columns: readonly ColumnDefinition<ExpectationResult>[] = [
     { heading: 'of', value: (row) => row.step },
     { heading: 'expected', value: (row) => row.threshold },
-    { heading: 'got', isNumber: true, value: (row) => describeGot(row.got) },
+    { heading: 'got', isNumber: true, value: (row) => describeGot(row) },
     { heading: 'verdict', value: verdictOf, isBad: (row) => verdictOf(row) === 'not met' },
   ];
   return tableOf(columns, expectations);

@@ -113,7 +113,7 @@ function requestsOf(row: string, beganMs: number, samples: readonly Sample[]): R
   return samples
     .filter((sample) => sample.phase === 'load')
     .map((sample) => {
-      const { quorum, op, key, ok, status, error, isUnreplicated, isStale, version, node } = sample;
+      const { quorum, op, key, ok, status, error, isUnreplicated, isStale, isUnjudged, version, node } = sample;
       const atMs = beganMs + sample.intendedMs;
       return {
         row,
@@ -127,6 +127,7 @@ function requestsOf(row: string, beganMs: number, samples: readonly Sample[]): R
         error,
         isUnreplicated,
         isStale,
+        isUnjudged,
         version,
         node,
       };

@@ -29,6 +29,10 @@ export const sampleSchema = z.object({
   floorMs: z.number().nullable().describe('the shortest latency that the simulated delays allowed'),
   node: z.string().optional().describe('the node that got the request, in a load on a cluster of kvctl'),
   isStale: z.boolean().optional().describe('whether a successful read of such a load was stale'),
+  isUnjudged: z
+    .literal(true)
+    .optional()
+    .describe('present if the read is not counted as stale because the write that it missed may be lost'),
 });
 
 export type Sample = Document<z.infer<typeof sampleSchema>>;

@@ -234,6 +234,7 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
   ];
   const row = summarizeRow({
     row: name,
+    readShare: lab.readShare ?? 0,
     quorum,
     delay: delayText(delay, followers),
     beganMs,

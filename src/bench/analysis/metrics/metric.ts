@@ -2,8 +2,9 @@
  * A metric is one entry in row-metrics.ts or step-metrics.ts. Thresholds, the verdict, `compare`, the CSV files and the tables of
  * docs/scenario-reference.md read that entry, and have no list of their own.
  */
+import type { Bound } from '../bound.ts';
 import type { ParityColumn, QuorumResult } from '../result-schema.ts';
-import { judge, type Lookup, type Term, type Threshold, termNamed, type Value } from '../threshold.ts';
+import { judge, type Lookup, type Term, type Threshold, termNamed, termsIn, type Value } from '../threshold.ts';
 import type { FindingKind } from '../verdict/finding.ts';
 
 /** `Data` is what a step has measured. */
@@ -18,8 +19,12 @@ export interface Metric<Data = never> extends Term {
   readonly needs?: string;
   /** By default, less is better. */
   readonly better?: 'more' | 'neither';
-  /** The requests whose latency it is. A latency leaves out those that failed, so verdict/decide.ts accepts fewer findings. */
-  readonly latencyOf?: 'writes' | 'reads';
+  /** Returns null if the value is exact. Every output takes its mark from here. A threshold is judged by `value` alone. */
+  readonly bound?: (data: Data) => Bound | null;
+  /** The requests of which the value covers only the successful ones. A met threshold must not hide their failures. */
+  readonly omitsFailed?: 'writes' | 'reads';
+  /** The slowest requests fail first, so with a threshold on a latency, verdict/decide.ts accepts fewer failures. */
+  readonly isLatency?: true;
   /** The finding that a met threshold on it accepts. The first metric that covers a finding is its count. */
   readonly covers?: FindingKind;
   /** Says what the value leaves out, in words that follow the threshold; null if it is complete. */
@@ -46,6 +51,34 @@ export function lookupOf<Data>(metrics: readonly Metric<Data>[], data: Data): Lo
     const metric = termNamed(metrics, name);
     return metric === undefined || metric.isMeasured?.(data) === false ? null : metric.value(data, argument ?? 0);
   });
+}
+
+/** Returns the side on which the left of a threshold is a bound, if that is a single metric. */
+export function boundOfLeft<Data>(
+  { comparison: { left } }: Threshold,
+  metrics: readonly Metric<Data>[],
+  data: Data,
+): Bound['side'] | undefined {
+  return left.type === 'Identifier' ? termNamed(metrics, left.name)?.bound?.(data)?.side : undefined;
+}
+
+/** Returns the doubts about a met threshold: one for each bound whose true value might miss it. */
+export function doubtsAbout<Data>(threshold: Threshold, metrics: readonly Metric<Data>[], data: Data): string[] {
+  const measured = lookupOf(metrics, data);
+  return [...new Set(termsIn(threshold.text, metrics))].flatMap(({ names, bound: boundIn }) => {
+    const bound = boundIn?.(data) ?? null;
+    if (bound === null) return [];
+    const atWorst: Lookup = (name, argument) => {
+      const value = measured(name, argument);
+      return names.includes(name) && typeof value === 'number' ? farthestValue(value, bound) : value;
+    };
+    return judge(threshold, atWorst).isMet ? [] : [bound.doubt];
+  });
+}
+
+function farthestValue(value: number, { side, within }: Bound): Value {
+  if (side === 'upper') return 0;
+  return within === undefined ? { atLeast: value } : value + within;
 }
 
 /** What a slow machine may have added to a value, from 0.001 to about a million in steps of 2 %. */

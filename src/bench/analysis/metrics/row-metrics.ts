@@ -12,10 +12,13 @@ import { count } from '../../../lib/text.ts';
 import { measured, type Sample } from '../../../store/client/sample.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { summarise } from '../../stats/statistics.ts';
-import { greatestLag } from '../lag.ts';
+import type { Bound } from '../bound.ts';
+import { greatestLag, lagBound } from '../lag.ts';
 import { totalOf } from '../loads.ts';
 import type { RowFigures } from '../result-schema.ts';
 import { hasOnlyFailures, throughputIn } from '../row-figures.ts';
+import { staleBound } from '../staleness.ts';
+import { termNamed } from '../threshold.ts';
 import type { Metric, Scope } from './metric.ts';
 import { STATUSES, uncomparedAt, worstStatus } from './step-metrics.ts';
 
@@ -50,11 +53,15 @@ export interface RowMetric extends Metric<RowEvidence> {
 }
 
 const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
-const LATENCY = { latencyOf: 'writes', whenSlow: 'higher' } as const;
-const READ_LATENCY = { latencyOf: 'reads', whenSlow: 'higher' } as const;
-const SIMULATED_LATENCY = { latencyOf: 'writes', better: 'neither' } as const;
+const LATENCY = { isLatency: true, omitsFailed: 'writes', whenSlow: 'higher' } as const;
+const READ_LATENCY = { isLatency: true, omitsFailed: 'reads', whenSlow: 'higher' } as const;
+const SIMULATED_LATENCY = { isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
 const TRACE = "kvctl's own store, and one leader that runs until the end of the load";
 const REPLICATION_TIME = { needs: TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+
+const MORE_LOST: Bound = { side: 'lower', doubt: 'whether more writes are lost: a later write of its key can hide a loss' };
+const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
+const SETTLED_SOONER: Bound = { side: 'upper', doubt: 'whether the followers were in sync before kvctl read them' };
 
 export const ROW_METRICS: readonly RowMetric[] = [
   { names: ['n'], meaning: 'number of writes', source: 'counts', column: 'requests', better: 'more', value: ({ row }) => row.requests },
@@ -201,6 +208,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'settle_ms',
     whenSlow: 'higher',
     value: ({ row }) => row.settle_ms,
+    bound: ({ row: { parity_method: method } }) => (method?.source === 'trace' && !method.is_settle_bound ? null : SETTLED_SOONER),
   },
   {
     names: ['dropped'],
@@ -216,6 +224,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     covers: 'lost_writes',
     needs: "a running leader at the end of the load, any fault in the load's own `during`, and with a fault kvctl's own store",
     value: ({ row }) => row.lost ?? null,
+    bound: ({ row }) => (row.lost ? MORE_LOST : null),
     whyPartial: ({ rowsOfLoad }) => (totalOf(rowsOfLoad, 'successes') === 0 ? 'says nothing, because no write was acknowledged' : null),
   },
   {
@@ -232,6 +241,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'gap_ms',
     whenSlow: 'higher',
     value: ({ row: { gap } }) => (gap?.is_over === false ? { atLeast: gap.ms } : (gap?.ms ?? null)),
+    bound: ({ row }) => (row.gap?.is_over === false ? LONGER_GAP : null),
   },
   {
     names: ['level'],
@@ -309,11 +319,13 @@ export const ROW_METRICS: readonly RowMetric[] = [
     meaning: 'number of [stale reads](scenarios.md#read-at-followers)',
     column: 'reads_stale',
     needs: 'successful reads',
+    omitsFailed: 'reads',
     value: ({ row }) => row.reads?.stale ?? null,
+    bound: ({ row }) => staleBound(row.reads?.unjudged),
   },
   {
     names: ['lag_max'],
-    meaning: 'greatest age of a write that any follower lacked, even one that was down; a lower bound if the lag has gaps',
+    meaning: 'greatest age of a write that any follower lacked, even one that was down; it can be a [lower bound](#reads-and-lag)',
     column: 'lag_max_ms',
     needs: 'followers, and a leader that reports their lag during the whole load',
     whenSlow: 'higher',
@@ -322,8 +334,25 @@ export const ROW_METRICS: readonly RowMetric[] = [
       const greatest = greatestLag(row.lag);
       return greatest?.has_gaps ? { atLeast: greatest.max_ms } : (greatest?.max_ms ?? null);
     },
+    bound: ({ row }) => lagBound(greatestLag(row.lag)),
   },
 ];
+
+export interface MetricReading {
+  readonly value: number;
+  /** Null if the value is exact. `withBound` adds its mark to a text. */
+  readonly bound: Bound | null;
+}
+
+/** Returns a numeric metric of a stored row; null if the row does not have it. Only metrics with a `column` are stored. */
+export function readMetric(name: string, row: RowFigures): MetricReading | null {
+  const metric = termNamed(ROW_METRICS, name);
+  if (metric?.column === undefined) throw new Error(`a row does not store the metric ${name}`);
+  const evidence = { row, latencies: [], atLastAck: [], settled: [] };
+  const found = metric.value(evidence, 0);
+  const value = typeof found === 'object' && found !== null && 'atLeast' in found ? found.atLeast : found;
+  return typeof value === 'number' ? { value, bound: metric.bound?.(evidence) ?? null } : null;
+}
 
 function hasWrites({ row }: RowEvidence): boolean {
   return row.requests > 0;

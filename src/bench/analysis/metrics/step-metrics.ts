@@ -15,14 +15,23 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   {
     names: ['stale'],
     meaning: 'number of reads that returned an older value than the acknowledged one',
+    omitsFailed: 'reads',
     value: ({ reads, stale }) => (reads === 0 ? null : stale),
   },
   // A read that is sent late is less often stale.
-  { names: ['share'], meaning: 'fraction of the reads that were stale', whenSlow: 'lower', ideal: () => 1, value: ({ share }) => share },
+  {
+    names: ['share'],
+    meaning: 'fraction of the reads that were stale',
+    omitsFailed: 'reads',
+    whenSlow: 'lower',
+    ideal: () => 1,
+    value: ({ share }) => share,
+  },
   { names: ['model'], meaning: 'the fraction that the delays predict', needs: MODEL, better: 'neither', value: ({ model }) => model },
   {
     names: ['distance', 'gap'],
     meaning: 'absolute difference between `share` and `model`',
+    omitsFailed: 'reads',
     needs: MODEL,
     whenSlow: 'higher',
     value: ({ share, model }) => (share === null || model === null ? null : Math.abs(share - model)),

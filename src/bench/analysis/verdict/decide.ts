@@ -1,7 +1,7 @@
 import type { Metric } from '../metrics/metric.ts';
 import type { RunResult } from '../result-schema.ts';
 import { MAX_FAILED_SHARE } from '../row-reliability.ts';
-import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, type Place } from './finding.ts';
+import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, findingAt, type Place } from './finding.ts';
 
 export type Verdict = RunResult['verdict'];
 
@@ -138,6 +138,17 @@ function isLeftToThresholds(finding: Finding, policy: Policy): boolean {
   return policy.thresholds.some((threshold) => overlaps(threshold, finding));
 }
 
-function limitsLatency(step: string, requests: Metric['latencyOf'], { thresholds }: Policy): boolean {
-  return thresholds.some((threshold) => threshold.step === step && threshold.metrics.some(({ latencyOf }) => latencyOf === requests));
+function limitsLatency(step: string, requests: Metric['omitsFailed'], { thresholds }: Policy): boolean {
+  const metrics = thresholds.filter((threshold) => threshold.step === step).flatMap((threshold) => threshold.metrics);
+  return metrics.some(({ isLatency, omitsFailed }) => isLatency && omitsFailed === requests);
+}
+
+/** Returns a remark for failed requests that pass without a threshold of their own, if a met threshold leaves them out. */
+export function omittedFailures({ findings }: Decision, { thresholds }: Policy): Finding[] {
+  const unmentioned = findings.filter(({ accepted_by: rule }) => rule === 'during' || rule === 'expected_failures');
+  return unmentioned.flatMap(({ kind, step, row, text }) => {
+    const met = thresholds.filter((threshold) => threshold.isMet && overlaps(threshold, { step, row }));
+    const metric = met.flatMap(({ metrics }) => metrics).find(({ omitsFailed }) => kind === `failed_${omitsFailed}`);
+    return metric === undefined ? [] : [findingAt({ step, row }, 'unchecked', `${text}, and \`${metric.names[0]}\` leaves them out`)];
+  });
 }

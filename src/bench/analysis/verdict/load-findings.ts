@@ -3,13 +3,14 @@ import { count } from '../../../lib/text.ts';
 import { type Caveat, reasonsWhere } from '../caveats.ts';
 import type { Load } from '../loads.ts';
 import type { QuorumResult } from '../result-schema.ts';
+import { staleBound } from '../staleness.ts';
 import { type Finding, failedRequests, findingAt, type Place, wholeStep } from './finding.ts';
 
 /** These caveats are findings of their own kind. */
 const COUNTED_CAVEATS: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
 
 export function loadFindings(load: Load): Finding[] {
-  const ofRows = load.rows.flatMap((row) => [...failedReads(row), ...unreliableMean(row)]);
+  const ofRows = load.rows.flatMap((row) => [...failedReads(row), ...unjudgedReads(row), ...unreliableMean(row)]);
   return [...lostWrites(load), ...droppedRequests(load), ...missedFaults(load), ...failedWrites(load), ...ofRows];
 }
 
@@ -34,6 +35,11 @@ function failedWrites({ rows }: Load): Finding[] {
 
 function failedReads(row: QuorumResult): Finding[] {
   return row.reads === null ? [] : failedRequests(placeOf(row), 'read', row.reads.fails, row.reads.requests);
+}
+
+function unjudgedReads(row: QuorumResult): Finding[] {
+  const bound = staleBound(row.reads?.unjudged);
+  return bound === null ? [] : [findingAt(placeOf(row), 'unchecked', bound.doubt)];
 }
 
 function unreliableMean(row: QuorumResult): Finding[] {

@@ -2,6 +2,7 @@
 
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
@@ -12,7 +13,7 @@ import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
-import { explainStaleReads } from '../scenario/headline.ts';
+import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
 import { workloadParts } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
@@ -25,7 +26,8 @@ import { settingBlocks } from './settings.ts';
 export function benchReport(result: Run): ReportKind {
   const [sweep] = measuredSweeps(result);
   const sentences = sweep === undefined ? [] : [...explainConclusion(factsOf(sweep)), ...explainSlowFollower(sweep.answer)];
-  const headline = headlineFrom([...sentences, ...explainStaleReads(labelledLoads(result))]);
+  const loads = labelledLoads(result);
+  const headline = headlineFrom(explainOnlyReads(loads) ?? [...sentences, ...explainStaleReads(loads)]);
   return { headline, body: (input) => ({ ...frameOf(result), ...(sweep && measurementsOf(input, sweep)) }) };
 }
 
@@ -54,10 +56,11 @@ function measurementsOf(
   const chances = factsOf(sweep).measured.flatMap((row) => explainChance(row, `Quorum ${row.quorum}`, '--runs 5'));
   const legend = [...quorumLegend(sweep), ...chances.slice(0, 1)];
   const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
+  const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, legend });
   return {
     parts: sweepParts(result, sweep, [
       ...chartBlocks([shown]),
-      ...titledBlocks(latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, legend })),
+      ...titledBlocks(sweep.results.every(hasOnlyReads) ? null : writes),
       ...readsBlocks(result),
     ]),
     summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],

@@ -3,7 +3,7 @@ import type { Advice } from '../../../databases/advice/topology.ts';
 import { existingAdvice } from '../../analysis/advice.ts';
 import { withLoads } from '../../analysis/loads.ts';
 import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/result-schema.ts';
-import { isUntimed } from '../../analysis/row-figures.ts';
+import { hasOnlyReads, isUntimed } from '../../analysis/row-figures.ts';
 import { ESTIMATE_MARK, estimateNote } from '../advice-tables.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../document.ts';
 import {
@@ -20,6 +20,8 @@ import { quorums } from '../format.ts';
 import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { warmUpTerms } from '../method.ts';
+import { explainOnlyReads } from '../scenario/headline.ts';
+import { labelledLoads } from '../scenario/labels.ts';
 import { workloadParts } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { loadVerdict } from '../verdict.ts';
@@ -32,10 +34,11 @@ const LEGEND = 'Here quorum k waits for the k fastest of all connected replicas,
 export function databaseReport(result: RunResult, database: DatabaseResult): ReportKind {
   const [sweep] = measuredSweeps(result);
   const advice = sweep && existingAdvice(database, sweep);
+  const ofReads = explainOnlyReads(labelledLoads(withLoads(result)));
   const headline =
     sweep === undefined
       ? headlineFrom([database.outage, database.risk].filter((alarm) => alarm !== undefined))
-      : databaseHeadline(database, sweep, advice, explainConclusion(factsOf(sweep)));
+      : databaseHeadline(database, sweep, advice, ofReads ?? explainConclusion(factsOf(sweep)));
   return { headline, body: (input) => bodyOf(input, database, advice) };
 }
 
@@ -81,6 +84,7 @@ function bodyOf(input: RunInput, database: DatabaseResult, advice: Advice | unde
 }
 
 function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[] {
+  if (sweep.results.every(hasOnlyReads)) return [];
   const marking = estimated.length === 0 ? '' : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts.`;
   const { title, table } = latencyTable(sweep, { showsProtection: false, legend: sweep.answer === undefined ? [] : [LEGEND + marking] });
   const mean = table.columns.findIndex(({ heading }) => heading === 'mean');

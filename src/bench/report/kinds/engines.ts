@@ -2,6 +2,7 @@
 
 import { list } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
+import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { enginesChart } from '../charts/engines.ts';
 import { chartBlocks, headlineFrom, titledBlocks } from '../document.ts';
 import { enginesTable } from '../engines-table.ts';
@@ -11,15 +12,16 @@ import type { RunInput } from '../input.ts';
 import { latencyTable, loadsTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
-import { explainStaleReads } from '../scenario/headline.ts';
+import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
 
 export function enginesReport(result: Run, names: readonly string[]): ReportKind {
-  const stale = explainStaleReads(labelledLoads(result));
-  const headline = headlineFrom([`${engineFinding(comparedEngines(result))}.`, ...stale, ...explainSteps(result)]);
+  const loads = labelledLoads(result);
+  const findings = explainOnlyReads(loads) ?? [`${engineFinding(comparedEngines(result))}.`, ...explainStaleReads(loads)];
+  const headline = headlineFrom([...findings, ...explainSteps(result)]);
   return { headline, body: (input) => bodyOf(input, names) };
 }
 
@@ -27,11 +29,12 @@ function bodyOf(input: RunInput, names: readonly string[]): ReportBody {
   const { result } = input;
   const [measured, compared] = [measuredSweeps(result), comparedEngines(result)];
   const latencies = compared.length > 0 ? [enginesTable(compared)] : measured.map((sweep) => latencyTable(sweep, { isNamed: true }));
+  const isOnlyReads = measured.every(({ results }) => results.every(hasOnlyReads));
   return {
     title: `What a write quorum costs on ${list(names)}`,
     summary: [
       ...chartBlocks([enginesChart(compared)]),
-      ...titledBlocks(...latencies),
+      ...(isOnlyReads ? [] : titledBlocks(...latencies)),
       ...readsBlocks(result),
       ...parityBlocks(result),
       ...titledBlocks(mismatchTable(result)),

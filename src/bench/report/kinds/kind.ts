@@ -70,7 +70,7 @@ function unmeasuredMetrics(expectation: ExpectationResult, run: Run): readonly M
 /** Names a single subject with its value, and counts several. */
 function subjectsText(expectations: readonly ExpectationResult[], { steps }: Run): string {
   const [first, second] = expectations;
-  if (first !== undefined && second === undefined) return `${first.step}: got ${describeGot(first.got)}`;
+  if (first !== undefined && second === undefined) return `${first.step}: got ${describeGot(first)}`;
   const isSingleStep = (name: string): boolean => steps.some(({ step, kind }) => step === name && kind !== 'measure');
   const byNoun = Map.groupBy(expectations, ({ step }) => (isSingleStep(step) ? 'step' : 'row'));
   return [...byNoun].map(([noun, { length }]) => count(length, noun)).join(' and ');

@@ -2,6 +2,7 @@
 
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult } from '../../analysis/result-schema.ts';
+import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { type Block, type Part, titledBlocks } from '../document.ts';
 import { explainRise } from '../explain/latency.ts';
 import { explainLatency } from '../explain/run.ts';
@@ -14,9 +15,10 @@ import { parityBlocks } from './loads.ts';
 export function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[]): Part[] {
   const isRiseExplained = explainRise(factsOf(sweep)) !== null;
   const race = raceOf(sweep.results);
+  const request = sweep.results.every(hasOnlyReads) ? 'read' : 'write';
   const parts: Part[] = [
     {
-      title: isRiseExplained ? 'Why does the latency rise with the quorum?' : 'How long does a write take?',
+      title: isRiseExplained ? 'Why does the latency rise with the quorum?' : `How long does a ${request} take?`,
       explanation: explainLatency(sweep),
       blocks: latency,
     },

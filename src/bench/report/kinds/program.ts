@@ -1,18 +1,24 @@
 /** The report of `bench` on a user's own program. */
-import type { LabResult, RunResult } from '../../analysis/result-schema.ts';
+import type { Run } from '../../analysis/loads.ts';
+import type { LabResult } from '../../analysis/result-schema.ts';
+import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { checkCommand, explainLab, failedWriteLines, labHeadline, labMethod, labTitle } from '../program.ts';
 import { exampleOfDifference } from '../program-differences.ts';
+import { explainOnlyReads } from '../scenario/headline.ts';
+import { labelledLoads } from '../scenario/labels.ts';
 import { workloadParts } from '../sweep.ts';
 import { loadVerdict } from '../verdict.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
 
-export function programReport(result: RunResult, lab: LabResult): ReportKind {
+export function programReport(result: Run, lab: LabResult): ReportKind {
   const [sweep] = measuredSweeps(result);
-  return { headline: sweep === undefined ? headlineFrom([]) : labHeadline(lab, sweep), body: (input) => bodyOf(input, lab) };
+  const ofReads = explainOnlyReads(labelledLoads(result));
+  const headline = sweep !== undefined && ofReads === null ? labHeadline(lab, sweep) : headlineFrom(ofReads ?? []);
+  return { headline, body: (input) => bodyOf(input, lab) };
 }
 
 function bodyOf(input: RunInput, lab: LabResult): ReportBody {
@@ -25,7 +31,7 @@ function bodyOf(input: RunInput, lab: LabResult): ReportBody {
     title: planned === undefined ? 'Write quorum and latency' : labTitle(lab, planned),
     summary: [
       ...chartBlocks([shown]),
-      ...(sweep === undefined ? [] : titledBlocks(latencyTable(sweep))),
+      ...(sweep === undefined || sweep.results.every(hasOnlyReads) ? [] : titledBlocks(latencyTable(sweep))),
       ...listBlocks(failedWriteLines(lab.failed_write)),
       ...readsBlocks(result),
       ...parityBlocks(result),

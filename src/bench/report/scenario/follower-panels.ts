@@ -1,10 +1,11 @@
 /** The plots of a timeline that show the followers: their lag, and what the reads at each node returned. The time is in the field `s`. */
 import { type LagSample, peakLags } from '../../analysis/lag.ts';
 import { compareNodeIds } from '../../analysis/row-figures.ts';
+import { countStale, countUnjudged } from '../../analysis/staleness.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, TEXT } from '../charts/chart.ts';
 import { thinOut } from '../charts/time.ts';
 import type { TimeScale } from '../charts/time-marks.ts';
-import { lagText } from '../format.ts';
+import { lagText, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
 
 export interface Plot {
@@ -101,7 +102,7 @@ export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf 
     return { data: { values }, mark, encoding: { y } };
   });
   const names = byNode.map(([node, own], lane) => {
-    const stale = own.filter(({ isStale }) => isStale).length;
+    const stale = staleText(countStale(own) ?? 0, countUnjudged(own));
     const failed = own.filter(({ ok }) => !ok).length;
     const failures = failed === 0 ? '' : `, ${failed} failed`;
     return { lane, text: `${node}: ${stale} of ${own.length - failed} stale${failures}`, color: colorOf(node) };

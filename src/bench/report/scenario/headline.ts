@@ -2,9 +2,10 @@
 
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { RunResult } from '../../analysis/result-schema.ts';
+import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { type Headline, headlineFrom } from '../document.ts';
 import { explainUnreplicated } from '../explain/load.ts';
-import { latencyText, ms } from '../format.ts';
+import { latencyText, ms, staleText } from '../format.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { eventsText, type LabelledLoad, lostText, type Reading, whereOf } from './labels.ts';
 import { staleShares } from './stale-reads.ts';
@@ -17,12 +18,25 @@ export function scenarioHeadline(result: RunResult, loads: readonly LabelledLoad
   const stale = explainStaleReads(loads);
   if (failures.length > 0) return { ...headlineFrom([...failures, ...stale]), isBad: verdict !== 'interrupted' };
   if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows, ...stale]);
+  const ofReads = explainOnlyReads(loads);
+  if (ofReads !== null) return headlineFrom(ofReads);
   const harms = [...explainHarmToWrites(loads), ...stale];
   if (harms.length > 0) return headlineFrom(harms);
   const measured = extremesOf('The share of stale reads', staleShares(result)) ?? extremesOf('The mean latency', loads.flatMap(means));
   if (measured !== null) return headlineFrom([measured]);
   if (steps.length === 0) return headlineFrom([]);
   return headlineFrom(['The scenario ran to its end.']);
+}
+
+/** Returns the result of a run whose loads made no write; null for any other run. */
+export function explainOnlyReads(loads: readonly LabelledLoad[]): string[] | null {
+  if (loads.length === 0 || !loads.every(({ rows }) => rows.every(hasOnlyReads))) return null;
+  const sentences = [
+    ...harmSentences('The number of failed reads', loads.flatMap(failedReads)),
+    extremesOf('The mean latency of a read', loads.flatMap(readMeans)),
+    extremesOf('The number of stale reads', loads.flatMap(staleReads)),
+  ];
+  return sentences.filter((sentence) => sentence !== null);
 }
 
 /** Returns a sentence if a read of a load was stale. */
@@ -78,10 +92,24 @@ function failedWrites(load: LabelledLoad): Reading[] {
 }
 
 function staleReads(load: LabelledLoad): Reading[] {
-  const judged = load.rows.flatMap(({ reads }) => (reads?.stale === undefined ? [] : { stale: reads.stale, reads: reads.successes }));
-  const stale = judged.reduce((sum, row) => sum + row.stale, 0);
-  const reads = judged.reduce((sum, row) => sum + row.reads, 0);
-  return reads === 0 ? [] : [{ value: stale, text: `${stale} of ${reads}`, where: whereOf(load) }];
+  const judged = load.rows.flatMap(({ reads }) => (reads?.stale === undefined ? [] : reads));
+  if (judged.length === 0) return [];
+  const total = (member: 'stale' | 'unjudged' | 'successes'): number => judged.reduce((sum, reads) => sum + (reads[member] ?? 0), 0);
+  const text = `${staleText(total('stale'), total('unjudged'))} of ${total('successes')}`;
+  return [{ value: total('stale'), text, where: whereOf(load) }];
+}
+
+function failedReads(load: LabelledLoad): Reading[] {
+  const total = (member: 'fails' | 'requests'): number => load.rows.reduce((sum, { reads }) => sum + (reads?.[member] ?? 0), 0);
+  return [{ value: total('fails'), text: `${total('fails')} of ${total('requests')}`, where: whereOf(load) }];
+}
+
+function readMeans(load: LabelledLoad): Reading[] {
+  return load.rows.flatMap(({ reads, verdict }) => {
+    const value = reads?.avg_latency_ms ?? null;
+    const mark = verdict === 'ok' ? '' : ` (${CAVEAT_MARK})`;
+    return value === null ? [] : [{ value, text: latencyText(value) + mark, where: whereOf(load) }];
+  });
 }
 
 /** A load with phases has a mean for each, because the mean of the whole load describes none of them. */

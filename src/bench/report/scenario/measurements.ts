@@ -3,6 +3,7 @@
  * stale reads, and then the other loads.
  */
 import type { RunResult } from '../../analysis/result-schema.ts';
+import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { type Block, chartBlocks, listBlocks, titledBlocks } from '../document.ts';
 import type { ReportInput } from '../input.ts';
 import { readsBlocks } from '../kinds/loads.ts';
@@ -25,7 +26,7 @@ interface Measurements {
 export function measurementsOf({ result, requests, lag }: ReportInput, loads: readonly LabelledLoad[]): Measurements {
   const timed = timedLoads(result, loads);
   const compared = loads.filter((load) => !timed.includes(load));
-  const steady = loads.filter(({ timeline }) => timeline === undefined);
+  const steady = loads.filter(({ timeline, rows }) => timeline === undefined && !rows.every(hasOnlyReads));
   const tables = eventTables(loads);
   const shown = [
     ...chartBlocks([timelineChart(timed, requests, lag)]),

@@ -1,12 +1,14 @@
 /** The tables of a scenario's loads: outages and phases of the loads during which something happened, and latencies of the others. */
 
 import { partAt } from '../../analysis/boundary.ts';
+import { lagBound } from '../../analysis/lag.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { BenchResult, Outage, Phase } from '../../analysis/result-schema.ts';
+import { staleBound } from '../../analysis/staleness.ts';
 import { AT_LEADER } from '../../analysis/sweep-schema.ts';
 import type { TableLine } from '../columns.ts';
 import { explainChance } from '../explain/model.ts';
-import { LAG_GAP_NOTE, lagWithNode, latencyCell } from '../format.ts';
+import { BOUND_NOTE, lagWithNode, latencyCell, staleText } from '../format.ts';
 import { buildLatencyTable, loadNotes } from '../latency-tables.ts';
 import { QUORUM_COLUMN, quorumLegend } from '../quorum-tables.ts';
 import { readPlace, sharedWorkload, titleWithWorkload } from '../sweep.ts';
@@ -116,7 +118,14 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
   const numeric = (heading: string, unit: string, value: Column['value']): Column => ({ heading, unit, isNumber: true, wrapAt: 4, value });
   const counted = (heading: string, member: keyof Phase): Column => numeric(heading, '', (line) => `${line[member] ?? 0}`);
   const done = numeric('done', 's', (line) => (line.events.length === 0 ? null : seconds(line.done_ms)));
-  const stale = numeric('stale', '', (line) => line.reads_stale?.toString() ?? null);
+  const stale = numeric('stale', '', (line) => (line.reads_stale === undefined ? null : staleText(line.reads_stale, line.reads_unjudged)));
+  const ofWrites: readonly Column[] = [
+    counted('writes', 'writes'),
+    { ...counted('failed', 'failed'), isBrief: true, isBad: (line) => line.failed > 0 },
+    ...ifAny((line) => line.unreplicated !== undefined, counted('unreplicated', 'unreplicated')),
+    { ...numeric('mean', 'ms', (line) => latencyCell(line.mean_ms)), isBrief: true, isUnreliable: (line) => isUnreliable(line.load, line) },
+    { ...numeric('p95', 'ms', (line) => latencyCell(line.p95_ms)), priority: 'lowest' },
+  ];
   const columns: readonly Column[] = [
     ...labelColumns(loads, (line: PhaseLine) => line.load),
     numeric('from', 's', (line) => seconds(line.from_ms)),
@@ -125,11 +134,7 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
     ...ifAny((line) => line.quorum !== line.load.row.quorum, { ...counted('quorum in force', 'quorum'), wrapAt: 8, priority: 'high' }),
     ...ifVaries({ heading: 'leader', priority: 'low', value: (line) => line.leader }),
     ...ifVaries({ heading: 'down', priority: 'medium', value: (line) => line.down.join(' ') || null }),
-    counted('writes', 'writes'),
-    { ...counted('failed', 'failed'), isBrief: true, isBad: (line) => line.failed > 0 },
-    ...ifAny((line) => line.unreplicated !== undefined, counted('unreplicated', 'unreplicated')),
-    { ...numeric('mean', 'ms', (line) => latencyCell(line.mean_ms)), isBrief: true, isUnreliable: (line) => isUnreliable(line.load, line) },
-    { ...numeric('p95', 'ms', (line) => latencyCell(line.p95_ms)), priority: 'lowest' },
+    ...(lines.some((line) => line.writes > 0) ? ofWrites : []),
     ...ifAny((line) => line.lag !== undefined, {
       ...numeric('most lag', '', (line) => lagWithNode(line.lag)),
       wrapAt: 8,
@@ -141,8 +146,8 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
   ];
   const hasFailures = lines.some((line) => line.failed > 0);
   const hasUnexplainedMark = lines.some((line) => line.is_unreliable && isRowReliable(line.load, line));
-  const hasGaps = lines.some((line) => line.lag?.has_gaps);
-  const notes = [...onlyIf(hasFailures, DUE_NOTE), ...onlyIf(hasGaps, LAG_GAP_NOTE), ...onlyIf(hasUnexplainedMark, OVERHEAD_NOTE)];
+  const hasBounds = lines.some((line) => lagBound(line.lag) ?? staleBound(line.reads_unjudged));
+  const notes = [...onlyIf(hasFailures, DUE_NOTE), ...onlyIf(hasBounds, BOUND_NOTE), ...onlyIf(hasUnexplainedMark, OVERHEAD_NOTE)];
   const places = new Set(lines.flatMap((line) => (line.reads > 0 ? readPlace(line.load.sweep.workload) : [])));
   const reads = places.size === 1 ? `, with reads at ${[...places]}` : '';
   return { title: titleWithWorkload(`Phases${ofStep(loads)}${reads}`, sweepsOf(loads)), table: tableOf(columns, lines, notes) };

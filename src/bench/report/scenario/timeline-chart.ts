@@ -2,13 +2,13 @@
 
 import { greatestLag, knownByLag, type LagSample, type LagSamples, peakLags } from '../../analysis/lag.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import { countStale } from '../../analysis/staleness.ts';
+import { countStale, countUnjudged } from '../../analysis/staleness.ts';
 import { AT_LEADER } from '../../analysis/sweep-schema.ts';
 import { roundUp } from '../charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, lineColor, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
 import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } from '../charts/time.ts';
 import { lanesOf, type TimeScale } from '../charts/time-marks.ts';
-import { lagWithNode, short } from '../format.ts';
+import { lagWithNode, short, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
 import { GAP_LEGEND, lagPlot, type Plot, readLanes } from './follower-panels.ts';
 import { eventsText, type LabelledLoad, labelOf, networkNotes, startNote } from './labels.ts';
@@ -30,8 +30,7 @@ const MIN_TOP_LAG_MS = 10;
 
 const TITLE = 'Latency of requests in ms, by the time when they were due';
 const TITLE_WITH_LAG = 'Latency of requests, by the time when they were due, and lag of followers, in ms';
-const NEW_LEADER_LEGEND =
-  'After a change of the leader, a read that misses an earlier write is not marked, because that write may be lost.';
+const UNJUDGED_LEGEND = 'A read has no ring if the write that it missed may be lost.';
 const FAILED_LEGEND = '× marks when a failed request was due. A fault also hits earlier requests that still wait for their response.';
 
 /** What a load has recorded. Its times count from its beginning. */
@@ -81,7 +80,7 @@ export function timelineChart(loads: readonly LabelledLoad[], requests: readonly
   if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
   if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
   if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);
-  if (recordings.some(({ load, reads }) => load.has_new_leader && countStale(reads))) notes.push(NEW_LEADER_LEGEND);
+  if (countUnjudged(all) > 0) notes.push(UNJUDGED_LEGEND);
   const subtitle = notes.length === 0 ? startNote(loads) : [startNote(loads), ...notes];
   return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
 }
@@ -134,7 +133,7 @@ function stripsOf({ load, writes, reads, lag }: Recording, axes: Axes): Strip[] 
   const stale = countStale(reads) ?? 0;
   const hasLanes = workload.read_from !== AT_LEADER || stale > 0;
   if (hasLanes) {
-    const heading = `${label}: Reads at each node; ${stale} stale (rings), which missed an acknowledged write`;
+    const heading = `${label}: Reads at each node; ${staleText(stale, countUnjudged(reads))} stale (rings), which missed an acknowledged write`;
     strips.push({ heading, ...readLanes(reads, { ...time, colorOf }) });
   }
   const subject = hasLanes ? '; their latency, in the colours of the nodes' : ' at the leader';

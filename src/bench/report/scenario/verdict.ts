@@ -13,7 +13,7 @@ export function failureSentences(result: RunResult): readonly string[] {
   // An error leaves the expectations of later steps without values. Otherwise a step fails only by its own expectation.
   const missed = result.verdict === 'failed' ? undefined : missedExpectations(result).find((each) => !each.is_inconclusive);
   if (missed === undefined) return explainSteps(result);
-  return [`Expectation not met: ${missed.threshold} at ${missed.step}, which got ${describeGot(missed.got)}.`];
+  return [`Expectation not met: ${missed.threshold} at ${missed.step}, which got ${describeGot(missed)}.`];
 }
 
 /** Returns null if the headline has the error that ended a step. */

@@ -300,6 +300,7 @@ class RowMeasurement {
   /** Returns the input of `summarizeRow` that the whole load and its segments share. */
   #commonInput({ leaders, hasNewLeader, load, after, parity }: Observations) {
     return {
+      readShare: this.#step.load.readShare,
       longestStallMs: load.longestStallMs,
       leaderBusy: after.busy.leaderBusy,
       othersBusy: after.busy.othersBusy,

@@ -65,6 +65,7 @@ export function summarize(step: DatabaseStep, { samples, trace, parity, load }: 
     trace,
     beganMs,
     row: step.step,
+    readShare: step.load.readShare,
     quorum: step.quorum,
     delay: clusterFacts(database.found, observed).delay,
     // The delays of real replicas have no distribution that is known beforehand.

@@ -153,6 +153,7 @@ export class LabTestbed implements Testbed {
     const facts = this.#clusterFacts();
     const summary = summarizeRow({
       ...outcome,
+      readShare: step.load.readShare,
       row: step.step,
       quorum,
       beganMs,

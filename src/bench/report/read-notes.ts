@@ -1,0 +1,56 @@
+/** Notes on loads whose design distorts the figures of their reads. Each is one sentence: the reason, and what to change. */
+import { greatestLag } from '../analysis/lag.ts';
+import { isDisturbed } from '../analysis/loads.ts';
+import type { QuorumResult, RunResult, Workload } from '../analysis/result-schema.ts';
+import { followersOf, hasOnlyReads } from '../analysis/row-figures.ts';
+import { AT_LEADER } from '../analysis/sweep-schema.ts';
+import { explainCaveats } from './explain/load.ts';
+import { factsOf } from './sweep-analysis.ts';
+
+/** A load begins with all followers in sync. After this many times the lag, that beginning lowers the stale share only a little. */
+const MIN_DURATION_PER_LAG = 4;
+
+interface ReadingRow {
+  readonly row: QuorumResult;
+  readonly workload: Workload;
+  /** Writes the name of a setting as the user types it. */
+  readonly option: (name: string) => string;
+}
+
+export function readNotes({ sweeps, kind, compares_engines: comparesEngines }: RunResult): string[] {
+  const isScenario = kind === 'run' && !comparesEngines;
+  const option = (name: string): string => (isScenario ? `\`${name}\`` : `--${name}`);
+  const rows = sweeps.flatMap(({ results, workload }) => results.map((row) => ({ row, workload, option })));
+  const notes = [absentKeysNote, shortLoadNote, ownWritesNote].flatMap((noteOn) => rows.flatMap((row) => noteOn(row) ?? []));
+  return [...new Set(notes), ...caveatsWithoutWrites(sweeps)];
+}
+
+function absentKeysNote({ row: { reads }, option }: ReadingRow): string | null {
+  if (reads === null || (reads.without_value ?? 0) <= reads.successes / 2) return null;
+  return `Most reads of a load found no value, and so count as fresh: use fewer ${option('keys')}, or write them with ${option('warmup')}.`;
+}
+
+function shortLoadNote({ row, workload, option }: ReadingRow): string | null {
+  // The lag that a fault causes grows with the load, so a longer one would not help.
+  const hasFault = isDisturbed(row.load) || row.settle_ms === null;
+  if (hasFault || !readsCanMissWrites(row, workload)) return null;
+  const readNodes = new Set(row.reads_by_node?.map(({ node }) => node));
+  const lagMs = greatestLag(row.lag?.filter(({ node }) => readNodes.has(node)))?.max_ms ?? 0;
+  if ((row.reads?.span_ms ?? Number.POSITIVE_INFINITY) >= MIN_DURATION_PER_LAG * lagMs) return null;
+  return `A load was too short for its lag, which lowers the stale share: use a longer ${option('duration')}.`;
+}
+
+function ownWritesNote({ row, workload, option }: ReadingRow): string | null {
+  if (workload.loop === 'open' || !row.reads?.stale || !readsCanMissWrites(row, workload)) return null;
+  return `Each client reads right after its own write, which raises the stale share: set ${option('rate')}.`;
+}
+
+function readsCanMissWrites(row: QuorumResult, workload: Workload): boolean {
+  return workload.read_from !== AT_LEADER && row.successes > 0 && row.quorum < followersOf(row);
+}
+
+/** A steady load of reads alone is in no table of writes, which would explain its mark. */
+function caveatsWithoutWrites(sweeps: RunResult['sweeps']): string[] {
+  const isSteadyReading = (row: QuorumResult): boolean => hasOnlyReads(row) && !isDisturbed(row.load);
+  return explainCaveats(sweeps.map((sweep) => factsOf({ ...sweep, results: sweep.results.filter(isSteadyReading) })));
+}
