@@ -13,6 +13,8 @@ export interface LoadedScenario {
   readonly warnings: readonly string[];
   /** Returns a place in the file for error messages, for example `steps.2.kill (line 31)`. */
   where(path: Path): string;
+  /** Returns false if the value at this place comes from `--set`. */
+  isInFile(path: Path): boolean;
   /** Returns the fields of the mapping at this place, in the order of the file. */
   fieldsAt(path: Path): readonly string[];
 }
@@ -39,18 +41,18 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   const mistakes = [...explainAll(parsed.error?.issues ?? [], source.value, []), ...lostSelectors(source.value)];
   if (parsed.success && mistakes.length === 0) {
     const { why, description } = parsed.data;
-    const isInFile = (field: string): boolean => Number.isFinite(source.value.offsetOf([field]));
-    if (why !== undefined && description !== '' && isInFile('why') === isInFile('description'))
+    const isInFile = (path: Path): boolean => Number.isFinite(source.value.offsetOf(path));
+    if (why !== undefined && description !== '' && isInFile(['why']) === isInFile(['description']))
       return fail(`${where(['why'])}: expected either description or why, got both`);
     // A value of --set replaces that of the file under either name.
-    const scenario = { ...parsed.data, description: why !== undefined && isInFile('description') ? why : description };
+    const scenario = { ...parsed.data, description: why !== undefined && isInFile(['description']) ? why : description };
     const warnings = source.value
       .respelledNumbers()
       .filter(({ path }) => path[0] === 'steps' && path.includes('value'))
       .map(
         ({ path, source: text, value }) => `${where(path)}: ${text} is read as the number ${value}; write "${text}" to keep it as a text`,
       );
-    return ok({ scenario, warnings, where, fieldsAt: (path) => Object.keys(valueAt(source.value.data, path) ?? {}) });
+    return ok({ scenario, warnings, where, isInFile, fieldsAt: (path) => Object.keys(valueAt(source.value.data, path) ?? {}) });
   }
   mistakes.sort((a, b) => source.value.offsetOf(a.path) - source.value.offsetOf(b.path) || 0);
   const told = mistakes.slice(0, MAX_MISTAKES).map(({ path, message }) => `${where(path)}: ${message}`);

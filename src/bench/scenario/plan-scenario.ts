@@ -121,8 +121,9 @@ class ScenarioPlanner {
       for (const warning of this.#planner.takeWarnings()) this.#warn(['steps', index], warning);
       if (setsQuorum(step)) this.#inherited = { quorumFrom: this.#stepNames[index] as string };
     });
-    const bound = bindExpectations(this.#scenario.expect ?? {}, this.#expectationTargets);
+    const bound = bindExpectations(this.#file, this.#expectationTargets);
     if (!bound.ok) throw new ScenarioMistake(bound.path, bound.message);
+    for (const warning of bound.warnings) this.#warn(['expect', ALL_ROWS], warning);
     return {
       ...this.#planner.finish(this.#spec.seed),
       kind: 'run',

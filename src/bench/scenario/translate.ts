@@ -19,6 +19,8 @@ import { parseThreshold, type Vocabulary } from '../analysis/threshold.ts';
 import { withoutUnits } from '../analysis/threshold-units.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts';
+import { isExemptFromAll } from './appended-sweep.ts';
+import type { LoadedScenario } from './loader.ts';
 import { storeNamed } from './normalize.ts';
 import type { ScenarioPromotion } from './schema.ts';
 import {
@@ -257,7 +259,7 @@ export interface ExpectationTarget {
 export const ALL_ROWS = 'all';
 
 type BindResult =
-  | { readonly ok: true; readonly expectations: readonly Expectation[] }
+  | { readonly ok: true; readonly expectations: readonly Expectation[]; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly path: Path; readonly message: string };
 
 const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
@@ -272,10 +274,11 @@ const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
  * value of a sweep (`quorum=3`), or several of these (`three-down quorum=3`). A selector that matches nothing is a mistake, because its
  * thresholds would never be judged.
  */
-export function bindExpectations(expect: Readonly<Record<string, readonly string[]>>, targets: readonly ExpectationTarget[]): BindResult {
+export function bindExpectations(file: LoadedScenario, targets: readonly ExpectationTarget[]): BindResult {
   const expectations: Expectation[] = [];
   const seen = new Set<string>();
-  for (const [selector, thresholds] of Object.entries(expect)) {
+  const warnings = new Set<string>();
+  for (const [selector, thresholds] of Object.entries(file.scenario.expect ?? {})) {
     const matching = targets.filter((subject) => matches(selector.trim(), subject));
     if (matching.length === 0) {
       const all = targets.some(({ kind }) => kind === 'row') ? [ALL_ROWS] : [];
@@ -284,10 +287,15 @@ export function bindExpectations(expect: Readonly<Record<string, readonly string
       return { ok: false, path: ['expect', selector], message: `expected ${[...selectors].join(', ')}, got ${JSON.stringify(selector)}` };
     }
     for (const [index, text] of thresholds.entries()) {
-      for (const { subject, kind } of matching) {
+      const isSetForAll = selector.trim() === ALL_ROWS && !file.isInFile(['expect', selector, index]);
+      for (const { subject, step, kind } of matching) {
         const threshold = parseThreshold(withoutUnits(text), VOCABULARIES[kind]);
         if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
         const { value } = threshold;
+        if (isSetForAll && isExemptFromAll(file.scenario.name, step, value)) {
+          warnings.add(`${value.text} applies only to the first sweep; set expect.${step} for the second`);
+          continue;
+        }
         // The same threshold may be given for `all` and for a step. It is judged once.
         const name = `${subject}\n${value.text}`;
         if (!seen.has(name)) expectations.push({ subject, threshold: value });
@@ -295,7 +303,7 @@ export function bindExpectations(expect: Readonly<Record<string, readonly string
       }
     }
   }
-  return { ok: true, expectations };
+  return { ok: true, expectations, warnings: [...warnings] };
 }
 
 function matches(selector: string, { subject, step, kind, valueSelectors }: ExpectationTarget): boolean {

@@ -2,6 +2,7 @@
 
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import type { Chart } from '../charts/chart.ts';
 import { staleReadsChart } from '../charts/stale-reads.ts';
 import { timeChart } from '../charts/time.ts';
 import { type Block, chartBlocks, chartsIn, type ReportDocument, type Section, tableBlock, titledBlocks } from '../document.ts';
@@ -17,6 +18,7 @@ import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
 import { measurementsOf } from '../scenario/measurements.ts';
 import { fileCharts } from '../scenario/row-charts.ts';
 import { staleSections } from '../scenario/stale-reads.ts';
+import { timelineChart } from '../scenario/timeline-chart.ts';
 import { scenarioVerdict } from '../scenario/verdict.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
@@ -35,7 +37,12 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
   const plain = plainSweep(result);
   const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
   const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown);
-  const ofFiles = [...fileCharts(result, loads), ...result.stale_reads.map(staleReadsChart), ...unprefixedCharts(input)];
+  const ofFiles = [
+    ...fileCharts(result, loads),
+    ...result.stale_reads.map(staleReadsChart),
+    ...unprefixedCharts(input),
+    firstLoadTimeline(input, loads),
+  ];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts: layout.parts,
@@ -55,6 +62,12 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
     fileCharts: ofFiles.filter((each) => each !== null),
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
   };
+}
+
+/** A lone load gets a timeline. That of an unnamed first sweep keeps its file when a second sweep is appended, because scripts rely on it. */
+function firstLoadTimeline({ requests, lag }: RunInput, loads: readonly LabelledLoad[]): Chart | null {
+  const ofFirstSweep = loads.filter(({ sweep }) => sweep.name === 'sweep');
+  return ofFirstSweep.length === 1 && loads.length > 1 ? timelineChart(ofFirstSweep, requests, lag) : null;
 }
 
 /** Returns the sweep of a scenario that has no other measurement, and no action. */

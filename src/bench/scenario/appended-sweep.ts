@@ -1,0 +1,19 @@
+/**
+ * Keeps the thresholds valid that users wrote for `lab-4` when it had only its first sweep.
+ *
+ * The second sweep sends fewer writes, one at a time, so its counts, its rate and its latencies are lower by design. Therefore a user's
+ * `all` does not bind it with a lower limit, or with a limit on the amount of writes. All other limits, such as `failed==0`, bind both.
+ */
+import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
+import { type Threshold, termsIn } from '../analysis/threshold.ts';
+
+const AMOUNTS = ['n', 'ok', 'rate'];
+
+/** Returns true if a threshold that `--set` gives to `all` does not apply to the step. */
+export function isExemptFromAll(scenario: string, step: string, threshold: Threshold): boolean {
+  const isAppended = scenario === 'lab-4' && step === 'one-at-a-time';
+  if (!isAppended) return false;
+  const isLowerLimit = threshold.comparison.operator.startsWith('>');
+  const limitsAmount = termsIn(threshold.text, ROW_METRICS).some(({ names }) => AMOUNTS.includes(names[0]));
+  return isLowerLimit || limitsAmount;
+}
