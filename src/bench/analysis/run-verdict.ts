@@ -115,7 +115,7 @@ function thresholdFindings(expectation: ExpectationResult, run: Measured): Findi
     const omissions = new Set(metrics.flatMap(({ whyPartial }) => whyPartial?.(scopeOf(place, run)) ?? []));
     return [...omissions].map((omission) => findingAt(place, 'unchecked', `${expectation.threshold} ${omission}`));
   }
-  const text = `expected ${expectation.threshold}, got ${describeGot(expectation)}`;
+  const text = `expected ${expectation.threshold}, got ${explainGot(expectation, run)}`;
   if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', `${text}; this machine may be too slow or too busy`)];
   // Chaos always requires that the replicas become equal. That is not a threshold of the user.
   return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
@@ -137,6 +137,15 @@ function scopeOf({ step, row }: Place, { loads, parity }: Measured): Scope {
 export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult): boolean {
   const isMeasured = sweeps.some(({ results }) => results.length > 0) || (durability?.results.length ?? 0) > 0 || chaos !== null;
   return isMeasured || steps.some(({ status, kind }) => status === 'done' && kind !== 'durability');
+}
+
+/** Like `describeGot`, with the cause of a missing value if the run shows it. */
+export function explainGot(expectation: ExpectationResult, run: Measured): string {
+  const { metrics, step } = resolveThreshold(expectation, run);
+  const hasNewLeader = run.loads.some((load) => load.name === step && load.has_new_leader);
+  const isLostWithLeader = expectation.got === null && hasNewLeader && metrics.some(({ needsOneLeader }) => needsOneLeader);
+  const got = describeGot(expectation);
+  return isLostWithLeader ? `${got}, because the leader changed during the load` : got;
 }
 
 export function describeGot({ got, bound: side }: ExpectationResult): string {

@@ -262,3 +262,13 @@ test.each([
   const chaos = { ...found, local_reads: { reads: 1, violations: [] } } as unknown as ChaosResult;
   expect(textOf({ ...NOTHING, chaos })).toMatch(/^violation: acknowledged writes were lost: write 1 .* null was read$/);
 });
+
+test.each([
+  ['unacked==0', true, 'no measured value, because the leader changed during the load'],
+  ['unacked==0', false, 'no measured value'],
+  ['reads_mean<9', true, 'no measured value'],
+])('the reason for %s without a value names a new leader (%s) only if that is the cause', (threshold, hasNewLeader, got) => {
+  const { row, load } = right.sweeps[0]!.results[0]!;
+  const run = withRow({ load: { ...load, has_new_leader: hasNewLeader } }, [{ step: row, threshold, got: null, is_met: false }]);
+  expect(conclude(run, DONE, ALL).reason).toBe(`${row}: expected ${threshold}, got ${got}`);
+});

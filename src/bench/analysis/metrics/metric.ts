@@ -17,6 +17,8 @@ export interface Metric<Data = never> extends Term {
   readonly isMeasured?: (data: Data) => boolean;
   /** Completes the hint "`NAME` needs …" for a threshold that got no value, or only a lower bound. */
   readonly needs?: string;
+  /** Set if it has no value after a change of the leader. */
+  readonly needsOneLeader?: true;
   /** By default, less is better. */
   readonly better?: 'more' | 'neither';
   /** Returns null if the value is exact. Every output takes its mark from here. A threshold is judged by `value` alone. */

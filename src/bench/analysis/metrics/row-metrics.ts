@@ -56,8 +56,8 @@ const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
 const LATENCY = { isLatency: true, omitsFailed: 'writes', whenSlow: 'higher' } as const;
 const READ_LATENCY = { isLatency: true, omitsFailed: 'reads', whenSlow: 'higher' } as const;
 const SIMULATED_LATENCY = { isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
-const TRACE = "kvctl's own store, and one leader that runs until the end of the load";
-const REPLICATION_TIME = { needs: TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+const OF_TRACE = { needs: "kvctl's own store, and one leader that runs until the end of the load", needsOneLeader: true } as const;
+const REPLICATION_TIME = { ...OF_TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
 
 const MORE_LOST: Bound = { side: 'lower', doubt: 'whether more writes are lost: a later write of its key can hide a loss' };
 const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
@@ -198,7 +198,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['unacked'],
     meaning: "number of followers' confirmations that the leader had not received when kvctl stopped waiting; one write can lack several",
-    needs: TRACE,
+    ...OF_TRACE,
     isMeasured: ({ row }) => row.replication_samples + row.replication_unacked > 0,
     value: ({ row }) => row.replication_unacked,
   },

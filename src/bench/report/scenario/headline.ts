@@ -1,7 +1,6 @@
 /** The headline of a scenario: its failure, or else the claim of its file, or else what it measured. */
 
-import { lostIn, totalOf } from '../../analysis/loads.ts';
-import type { RunResult } from '../../analysis/result-schema.ts';
+import { lostIn, type Run, totalOf } from '../../analysis/loads.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { type Headline, headlineFrom } from '../document.ts';
 import { explainUnreplicated } from '../explain/load.ts';
@@ -12,7 +11,7 @@ import { staleShares } from './stale-reads.ts';
 import { isUnreliable } from './tables.ts';
 import { failureSentences, hasShownClaim } from './verdict.ts';
 
-export function scenarioHeadline(result: RunResult, loads: readonly LabelledLoad[]): Headline {
+export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): Headline {
   const { shows, steps, verdict } = result;
   const failures = failureSentences(result);
   const stale = explainStaleReads(loads);

@@ -1,7 +1,8 @@
 /** What a scenario's report says about its own success: failed steps, missed expectations, and failures that it does not expect. */
 import { reliabilityOf } from '../../analysis/caveats.ts';
+import type { Run } from '../../analysis/loads.ts';
 import type { QuorumResult, RunResult } from '../../analysis/result-schema.ts';
-import { describeGot } from '../../analysis/run-verdict.ts';
+import { explainGot } from '../../analysis/run-verdict.ts';
 import { openFindings } from '../../analysis/verdict/decide.ts';
 import type { Line } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
@@ -9,11 +10,11 @@ import { missedExpectations } from '../kinds/kind.ts';
 import { expectLine, verdictLine } from '../verdict.ts';
 
 /** Returns the sentences about the first missed expectation, or else about failed steps; none if there is neither. */
-export function failureSentences(result: RunResult): readonly string[] {
+export function failureSentences(result: Run): readonly string[] {
   // An error leaves the expectations of later steps without values. Otherwise a step fails only by its own expectation.
   const missed = result.verdict === 'failed' ? undefined : missedExpectations(result).find((each) => !each.is_inconclusive);
   if (missed === undefined) return explainSteps(result);
-  return [`Expectation not met: ${missed.threshold} at ${missed.step}, which got ${describeGot(missed)}.`];
+  return [`Expectation not met: ${missed.threshold} at ${missed.step}, which got ${explainGot(missed, result)}.`];
 }
 
 /** Returns null if the headline has the error that ended a step. */
