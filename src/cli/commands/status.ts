@@ -189,7 +189,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
           row.head,
           row.watermark,
           lagCell(row),
-          row.lag_ms === null ? null : formatMs(row.lag_ms),
+          ageCell(row),
           row.pid,
           row.url,
         ]),
@@ -327,4 +327,10 @@ function unreachedLines({ leader, nodes }: ClusterStatus): string[] {
 
 function lagCell({ lag_records: writes, is_behind: isBehind }: NodeRow): number | string | null {
   return isBehind ? 'behind' : writes;
+}
+
+/** Without the follower's position, `lag_ms` is not the age of a write. */
+function ageCell({ lag_ms: lagMs, lag_records: writes, is_behind: isBehind }: NodeRow): string | null {
+  const hasPosition = writes !== null || isBehind === true;
+  return hasPosition && lagMs !== null ? formatMs(lagMs) : null;
 }

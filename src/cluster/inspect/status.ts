@@ -334,8 +334,8 @@ function rowOf(
   const link = leader?.replicas.find((replica) => replica.node === id);
   // The leader's response may be the later one.
   const stuck = status && !status.is_blocked && (status.stuck ?? link?.stuck);
-  const lagMs = link === undefined ? null : knownLagMs(link);
-  const lastKnown = status === null && lagMs !== null ? link : undefined;
+  const hasPosition = link !== undefined && knownLagMs(link) !== null;
+  const lastKnown = status === null && hasPosition ? link : undefined;
   return {
     node: id,
     role: status?.role ?? null,
@@ -354,7 +354,7 @@ function rowOf(
     ...(status?.has_diverged && { has_diverged: true }),
     ...(status?.log_position !== undefined && { log_position: status.log_position }),
     ...(status?.is_blocked && { is_blocked: true }),
-    lag_ms: isLeader ? 0 : lagMs,
+    lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     ...(lastKnown?.silent_ms != null && { silent_ms: lastKnown.silent_ms }),
     cut_from: cutFrom,
     ...(status?.changed_settings && { changed_settings: status.changed_settings }),

@@ -10,7 +10,7 @@ export function lagMembers({ isUp, silentMs, isInSync, lagRecords, lagMs }: Lag)
   return { is_up: isUp, silent_ms: silentMs, lag_records: lagRecords, ...(isUncounted && { is_behind: true }), lag_ms: lagMs };
 }
 
-/** Returns the age of the oldest missing write; null if the follower's position is unknown, for which `lag_ms` has no value. */
+/** Returns the age of the oldest missing write; null if the follower's position is unknown. `lag_ms` then says for how long. */
 export function knownLagMs({ lag_records: writes, is_behind: isBehind, lag_ms: ms }: LagMembers): Ms | null {
   return writes === null && !isBehind ? null : ms;
 }

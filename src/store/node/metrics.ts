@@ -6,7 +6,6 @@ import type { Clock } from '../../io/clock.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { ReplicaStatus } from '../api/api.ts';
 import { replicasOf } from '../api/from-core.ts';
-import { knownLagMs } from '../api/lag.ts';
 import type { WriteFailure, WriteSuccess } from '../core/message.ts';
 import type { Replica } from '../core/replica.ts';
 
@@ -83,7 +82,7 @@ export class CommonMetrics {
     });
     this.#lagSeconds = new Gauge({
       name: 'kvctl_follower_lag_seconds',
-      help: 'Age of the oldest write that the follower lacks.',
+      help: 'Age of the oldest write that the follower lacks, or the time for which its position has been unknown.',
       ...followers,
     });
     this.#links = new Gauge({
@@ -99,10 +98,10 @@ export class CommonMetrics {
     this.#epoch.set(epoch);
     this.#quorum.set(quorum ?? Number.NaN);
     for (const gauge of [this.#lagRecords, this.#lagSeconds, this.#links]) gauge.reset();
-    for (const replica of replicas) {
-      const { node: follower, link, lag_records: records } = replica;
+    for (const { node: follower, link, lag_records: records, lag_ms: lagMs } of replicas) {
       this.#lagRecords.set({ follower }, records ?? Number.NaN);
-      this.#lagSeconds.set({ follower }, (knownLagMs(replica) ?? Number.NaN) / 1000);
+      // A number even if the follower's position is unknown, because an alert does not fire on NaN.
+      this.#lagSeconds.set({ follower }, lagMs / 1000);
       for (const state of LINK_STATES) this.#links.set({ follower, state }, state === link ? 1 : 0);
     }
     return this.registry.metrics();
