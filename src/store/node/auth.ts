@@ -48,13 +48,17 @@ export function authorizer(token: string | null, prover: Prover | null = null, c
   return Object.assign(authorize, { accepts });
 }
 
+const LOOPBACK_NAMES = ['localhost', '127.0.0.1', '[::1]'];
+
 /**
  * Throws `unauthorized` for a POST of another site's page without the token. Of the methods that change something, a browser sends only
- * POST without asking the server first.
+ * POST without asking the server first. A page on loopback is the user's own, such as that of a test.
  */
 export function refuseForeignPost(request: IncomingMessage, { accepts }: Authorize): void {
   const { origin, host } = request.headers;
-  if (request.method !== 'POST' || origin === undefined || URL.parse(origin)?.host === host || accepts(request)) return;
+  if (request.method !== 'POST' || origin === undefined || accepts(request)) return;
+  const site = URL.parse(origin);
+  if (site !== null && (site.host === host || LOOPBACK_NAMES.includes(site.hostname))) return;
   const page = JSON.stringify(origin.slice(0, MAX_SHOWN));
   throw new KvctlError(
     'unauthorized',

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { expect, test } from 'vitest';
 import { withAddress } from '../../../src/store/node/addressed.ts';
-import { authorizer } from '../../../src/store/node/auth.ts';
+import { authorizer, refuseForeignPost } from '../../../src/store/node/auth.ts';
 import { fenceRequest } from '../api/replicate-request.ts';
 
 test('only the token itself opens, and none is asked for where there is none', () => {
@@ -12,6 +12,15 @@ test('only the token itself opens, and none is asked for where there is none', (
     expect(ask('horse', wrong), wrong).toThrow(expect.objectContaining({ code: 'unauthorized' }));
   expect(ask('horse', 'Bearer horse')).not.toThrow();
   expect(ask(null)).not.toThrow();
+});
+
+test('a page may POST without the token only from loopback, or from the address of the node', () => {
+  const postFrom = (origin: string) => () =>
+    refuseForeignPost({ method: 'POST', headers: { origin, host: 'n1:8000' } } as IncomingMessage, authorizer('horse'));
+  for (const origin of ['http://localhost:3000', 'https://localhost', 'http://127.0.0.1:5173', 'http://[::1]:3000', 'http://n1:8000'])
+    expect(postFrom(origin), origin).not.toThrow();
+  for (const origin of ['http://other.example', 'http://localhost.other.example', 'http://127.0.0.1.other.example', 'http://n1', 'null'])
+    expect(postFrom(origin), origin).toThrow(expect.objectContaining({ code: 'unauthorized' }));
 });
 
 test('the command in the error does not repeat a host name that a shell would interpret', () => {
