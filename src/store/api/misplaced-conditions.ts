@@ -18,10 +18,13 @@ const PLACES: ReadonlyMap<string, string> = new Map([
 ]);
 
 const WORD = '(?:x-)?(dry[-_]?run|if[-_]?(?:version|match|none[-_]?match))';
-/** The whole name, or its last bracket, as in `params[if_version]`. Forms append `[]` or `[0]` to the name of a list. */
-const CONDITION_NAME = new RegExp(String.raw`(?:^|\[)${WORD}\]?(?:\[0?\])?$`, 'i');
-/** The name of a header may begin with that of a product. */
-const CONDITION_HEADER = new RegExp(`(?:^|-)${WORD}$`, 'i');
+/**
+ * The whole name, an option like `--dry-run`, or the last part of a path, as in `params[if_version]` and `options.dry_run`. Forms append
+ * `[]` or `[0]` to the name of a list.
+ */
+const CONDITION_NAME = new RegExp(String.raw`(?:^|^--|[[.])${WORD}\]?(?:\[0?\])?$`, 'i');
+/** The name of a header may begin with that of a product, and end as in `X-Dry-Run-Mode`. */
+const CONDITION_HEADER = new RegExp(`(?:^|-)${WORD}(?:-mode)?$`, 'i');
 
 /** The number of characters on each side of a word that decide whether it is a condition. */
 const CONTEXT = 32;

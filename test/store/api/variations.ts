@@ -64,7 +64,8 @@ export function* variationsOf(sample: Sample): Generator<Variation> {
   }
   for (const [name, value] of Object.entries(CONDITIONS)) yield { query: [], body: valid.body, headers: { [name]: `${value}` } };
   yield { query: [], body: valid.body, headers: { 'X-Dry-Run': 'true' } };
-  yield { query: [['options[dry_run]', true]], body: valid.body };
+  yield { query: [], body: valid.body, headers: { 'X-Dry-Run-Mode': 'true' } };
+  for (const name of ['options[dry_run]', 'options.dry_run', '--dry-run']) yield { query: [[name, true]], body: valid.body };
   yield { query: [], body: [...valid.body, ['params', { all: [{ if_version: '9.9' }] }]] };
   for (const type of [...JSON_TYPES, ...OTHER_TYPES]) {
     const headers = { 'content-type': type };
