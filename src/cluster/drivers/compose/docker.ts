@@ -12,7 +12,7 @@ import { basename, isAbsolute } from 'node:path';
 import { execa } from 'execa';
 import { findInPath } from '../../../io/find-in-path.ts';
 import { host } from '../../../io/host/host.ts';
-import { type ErrorText, KvctlError } from '../../../lib/errors.ts';
+import { KvctlError } from '../../../lib/errors.ts';
 import { containerProgram } from './program.ts';
 
 export interface CommandOptions {
@@ -57,7 +57,6 @@ const VERSION_MISMATCH = /client version \S+ is too (?:old|new)[^"\n]*/i;
 const COMMAND_GROUPS = new Set(['buildx', 'compose', 'container', 'image', 'network', 'system', 'volume']);
 /** How many lines of a failed command's output an error shows. */
 const LAST_LINES = 20;
-const USE_LOCAL_HINT = 'omit --target to run the nodes as local processes';
 
 /**
  * Returns the stdout of `docker ARGS` without its last line feed. Throws `no_engine`,
@@ -139,7 +138,7 @@ async function searchCompose(): Promise<ComposeFound> {
   const missing = program === 'podman' ? 'podman-compose 1.6 or newer' : 'the Compose plugin of Docker';
   throw new KvctlError(
     'no_engine',
-    orLocal(`expected Docker Compose, but neither \`${program} compose\` nor \`${program}-compose\` works: install ${missing}`),
+    `expected Docker Compose, but neither \`${program} compose\` nor \`${program}-compose\` works: install ${missing}`,
     { looked_for: candidates.map((words) => words.join(' ')) },
   );
 }
@@ -278,13 +277,16 @@ function inheritedVariables(environment: NodeJS.ProcessEnv, which: 'all' | 'dock
   return Object.fromEntries(kept.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])));
 }
 
-/** Adds the alternative that only a cluster of kvctl has. The grader shows the finding alone. */
-function orLocal(finding: string): ErrorText {
-  return { finding, message: `${finding}, or ${USE_LOCAL_HINT}` };
+/** Rethrows the error, with the alternative that only a command has that is about to start a cluster. */
+export function adviseLocalTarget(error: unknown): never {
+  if (!(error instanceof KvctlError) || error.code !== 'no_engine') throw error;
+  const { code, finding, detail, cause } = error;
+  const message = `${finding}, or use --target local to run the nodes as local processes`;
+  throw new KvctlError(code, { finding, message }, detail, cause);
 }
 
 function noDocker(): KvctlError {
-  return new KvctlError('no_engine', orLocal('expected `docker` or `podman` on the PATH, found neither: install Docker'), {
+  return new KvctlError('no_engine', 'expected `docker` or `podman` on the PATH, found neither: install Docker', {
     looked_for: ['docker', 'docker compose', 'docker-compose', 'podman'],
   });
 }
@@ -292,18 +294,18 @@ function noDocker(): KvctlError {
 /** Returns the error if the output says that Docker cannot be reached or used, and null if it is about something else. */
 export function dockerError(words: string): KvctlError | null {
   const expected = 'expected the Docker engine to answer, but';
-  const refusal = (text: ErrorText) => new KvctlError('no_engine', text, {}, words);
+  const refusal = (text: string) => new KvctlError('no_engine', text, {}, words);
   const [refused] = VERSION_MISMATCH.exec(words) ?? [];
   if (refused !== undefined)
     return refusal(`${expected} it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
   if (PERMISSION_DENIED.test(words))
-    return refusal(orLocal(`${expected} its socket is closed to this user: add the user to the group docker (and log in again)`));
+    return refusal(`${expected} its socket is closed to this user: add the user to the group docker (and log in again)`);
   if (DESKTOP_STOPPED.test(words))
-    return refusal(orLocal(`${expected} Docker Desktop is stopped: start it, with its WSL integration enabled for this distribution`));
+    return refusal(`${expected} Docker Desktop is stopped: start it, with its WSL integration enabled for this distribution`);
   if (PODMAN_UNREACHABLE.test(words))
-    return refusal(orLocal(`expected Podman to answer on its socket: run \`${START_PODMAN_SOCKET}\` (macOS: \`podman machine start\`)`));
+    return refusal(`expected Podman to answer on its socket: run \`${START_PODMAN_SOCKET}\` (macOS: \`podman machine start\`)`);
   if (DAEMON_UNREACHABLE.test(words))
-    return refusal(orLocal(`${expected} it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`)`));
+    return refusal(`${expected} it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`)`);
   return null;
 }
 

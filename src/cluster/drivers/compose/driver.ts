@@ -33,7 +33,7 @@ import {
   VOLUME_LABEL,
   volumesOf,
 } from './containers.ts';
-import { composeText, docker, dockerVersion, engineResources, findCompose } from './docker.ts';
+import { adviseLocalTarget, composeText, docker, dockerVersion, engineResources, findCompose } from './docker.ts';
 import { ensureImage, imageName, pullImage } from './image.ts';
 import { viewLogs } from './logs.ts';
 
@@ -46,8 +46,8 @@ const EXIT_POLL_MS = 1_000;
 
 export const composeDriver: Driver = {
   prepare: async ({ store }, options) => {
-    await dockerVersion();
-    await findCompose();
+    await dockerVersion().catch(adviseLocalTarget);
+    await findCompose().catch(adviseLocalTarget);
     await ensureNodeImage(store, options);
   },
   observe,

@@ -17,7 +17,7 @@ import { KvClient } from '../../../store/client/kv-client.ts';
 import { databasePortOf, planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import { observeContainers, volumesOf } from '../compose/containers.ts';
-import { dockerInfo } from '../compose/docker.ts';
+import { adviseLocalTarget, dockerInfo } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
 import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { endGateway, startGateway, untilListening } from './gateway-process.ts';
@@ -34,7 +34,7 @@ export function containerDriver(engine: EngineName): Driver {
   return {
     ...composeDriver,
     prepare: async (spec, options) => {
-      await requireHostNetwork();
+      await requireHostNetwork().catch(adviseLocalTarget);
       await composeDriver.prepare(spec, options);
     },
     // A cluster without data is created again, which would delete its copies.
@@ -74,7 +74,7 @@ async function requireHostNetwork(): Promise<void> {
   if (!options.includes('name=rootless') || isAtLeast(version, ROOTLESS_VERSION)) return;
   const message =
     'expected a Docker whose containers can have the network of this machine, ' +
-    `but Docker ${version} is rootless, and theirs is another: omit --target, or use a Docker that is not rootless`;
+    `but Docker ${version} is rootless, and theirs is another: use a Docker that is not rootless`;
   throw new KvctlError('no_engine', message);
 }
 
@@ -89,7 +89,7 @@ async function explainNotReady(state: ClusterState): Promise<string | null> {
   if (reached.includes(true)) return null;
   return (
     'The containers are unreachable from this machine. In Docker Desktop 4.34 or newer, ' +
-    'select "Enable host networking" in Settings > Resources > Network, or omit --target.'
+    'select "Enable host networking" in Settings > Resources > Network, or use --target local.'
   );
 }
 
