@@ -11,7 +11,10 @@ const INTEGRATION = 'test/**/*.integration.test.ts';
 export const SLOW = 'test/**/*.slow.test.ts';
 export const E2E = ['test/**/e2e/**/*.test.ts', 'test/**/*.e2e.test.ts'];
 const BROWSER = ['test/pages/e2e/*.test.ts', 'test/{pages,bench/report/render}/**/*.slow.test.ts'];
-const DATABASES = ['test/{e2e/databases,pages/e2e/databases,e2e/contract,deploy/e2e}/*.test.ts', 'test/databases/**/*.{e2e,slow}.test.ts'];
+const DATABASES = [
+  'test/{e2e/databases,pages/e2e/databases,e2e/contract,deploy/e2e}/*.test.ts',
+  'test/{databases,cluster/drivers/database}/**/*.{e2e,slow}.test.ts',
+];
 const CONTAINERS = [
   'test/{e2e/containers,docs/e2e,grader/e2e}/*.test.ts',
   'test/{cluster/drivers/compose,support/docker-stand-in}/*.e2e.test.ts',

@@ -11,6 +11,7 @@ import { command, number, text } from '../support/datadriven/command.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
 import { PROJECT_LABEL } from '../support/docker-stand-in/engine.ts';
 import { DockerStandIn } from '../support/docker-stand-in.ts';
+import { versionStandIns } from '../support/version-stand-ins.ts';
 import { freePorts, occupy } from './sandbox.ts';
 
 const GONE = { pid: process.pid, start_time: 'before' };
@@ -70,7 +71,7 @@ goldenTests(import.meta, async () => {
   }));
   const { home, names, env } = fixture;
   Object.assign(names, { $ORIGINAL: original.path, $PORT: `${port}` });
-  env['PATH'] = `${home.path}:${docker.path}`;
+  env['PATH'] = `${home.path}:${versionStandIns()}:${docker.path}`;
   const checkEnd = () => expect(readdirSync(home.path).filter((name) => name.includes('doctor'))).toEqual([]);
   return { ...fixture, checkEnd };
 });

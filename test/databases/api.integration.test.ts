@@ -1,4 +1,4 @@
-/** A node of kvctl's store and the gateway of a database give the same responses to the same golden files. */
+/** A node of kvctl's store and the gateway of a database (api.e2e.test.ts) give the same responses to the same golden files. */
 import { describe } from 'vitest';
 import { httpCommands } from '../store/node/http-commands.ts';
 import { command } from '../support/datadriven/command.ts';
@@ -6,7 +6,6 @@ import { goldenTests } from '../support/datadriven/golden-tests.ts';
 import type { Fixture } from '../support/datadriven/run.ts';
 import { NodesHere } from '../support/nodes-here.ts';
 import { TOKEN } from '../support/real-node.ts';
-import { gatewayFixture } from './gateway-fixture.ts';
 
 describe('a node', () => {
   goldenTests(import.meta, async (): Promise<Fixture> => {
@@ -16,12 +15,5 @@ describe('a node', () => {
       ...httpCommands({ token: TOKEN, portOf: (id) => nodes.nodeOf(id).port, isNative: () => true }),
     };
     return { commands };
-  });
-});
-
-describe('the gateway of Redis', () => {
-  goldenTests(import.meta, (context): Fixture => {
-    const { commands, startDatabase } = gatewayFixture(context);
-    return { commands: { ...commands, cluster: command({ run: () => startDatabase('redis') }) } };
   });
 });

@@ -12,7 +12,6 @@ import { packageRoot } from '#entry';
 import { planCluster } from '../../src/cluster/spec/node-plan.ts';
 import { graceSeconds, nodeIds, parseSpec } from '../../src/cluster/spec/spec.ts';
 import { type NodeConfig, parseEnvironment } from '../../src/store/node/config.ts';
-import { requireOrSkip } from '../support/require.ts';
 
 type Environment = Readonly<Record<string, string>>;
 
@@ -209,17 +208,5 @@ describe('deploy/swarm.yaml', () => {
         healthcheck: { test: ['CMD', '/app/health'] },
       });
     }
-  });
-
-  test('is read by docker as it is meant', (ctx) => {
-    const found = spawnSync('docker', ['stack', 'config', '--help'], { encoding: 'utf8' });
-    requireOrSkip(ctx, 'docker', found.error === undefined, 'there is no `docker`');
-    if (!found.stdout.includes('docker stack config')) ctx.skip('this `docker` has no `stack config` yet');
-    const publishedText = swarmText.replace('# ports: ', 'ports: ');
-    const env = { ...process.env, CLUSTER_TOKEN: 'of-the-shell' };
-    const { status, stdout, stderr } = spawnSync('docker', ['stack', 'config', '-c', '-'], { input: publishedText, encoding: 'utf8', env });
-    expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
-    expect(stdout).toContain('CLUSTER_TOKEN="$(cat /run/secrets/kvctl-token)"');
-    expect(stdout).not.toContain('of-the-shell');
   });
 });

@@ -75,6 +75,7 @@ test('--mapping comes before the file of the submission, and the draft keeps its
 });
 
 test('a link in place of the mapping file is not followed', async () => {
+  await startDocker();
   const root = directoryWith({ 'compose.yaml': 'services: {}' });
   symlinkSync(join(directoryWith({ grades: 'anna: 10' }), 'grades'), join(root, FILE));
   await expect(readLab(root, { isTrusted: false, signal: new AbortController().signal })).rejects.toThrow('is not a regular file');

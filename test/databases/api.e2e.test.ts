@@ -1,0 +1,12 @@
+/** The gateway of a database gives the same responses as a node (api.integration.test.ts). */
+import { describe } from 'vitest';
+import { command } from '../support/datadriven/command.ts';
+import { goldenTests } from '../support/datadriven/golden-tests.ts';
+import { gatewayFixture } from './gateway-fixture.ts';
+
+describe('the gateway of Redis', () => {
+  goldenTests(import.meta, (context): Fixture => {
+    const { commands, startDatabase } = gatewayFixture(context);
+    return { commands: { ...commands, cluster: command({ run: () => startDatabase('redis') }) } };
+  });
+});
