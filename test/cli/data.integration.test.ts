@@ -57,7 +57,7 @@ test('list gives all keys of a prefix, over as many pages as it takes, or some, 
 
 test('put --from writes what list -o ndjson prints, and the last value of a key wins', async () => {
   const stdin = Array.from({ length: 150 }, (_, i) => `{"key":"many/${i % 3}","value":${i},"version":"1.1"}\n`).join('');
-  expect((await runHere(home, ['put', '--from', '-', '--leader', leader], { stdin })).stdout).toMatch(/^150 keys written/);
+  expect((await runHere(home, ['put', '--from', '-', '--leader', leader], { stdin })).stdout).toMatch(/^150 records written/);
   expect((await client.list(leader, { prefix: 'many/' })).items.map(({ value }) => value)).toEqual([147, 148, 149]);
 });
 
@@ -78,7 +78,7 @@ test.each(['json', 'ndjson', 'csv', 'dump'])('put --from writes what kvctl expor
       ? await (await fetch(`${source.leader.url}/dump`, { headers: { authorization: `Bearer ${TOKEN}` } })).text()
       : (await runHere(home, ['list', '-o', format, '--leader', source.leader.url])).stdout;
   const { stdout, stderr } = await runHere(home, ['put', '--from', '-', '--leader', leader], { stdin });
-  expect(stdout).toMatch(/^7 keys written/);
+  expect(stdout).toMatch(/^7 records written/);
   expect(stderr).toContain('the versions in the file are not kept');
   expect(stderr.includes('warning: stdin: CSV has no types: 3 values')).toBe(format === 'csv');
   expect((await client.list(leader, { prefix: `${format}/` })).items).toMatchObject(entries);

@@ -14,7 +14,7 @@ export function expectSound(words: readonly string[], { exitCode, stdout, stderr
   expect(marked, 'the token of the cluster').not.toContain(TOKEN);
   expect(marked, 'a plural after 1').not.toMatch(/(?<![\w.,=-]|quorum |of )1 (followers|replicas|nodes|keys|writes)\b(?!\/)/);
   if (exitCode === 2 && !stderr.includes('WSL 2'))
-    expect(stderr, 'a command that has done nothing shows the usage').toMatch(/^usage: |^\d+ keys? (was|were) written/m);
+    expect(stderr, 'a command that has done nothing shows the usage').toMatch(/^usage: |^\d+ records? (was|were) written/m);
   if (exitCode === 0) expect(stderr, 'an error has an exit code').not.toMatch(/^kvctl: /m);
   for (const [, has, needed] of stdout.matchAll(/and (\d+) followers? \((\d+) needed\)/g))
     expect(Number(has), 'an acknowledged write has its quorum').toBeGreaterThanOrEqual(Number(needed));

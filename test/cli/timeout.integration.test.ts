@@ -57,5 +57,5 @@ test('an import repeats a write at the node that leads by then', async () => {
   }
   using home = new Home();
   const ran = await runHere(home, ['--leader', `${members[0]?.url}`, 'put', '--from', '-'], { stdin: '{"key":"a","value":1}' });
-  expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('1 key written') });
+  expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('1 record written') });
 });

@@ -75,7 +75,7 @@ async function writeAll(context: Context, options: PutOptions, file: string, key
   const written = await putAll(context, options, file);
   const { keys, elapsed_ms: elapsedMs, first_keys: firstKeys = [] } = written;
   const names = [...firstKeys.map((name) => jsonStart(name, 40)), ...(keys > firstKeys.length ? ['…'] : [])];
-  const summary = `${count(keys, 'key')} written in ${formatMs(elapsedMs)}`;
+  const summary = `${count(keys, 'record')} written in ${formatMs(elapsedMs)}`;
   context.out.result({ table: () => (firstKeys.length === 0 ? summary : `${summary}: ${names.join(', ')}`), json: written });
 }
 
@@ -128,6 +128,7 @@ async function readStdin({ stdin, out }: Context, cluster: Cluster): Promise<str
   const maxBytes = maxBytesOf(cluster);
   const bytes = await readStream(stdin, what, maxBytes, { besides: maxBodyBytes(maxBytes) - maxBytes });
   const text = textOf(bytes, what).replace(/\r?\n$/, '');
+  if (text === '') out.warn('stdin was empty, so the value is the empty string');
   // UTF-16 takes up to twice as much, with a byte order mark and a line feed. A longer input fits only if it is JSON with escapes or white
   // space. The node checks the rest.
   const isLong = bytes.length > 2 * maxBytes + 8;

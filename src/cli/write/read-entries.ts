@@ -6,6 +6,7 @@
  */
 
 import { isUtf8 } from 'node:buffer';
+import { hash } from 'node:crypto';
 import { pipeline } from 'node:stream';
 import { CsvError, parse } from 'csv-parse';
 import { KvctlError } from '../../lib/errors.ts';
@@ -51,7 +52,7 @@ export interface ReadOptions extends FieldOptions {
   readonly string?: boolean;
 }
 
-/** Limits the memory for finding out that a named field is not unique. */
+/** Limits the memory for finding a repeated key. Only a hash of each key is kept. */
 const MAX_REMEMBERED_KEYS = 100_000;
 const MAX_NAMED_LINES = 5;
 const MAX_NAMED_KEYS = 5;
@@ -66,7 +67,7 @@ export class EntryReader {
   readonly #keepsCellsAsStrings: boolean;
   readonly #file: string;
   readonly #fields: Fields;
-  readonly #keys = new Set<string>();
+  readonly #keyHashes = new Set<string>();
   #repeatedKey: string | null = null;
   /** The warning about a list of records that was stored as one value. */
   #listRemark: string | null = null;
@@ -374,14 +375,20 @@ export class EntryReader {
     try {
       const { key, value } = parseRecord();
       const valueText = valueTextOf(value);
-      if (this.#keys.has(key)) this.#repeatedKey ??= key;
-      if (this.#fields.areNamed && this.#keys.size < MAX_REMEMBERED_KEYS) this.#keys.add(key);
+      this.#rememberKey(key);
       this.#entryCount = number;
       return { number, key, valueText };
     } catch (error) {
       const code = error instanceof KvctlError && error.code === 'too_large' ? error.code : 'usage';
       throw new KvctlError(code, `entry ${number}: ${(error as Error).message}`, {}, error);
     }
+  }
+
+  #rememberKey(key: string): void {
+    if (this.#repeatedKey !== null) return;
+    const keyHash = hash('sha256', key, 'binary');
+    if (this.#keyHashes.has(keyHash)) this.#repeatedKey = key;
+    else if (this.#keyHashes.size < MAX_REMEMBERED_KEYS) this.#keyHashes.add(keyHash);
   }
 
   #ignore(members: Members): void {

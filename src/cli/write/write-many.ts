@@ -37,6 +37,7 @@ const TRANSIENT_ERRORS: readonly ErrorCode[] = ['quorum_not_met', 'request_timeo
 const PROGRESS_ENTRIES = 100;
 
 export interface ImportOutcome {
+  /** The number of records. A key that several records have counts several times. */
   readonly keys: number;
   readonly elapsed_ms: number;
   /** Present if the file was one object of keys and values. */
@@ -67,7 +68,7 @@ export async function putAll(
         await writer.write(entry);
         if (writer.hasFailed) break;
         if (entry.number % PROGRESS_ENTRIES === 0)
-          detail(`${count(writer.written, 'key')}, ${Math.round((1_000 * writer.written) / (performance.now() - startMs))} per second`);
+          detail(`${count(writer.written, 'record')}, ${Math.round((1_000 * writer.written) / (performance.now() - startMs))} per second`);
       }
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
@@ -79,6 +80,7 @@ export async function putAll(
     if (reader.hadVersions) context.out.note('the versions in the file are not kept: each write gets a new one');
     for (const remark of reader.remarks) context.out.warn(`${name}: ${remark}`);
   });
+  if (writer.written === 0) context.out.warn(`${name} has no records`);
   const { firstKeys } = reader;
   return {
     keys: writer.written,
@@ -179,7 +181,7 @@ class Writer {
   #progress(): string {
     if (this.written === 0) return 'no write was acknowledged';
     const verb = this.written === 1 ? 'was' : 'were';
-    return `${count(this.written, 'key')} ${verb} written; repeating the command starts at the first entry`;
+    return `${count(this.written, 'record')} ${verb} written; repeating the command starts at the first entry`;
   }
 
   async #put({ key, valueText }: Entry): Promise<void> {

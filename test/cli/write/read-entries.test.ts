@@ -123,11 +123,14 @@ test.each<[string, string | Buffer]>([
 test('any strings come back from every format', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a1,;"\\\n\r\t {[é'), maxLength: 8 });
   await fc.assert(
-    fc.property(fc.array(fc.record({ key: text.map((key) => `k${key}`), value: text })), async (entries) => {
-      const expected = { entries: entries.map(({ key, value }) => [key, value]), remarks: [] };
-      expect(await read(JSON.stringify(entries, null, 1))).toEqual(expected);
-      expect(await read(toCsv(entries), { string: true })).toEqual(expected);
-    }),
+    fc.property(
+      fc.uniqueArray(fc.record({ key: text.map((key) => `k${key}`), value: text }), { selector: ({ key }) => key }),
+      async (entries) => {
+        const expected = { entries: entries.map(({ key, value }) => [key, value]), remarks: [] };
+        expect(await read(JSON.stringify(entries, null, 1))).toEqual(expected);
+        expect(await read(toCsv(entries), { string: true })).toEqual(expected);
+      },
+    ),
   );
 });
 

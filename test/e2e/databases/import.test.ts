@@ -31,7 +31,7 @@ async function beginImport(options: string): Promise<{ readonly port: number; re
 test('with failover, it continues at a new leader', async () => {
   const { finish } = await beginImport('--failover 60s');
   await run('promote n2');
-  expect(await finish()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^101 keys written/) });
+  expect(await finish()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^101 records written/) });
   expect((await run('list -o ndjson')).match(/Linz/g)).toHaveLength(100);
 });
 
@@ -49,7 +49,7 @@ test('another program on the port of the leader gets no value', async () => {
   );
   await new Promise<void>((resolve) => stranger.listen(port, '127.0.0.1', resolve));
   const ran = await finish().finally(() => stranger.close());
-  expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('1 key was written') });
+  expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('1 record was written') });
   expect(received).toMatch(/^GET \/proof\?/);
   expect(received).not.toContain('Linz');
 });
