@@ -18,6 +18,8 @@ export interface Rehearsal {
 export const ROUND_WRITES = 5_000;
 const ROUND_TIMEOUT_MS: Ms = 10_000;
 const MAX_ROUNDS = 20;
+/** Of the values of all rounds. Values of 1 KiB still get every round. */
+const MAX_BYTES = 100 * 2 ** 20;
 /** More keys would leave more data than the first part of the warm-up does. */
 const MAX_KEYS = 100;
 /** A load that ends by time is assumed to send at most one request in this time, as on nodes that have just started. */
@@ -33,9 +35,11 @@ const MIN_GAIN = 1.03;
 export function planRehearsal(rows: readonly MeasureStep[], keys: number): Rehearsal | null {
   const dominated = rows.filter((row) => isDominatedByCost(row) && plannedWrites(row) > 0);
   const writes = dominated.reduce((sum, row) => sum + plannedWrites(row), 0);
-  const maxRounds = Math.min(MAX_ROUNDS, Math.floor(writes / ROUND_WRITES));
   const [first] = dominated;
-  return first === undefined || maxRounds === 0 ? null : { round: roundOf(first, keys), maxRounds };
+  if (first === undefined) return null;
+  const maxWrites = Math.min(writes, MAX_BYTES / first.load.valueBytes);
+  const maxRounds = Math.min(MAX_ROUNDS, Math.floor(maxWrites / ROUND_WRITES));
+  return maxRounds === 0 ? null : { round: roundOf(first, keys), maxRounds };
 }
 
 /** `rates` are those of the rounds so far. */

@@ -23,6 +23,8 @@ export interface WarmUpPlan {
 }
 
 export const DEFAULT_WARM_UP_WRITES = { temporary: 1_500, withDelays: 2_000, existingDatabase: 5 } as const;
+/** Large values get fewer writes, because their time goes into copying bytes, which a warm-up does not make faster. */
+const MAX_DEFAULT_BYTES = 16 * 2 ** 20;
 
 /** Returns the warm-up of the plan's first cluster, or of the cluster that the step `rebuild` starts. */
 export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = null): WarmUpPlan {
@@ -31,8 +33,8 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const keepsDelays = testbed.kind === 'running' || traitsOf(rebuild?.store ?? storeOfCluster(testbed)).hasGateway;
   const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
   const byDefault = measuresTime ? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'] : 0;
-  const writes = initialWarmUp ?? byDefault;
   const load = rowsOf(plan)[0]?.load ?? LAB_LOAD;
+  const writes = initialWarmUp ?? Math.min(byDefault, Math.ceil(MAX_DEFAULT_BYTES / load.valueBytes));
   const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rowsOfCluster(plan, rebuild), load.keys);
   return { writes, load, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
 }

@@ -9,7 +9,7 @@ import { integer } from './parsers.ts';
 const MAX_WRITES = 1_000_000;
 
 export function initialWarmUpOption(): Option {
-  const help = `unmeasured writes before the first load, for example 0 (default: ${DEFAULT_WARM_UP_WRITES.temporary} or more)`;
+  const help = `unmeasured writes before the first load, for example 0 (default: usually ${DEFAULT_WARM_UP_WRITES.temporary})`;
   return new Option('--initial-warmup <n>', help).argParser(integer(0, MAX_WRITES));
 }
 

@@ -13,6 +13,8 @@ test.each([
   { of: 'five rows of 2 s', load: { executor: 'constant-vus' as const, writes: null, durationMs: 2_000 }, maxWrites: 11_500 },
   { of: 'the default delays', cluster: { delay: '0-1000' }, maxWrites: 1_500 },
   { of: 'a sweep in which only quorum 1 has a short delay', cluster: { delay: '100,n2=0' }, maxWrites: 11_500 },
+  { of: 'twenty values of 1 MB', load: { writes: 20, valueBytes: 1_000_000 }, maxWrites: 17 },
+  { of: 'many values of 100 KB', load: { valueBytes: 100_000 }, maxWrites: 168 },
   { of: 'a database', cluster: { store: 'redis' }, maxWrites: 2_000 },
   { of: 'an explicit --initial-warmup', given: { initialWarmUp: 1_500 }, maxWrites: 1_500 },
 ])('the warm-up of $of has at most $maxWrites writes', ({ cluster, load, given, maxWrites }) => {
