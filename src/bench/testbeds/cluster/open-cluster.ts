@@ -41,6 +41,8 @@ export interface ExperimentCluster extends ControlledCluster {
   /** The timeout of an automatic failover; 0 if it is off. */
   readonly failoverMs: number;
   readonly followers: readonly NodeAddress[];
+  /** The cluster as it was found; absent for a temporary one. */
+  readonly found?: Cluster;
   /** The beginning of the names of all keys that a load writes. */
   readonly keyPrefix: string;
   /**
@@ -109,6 +111,7 @@ export async function openRunningCluster(
     leader: initial.leader,
     keyPrefix: newPrefix(),
     requireRestorable: () => atLeader((target) => requireMajority(target, lease.backup.quorum)),
+    found: initial.cluster,
     lease,
     close: async () => {
       // Delete the keys first: deletes draw random delays, and would advance the sequence that restoring the seed resets.

@@ -1,9 +1,13 @@
 /** The nodes that get the reads of a load, if it does not read at the leader. */
 
+import { type Cluster, commandsFor } from '../../../cluster/inspect/cluster-ref.ts';
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
+import { inspectNodes } from '../../../cluster/inspect/node-reports.ts';
+import { bringBack } from '../../../cluster/model/diagnosis.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { KvctlError } from '../../../lib/errors.ts';
+import { formatPlans } from '../../../lib/next-step-text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { AT_LEADER } from '../../analysis/sweep-schema.ts';
 import type { LoadOptions } from '../../plan/load.ts';
@@ -33,10 +37,23 @@ export function connectToReadNodes({ cluster, control }: StepContext, load: Load
 export async function requireReadNodes(cluster: ExperimentCluster, plan: ExperimentPlan): Promise<void> {
   const nodes = [...new Set(rowsOf(plan).flatMap(({ load }) => readNodesOf(cluster, load)))];
   const statuses = await askNodes(nodes, { timeoutMs: STATUS_TIMEOUT_MS });
-  const silent = nodes.find(({ id }) => !statuses.some(({ node }) => node === id));
-  if (silent === undefined) return;
-  throw new KvctlError(
-    'unreachable',
-    `--read-from: ${silent.id} does not respond at ${silent.url}: name only nodes that this machine reaches`,
-  );
+  const silent = nodes.filter(({ id }) => !statuses.some(({ node }) => node === id));
+  const [first] = silent;
+  if (first === undefined) return;
+  const responding = nodes.filter((node) => !silent.includes(node)).map(({ id }) => id);
+  const option = `--read-from ${responding.join(',') || AT_LEADER}`;
+  const halted = cluster.found === undefined ? null : await describeHalted(cluster.found, silent);
+  if (halted !== null) throw new KvctlError('unreachable', `--read-from: ${halted}, or use \`${option}\``);
+  const finding = `${first.id} does not respond at ${first.url}`;
+  throw new KvctlError('unreachable', `--read-from: ${finding}: name only nodes that this machine reaches, as in \`${option}\``);
+}
+
+/** Names those of the nodes that are known to be stopped or paused, and the commands that bring them back; null if there are none. */
+async function describeHalted(cluster: Cluster, nodes: readonly NodeAddress[]): Promise<string | null> {
+  const inspected = await inspectNodes(cluster);
+  const meant = inspected.filter(({ id }) => nodes.some((node) => node.id === id));
+  const halted = meant.flatMap(({ id, process }) => (process === 'stopped' || process === 'paused' ? { id, condition: process } : []));
+  if (halted.length === 0) return null;
+  const finding = halted.map(({ id, condition }) => `${id} is ${condition}`).join(', ');
+  return `${finding}: ${formatPlans([bringBack(halted)], commandsFor(cluster))}`;
 }
