@@ -32,10 +32,9 @@ export function describeFailure(thrown: unknown, command: Command, isRemote = fa
     const { feature, keys_written: written = 0 } = thrown.detail;
     // The usage line does not help if the system lacks a feature, or if the command has already run in part.
     if (thrown.code !== 'usage' || feature !== undefined || written > 0) return { exitCode: thrown.exitCode, error: thrown };
-    return {
-      exitCode: EXIT.usage,
-      error: new KvctlError('usage', `${withoutPasswords(thrown.message)}\n${usageOf(command)}`, thrown.detail, thrown),
-    };
+    const hints = thrown.detail.is_stray_word ? [usualUse(command)] : [];
+    const message = [withoutPasswords(thrown.message), ...hints, usageOf(command)].join('\n');
+    return { exitCode: EXIT.usage, error: new KvctlError('usage', message, thrown.detail, thrown) };
   }
   // `context.signal` was aborted on Ctrl-C, for which main returns the exit code, or because the reader of stdout has gone.
   if (isAborted && thrown instanceof Error && thrown.name === 'AbortError') return { exitCode: EXIT.ok, error: null };

@@ -153,6 +153,8 @@ type DecisiveDetail = {
   readonly responders?: readonly string[] | undefined;
   /** `not_open`, `not_lossless`, `not_ready`: the nodes that are needed. `not_caught_up`: their number. */
   readonly missing?: readonly string[] | number | undefined;
+  /** `not_lossless` of a database: the replicas that count for a safe promotion if they respond, and have not restarted. */
+  readonly complete?: readonly string[] | undefined;
   /** `quorum_not_met`: the next leader may use the quorum that was refused. */
   readonly may_apply_later?: boolean | undefined;
   /** `key_not_found`: the newest write of the key that waits for its quorum. */
@@ -170,7 +172,9 @@ type DecisiveDetail = {
   /** `usage`: the option of a cluster, and the setting of `--set`, whose value is wrong. */
   readonly option?: string | undefined;
   readonly setting?: string | undefined;
-  /** Any error of `put --from`: the number of keys that were acknowledged before the import ended. */
+  /** `usage`: an argument was probably meant as the value of an option. */
+  readonly is_stray_word?: boolean | undefined;
+  /** Any error of `put --from`: the number of records that were acknowledged before the import ended. */
   readonly keys_written?: number | undefined;
   /** `usage`: kvctl does not recognise the API or the roles of a user's servers, which may be correct. */
   readonly is_unrecognised?: boolean | undefined;

@@ -1,6 +1,9 @@
 /** The options that name the user's own program instead of a cluster of kvctl. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { RemoteAddress } from '../../cluster/inspect/cluster-ref.ts';
 import type { LabNode } from '../../labs/servers.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { flagOf, usage } from './parsers.ts';
 
@@ -27,7 +30,8 @@ export function programOf({ remote }: Context, options: Partial<ProgramOptions>,
     if (remote !== null) throw usage(`expected --leader URL or a directory, got both: ${directory}`);
     const strange = follower === undefined ? quorumCmd && '--quorum-cmd' : '--follower';
     if (strange) throw usage(`${strange}: expected only with --leader URL, because the Compose file names the servers`);
-    return { root: directory };
+    if (existsSync(resolve(directory))) return { root: directory };
+    throw new KvctlError('usage', `${JSON.stringify(directory)} is neither an option nor a directory`, { is_stray_word: true });
   }
   if (follower !== undefined && remote !== null) return { remote };
   const lonely = (['follower', 'quorumCmd', 'quorum', 'mapping', 'trust'] as const).find((name) => options[name] !== undefined);
