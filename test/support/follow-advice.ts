@@ -73,7 +73,14 @@ export async function followAdvice(terminal: Terminal, prng: Prng, questions: re
     expect(followed.map(commandsIn), `the advice goes in a circle\n${story.join('\n')}`).not.toContainEqual(commandsIn(plan));
     followed.push(plan);
     mustBeWritable = question === 'status' && terminal.isEveryLossVisible?.() === true;
-    for (const line of commandsIn(plan)) await type(line);
+    for (const line of commandsIn(plan)) {
+      // A forced refill is no promotion, and does not have these words.
+      if (/^promote \S+ --force$/.test(line) && plan.includes('may lose acknowledged writes')) {
+        const plain = await type(line.replace('--force', '--dry-run'));
+        expect(plain.isOk, `force is advised, but not needed\n${story.join('\n')}`).toBe(false);
+      }
+      await type(line);
+    }
   }
   if (!followed.some((plan) => /\b(lose|lost|discards?)\b/.test(plan)))
     expect(await terminal.hasLostWrites(), `a loss was not announced\n${story.join('\n')}`).toBe(false);

@@ -102,5 +102,7 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
   if (refusal === null) return { candidacy: { kind: 'safe' }, responders };
   // Force does not help a node that has not reached the newest epoch.
   const isForcible = refusal.code === 'not_lossless' && (await ask(true)) === null;
-  return { candidacy: { kind: isForcible ? 'unsafe' : 'impossible', why: refusal.finding }, responders };
+  const why = refusal.finding;
+  const candidacy: Candidacy = isForcible ? { kind: 'unsafe', why, complete: refusal.detail.complete } : { kind: 'impossible', why };
+  return { candidacy, responders };
 }

@@ -51,8 +51,8 @@ export function conditionOf({ process, isCut, isConnecting, isAnswering, isStrea
 export type Candidacy =
   /** It could lead, and no acknowledged write would be lost. */
   | { readonly kind: 'safe' }
-  /** It needs a forced promotion, because acknowledged writes may be lost. `why` is a sentence of the node. */
-  | { readonly kind: 'unsafe'; readonly why: string }
+  /** It needs a forced promotion, because acknowledged writes may be lost. `why` and `complete` are from its refusal. */
+  | { readonly kind: 'unsafe'; readonly why: string; readonly complete?: readonly string[] | undefined }
   /** It cannot lead now. */
   | { readonly kind: 'impossible'; readonly why: string };
 
@@ -336,7 +336,20 @@ function promotionPlan(cluster: SeenCluster, step: Promotion, holders: readonly 
   const isRunning = ({ condition }: SeenNode): boolean => condition === 'paused' || condition === 'cut off';
   const before = holders.filter((node) => step.isForced || (needed.includes(node) && isRunning(node)));
   const lowering = lowerQuorumSteps(cluster, followers + needed.length);
-  return [...bringBack(before), step, ...bringBack(needed.filter((node) => !before.includes(node))), ...lowering];
+  const promotion = becomesSafe(cluster, step, before) ? { ...step, isForced: false } : step;
+  return [...bringBack(before), promotion, ...bringBack(needed.filter((node) => !before.includes(node))), ...lowering];
+}
+
+/** A dry run has judged the present state. Returns true if the promotion needs no force once these nodes have returned. */
+function becomesSafe({ nodes, store, quorum, kMin = quorum }: SeenCluster, step: Promotion, returning: readonly SeenNode[]): boolean {
+  const candidate = intactNodes(nodes).find(({ id }) => step.nodes.includes(id));
+  if (returning.length === 0 || candidate?.candidacy?.kind !== 'unsafe') return false;
+  const present = [...intactNodes(nodes), ...returning.filter(({ isOutdated }) => !isOutdated)];
+  const areEnough = ({ length }: readonly SeenNode[]): boolean => keepsAllWrites(losslessQuorum(nodes.length - length, false), kMin);
+  if (traitsOf(store).successor !== 'any') return present.length >= majorityOf(nodes.length) && areEnough(present);
+  // A database's replica that starts again counts only after it has caught up with a primary.
+  const { complete = [] } = candidate.candidacy;
+  return areEnough(present.filter(({ id, condition }) => complete.includes(id) && condition !== 'stopped' && condition !== 'unreachable'));
 }
 
 /** The last leader has lost data, and no dry run is safe yet. All nodes with data return, and one is promoted. */

@@ -3,6 +3,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Plans } from '../../lib/next-step.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
+import type { Context } from './context.ts';
 import type { Observation } from './servers.ts';
 import type { GatewayState } from './state.ts';
 
@@ -62,8 +63,9 @@ export function nodeWithLongestLog(observations: Observations, preferred: number
 
 type IdsOf = (nodes: readonly number[]) => string[];
 
-/** @param quorum the present one */
-export function notLosslessError({ candidate, gather }: Candidacy, assessment: Assessment, quorum: number, idsOf: IdsOf): KvctlError {
+export function notLosslessError({ leadership, servers }: Context, { candidate, gather }: Candidacy, assessment: Assessment): KvctlError {
+  const { quorum, roles } = leadership;
+  const idsOf: IdsOf = (nodes) => servers.idsOf(nodes);
   const why = gather === 'none' ? 'other nodes may have more writes' : describeRisk(assessment, quorum, idsOf);
   const finding = `expected to lose no acknowledged write, but ${why}`;
   const missing = idsOf(assessment.unreachable);
@@ -72,7 +74,12 @@ export function notLosslessError({ candidate, gather }: Candidacy, assessment: A
     [canReturn ? { kind: 'restart', nodes: missing } : { kind: 'status' }],
     [{ kind: 'promote', nodes: idsOf([nodeToForce(candidate, assessment)]), isForced: true, isAlone: gather === 'none' }],
   ];
-  return new KvctlError('not_lossless', { finding, next }, { missing });
+  const wasComplete = (node: number): boolean => {
+    const seen = servers.lastSeen(node);
+    return seen !== null && asEvidence(seen).isComplete;
+  };
+  const complete = canReturn ? idsOf(servers.except(roles.primary).filter(wasComplete)) : undefined;
+  return new KvctlError('not_lossless', { finding, next }, { missing, complete });
 }
 
 /** A diverged replica gathers nothing, so the one with the longest log keeps the most. */

@@ -38,6 +38,7 @@ export class Servers {
   readonly title: string;
   /** The indexes of all nodes. */
   readonly all: readonly number[];
+  readonly #lastSeen = new Map<number, Observation>();
   readonly #options: ServersOptions;
   readonly #connects = new ConnectWatch();
 
@@ -102,7 +103,15 @@ export class Servers {
     if (node !== roles.primary && !state.network.isCut(node, roles.primary)) state.tracker.linked(node, roles.primary);
     if (status.isStreaming || state.network.isCut(node, roles.primary)) this.#connects.forget(node);
     else this.#connects.waits(node, { phase, incarnation, position: status.position }, time.now());
-    return { ...status, incarnation, isComplete: engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites) };
+    const hasAllWrites = engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites);
+    const seen = { ...status, incarnation, isComplete: hasAllWrites };
+    this.#lastSeen.set(node, seen);
+    return seen;
+  }
+
+  /** Only for advice: the node may have changed since. */
+  lastSeen(node: number): Observation | null {
+    return this.#lastSeen.get(node) ?? null;
   }
 
   /** Adds the primary's position to its history. Waits for a frozen primary without limit. */

@@ -36,7 +36,7 @@ export async function survey(context: Context, order: SurveyOrder, asked: readon
   const assessment = assess(context, order, seen, [...first.diverged, ...(await findDiverged(context, order, first))]);
   if (assessment.isLossless) return assessment;
   if (force) return { ...assessment, source: await sourceOfForced(context, order, assessment) };
-  throw notLosslessError(order, assessment, leadership.quorum, (nodes) => servers.idsOf(nodes));
+  throw notLosslessError(context, order, assessment);
 }
 
 /**

@@ -108,7 +108,11 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   const finding = 'No leader: every write fails.';
   if (last === undefined) return alarm(finding, 'The nodes have just started and are looking for each other.');
   if (isAvailable(last)) return alarm(finding, returnedLeaderText(last.id, nodes));
-  const { available, plans: options } = diagnose(cluster) ?? { available: 0, plans: [] };
+  const { available, plans } = diagnose(cluster) ?? { available: 0, plans: [] };
+  // A promotion may be safe only after the earlier steps of its plan, but a button promotes at once.
+  const isSafeNow = nodes.some(({ candidacy }) => candidacy?.kind === 'safe');
+  const mayReturn = last.condition === 'paused' || last.condition === 'unreachable';
+  const options = mayReturn && !isSafeNow ? plans.slice(0, 1) : plans;
   const steps = options.flat();
   if (steps.some((step) => step.kind === 'wait')) {
     if (failoverMs === 0) return alarm(finding, `${last.id} is ${last.condition}. The other nodes elect a new leader.`);
@@ -139,7 +143,7 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   if (promotion !== undefined) {
     const risk =
       `With ${available} of ${nodes.length} nodes available, ` +
-      `${promotion.isForced || cluster.hasForcedQuorum ? 'acknowledged writes may be lost' : 'no acknowledged write is lost'}.`;
+      `${isSafeNow && !cluster.hasForcedQuorum ? 'no acknowledged write is lost' : 'acknowledged writes may be lost'}.`;
     return alarm(finding, `Promote another node${recovery === '' ? '' : `, or ${recovery}`}. ${risk}`);
   }
   if (available < majorityOf(nodes.length) && !steps.some((step) => step.kind === 'ask')) {

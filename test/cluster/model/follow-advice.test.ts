@@ -163,11 +163,14 @@ class SimulatedTerminal implements Terminal {
       const node = core.node(seen.id);
       return { ...seen, candidacy: this.#candidacyOf(node), isBlank: isBlank(node), isNotedLeader: node.id === this.#promoted };
     });
+    const running = core.nodes.filter((node) => processOf(node) === 'running');
+    const kMins = running.flatMap(({ replica }) => replica.leader?.kMin ?? replica.follower.position.kMin ?? []);
     const seen = {
       nodes,
       leader: leader?.id ?? null,
       lastLeader: this.#recorded.leader,
       quorum: this.#recorded.quorum,
+      kMin: kMins.length === 0 ? this.#recorded.quorum : Math.min(...kMins),
       store: 'sqlite',
     } as const;
     const diagnosis = diagnose(seen);
@@ -175,7 +178,7 @@ class SimulatedTerminal implements Terminal {
   }
 }
 
-test('the advice leads to a successful write, without a circle, and without a loss that it did not announce', {
+test('the advice leads to a successful write, without a circle, without needless force, and without a loss that it did not announce', {
   timeout: 30_000 + 300 * SEEDS.length,
 }, async () => {
   const advised = new Set<string>();
