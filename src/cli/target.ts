@@ -4,10 +4,19 @@
  */
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
-import { accessTo, type Cluster, commandsFor, discover, failoverMsOf, memberWarnings, reach } from '../cluster/inspect/cluster-ref.ts';
+import {
+  accessTo,
+  type Cluster,
+  commandsFor,
+  discover,
+  failoverMsOf,
+  memberWarnings,
+  reach,
+  responseTimeoutOf,
+} from '../cluster/inspect/cluster-ref.ts';
 import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
-import type { Leadership } from '../cluster/inspect/leader-rules.ts';
+import { askNodes, type Leadership, mostAdvancedOf } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { selectNodes } from '../cluster/spec/selector.ts';
 import type { ClusterState } from '../cluster/state/cluster-state.ts';
@@ -176,9 +185,10 @@ async function withFollower(error: unknown, cluster: Cluster, readFrom: (id: str
   if (!(error instanceof KvctlError) || error.code !== 'node_failed' || cluster.target === 'remote') return error;
   const silent = [error.detail.missing].flat();
   const observed = await observeNodes(cluster);
-  const running = observed.find(({ node, state }) => state === 'running' && !silent.includes(node.id));
-  if (running === undefined) return error;
-  const advice = `followers can still be read: \`${readFrom(running.node.id)}\``;
+  const running = observed.filter(({ node, state }) => state === 'running' && !silent.includes(node.id)).map(({ node }) => node);
+  const best = mostAdvancedOf(await askNodes(running, { timeoutMs: responseTimeoutOf(cluster) }));
+  if (best === null) return error;
+  const advice = `followers can still be read: \`${readFrom(best.node)}\``;
   return new KvctlError(
     error.code,
     { message: `${error.message}; ${advice}`, finding: error.finding, next: error.next },

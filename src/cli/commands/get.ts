@@ -5,21 +5,20 @@
 
 import { type Command, Option } from 'commander';
 import { accessTo } from '../../cluster/inspect/cluster-ref.ts';
-import { type Copy, readCopies } from '../../cluster/inspect/read-copies.ts';
+import { type Copy, freshnessOf, readCopies } from '../../cluster/inspect/read-copies.ts';
 import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
-import { host } from '../../io/host/host.ts';
 import { jsonText } from '../../lib/deep-json.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
-import { commandLine } from '../../lib/suggested-command.ts';
 import { listItems } from '../../lib/text.ts';
-import { formatMs } from '../../lib/units.ts';
 import type { ReadResponse } from '../../store/api/api.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
 import type { Context } from '../context.ts';
 import { duration, examples, writtenVersion } from '../options/parsers.ts';
 import { clusterOf, neededFor, targetNodeOf, warnOfMemberChange } from '../target.ts';
 import { showCopies } from '../views/copies.ts';
+import { warnOfAge } from '../views/freshness.ts';
+import { readCommand } from '../views/read-command.ts';
 
 interface GetOptions {
   readonly node: string;
@@ -64,10 +63,12 @@ export async function run(context: Context, options: GetOptions, key: string): P
     const copies = await readCopies(cluster, ids, timeoutMs, (url) => get(client, url));
     return printCopies(context, key, copies);
   }
-  const readFrom = (id: string): string => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`);
+  // `--read` is left out, because a follower has only local reads.
+  const flags = { '--min-version': minVersion, '--timeout': timeout === undefined ? undefined : `${timeout}ms` };
+  const readFrom = (id: string): string => readCommand(context.out, 'get', key, { '--node': id, ...flags });
   const { client, node } = await targetNodeOf(context, { cluster, selector: ids[0] ?? selector, timeoutMs: timeout, readFrom });
   const response = await get(client, node.url).catch((error: unknown) => {
-    if (error instanceof KvctlError) warnOfAge(context, node.id, error.detail);
+    if (error instanceof KvctlError) warnOfAge(context.out, node.id, error.detail);
     throw error;
   });
   printValue(context, response);
@@ -75,7 +76,7 @@ export async function run(context: Context, options: GetOptions, key: string): P
 }
 
 function printValue(context: Context, response: ReadResponse): void {
-  warnOfAge(context, response.node, response);
+  warnOfAge(context.out, response.node, response);
   const { pending_version: _, ...answer } = response;
   const { value } = answer;
   const text = typeof value === 'string' ? value : jsonText(value);
@@ -87,21 +88,8 @@ function printValue(context: Context, response: ReadResponse): void {
 function printCopies(context: Context, key: string, copies: readonly Copy[]): number {
   context.out.result(showCopies(context.out, key, copies));
   for (const copy of copies) {
-    if (copy.status === 'found') warnOfAge(context, copy.node, copy.response);
-    else if (copy.status === 'missing') warnOfAge(context, copy.node, copy.error.detail);
-    else if ('error' in copy) context.out.warn(`${copy.node}: ${copy.error.message}`);
+    warnOfAge(context.out, copy.node, freshnessOf(copy));
+    if (copy.status === 'unreachable' || copy.status === 'failed') context.out.warn(`${copy.node}: ${copy.error.message}`);
   }
   return copies.some(({ status }) => status === 'found') ? EXIT.ok : EXIT.error;
-}
-
-type Freshness = Pick<ReadResponse, 'pending_version' | 'leader_silent_ms'>;
-
-/** Says why a newer value may exist than the one that the node has returned. */
-function warnOfAge({ out }: Context, node: string, { pending_version: version, leader_silent_ms: silentMs }: Freshness): void {
-  if (silentMs !== undefined) {
-    const duration = silentMs === null ? 'since its start' : `for ${formatMs(silentMs)}`;
-    out.warn(`${node} has had no contact with a leader ${duration}, and may lack newer writes`);
-  }
-  if (version !== undefined)
-    out.once('warn', `a newer write${version === null ? '' : `, ${version},`} waits for its quorum and may still take effect`);
 }

@@ -3,17 +3,19 @@
 import { type Command, Option } from 'commander';
 import { host } from '../../io/host/host.ts';
 import { jsonText } from '../../lib/deep-json.ts';
-import { commandLine, suggest } from '../../lib/suggested-command.ts';
-import type { ListResponse, RolledBackItem } from '../../store/api/api.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import type { ListResponse, ReadFreshness, RolledBackItem } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, usage } from '../options/parsers.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
+import { warnOfAge } from '../views/freshness.ts';
+import { readCommand } from '../views/read-command.ts';
 
 interface ListFlags {
   readonly node: string;
   readonly after?: string;
   readonly limit?: number;
-  readonly rolledBack?: boolean;
+  readonly rolledBack?: true;
 }
 
 /** Rows per call; a node returns no more than this. A terminal gets one page, unless --limit says otherwise. */
@@ -33,17 +35,20 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: ListFlags, prefix: string | undefined): Promise<void> {
-  const target = await targetNodeOf(context, { selector: options.node, readFrom: (id) => commandLine(`list --node ${id}`) });
+  const readFrom = (node: string): string => listCommand(context, { ...options, node }, prefix);
+  const target = await targetNodeOf(context, { selector: options.node, readFrom });
   if (options.rolledBack) return listRolledBack(context, target, options, prefix);
   const isForPeople = context.out.isTty && context.out.format === 'table';
   const limit = options.limit ?? (isForPeople ? PAGE : Number.POSITIVE_INFINITY);
   let count = 0;
   let next: string | null = null;
+  let freshness: ReadFreshness = {};
   async function* pages(): AsyncGenerator<ListResponse['items']> {
     let after = options.after;
     do {
       context.signal.throwIfAborted();
       const page = await target.client.list(target.node.url, { prefix, after, limit: Math.min(PAGE, limit - count) });
+      freshness = { ...freshness, ...page };
       count += page.items.length;
       next = page.next;
       after = page.next ?? undefined;
@@ -56,24 +61,17 @@ export async function run(context: Context, options: ListFlags, prefix: string |
     cells: ({ key, value, version }) => [shorten(key, KEY_SHARE, context), shorten(jsonText(value), VALUE_SHARE, context), version],
     rest: () => ({ next }),
   });
+  warnOfAge(context.out, target.node.id, freshness);
   if (count === 0 && prefix?.endsWith('*'))
     context.out.note(
       `no key begins with ${JSON.stringify(prefix)}: a prefix needs no *, ${suggest(`list ${host.quoteForShell(prefix.slice(0, -1))}`)}`,
     );
-  if (next !== null) context.out.note(`there are more keys: ${suggest(`list ${nextPage(options, prefix, next)}`)}`);
+  if (next !== null) context.out.note(`there are more keys: \`${listCommand(context, { ...options, after: next }, prefix)}\``);
 }
 
-/** Returns the options and the prefix that were given, so that the next page comes from the same node and is as long. */
-function nextPage({ node, limit }: ListFlags, prefix: string | undefined, after: string): string {
-  const words = [
-    ...(prefix === undefined || prefix.startsWith('-') ? [] : [prefix]),
-    ...(node === 'leader' ? [] : ['--node', node]),
-    ...(limit === undefined ? [] : ['--limit', `${limit}`]),
-    '--after',
-    after,
-    ...(prefix?.startsWith('-') ? ['--', prefix] : []),
-  ];
-  return words.map((word) => host.quoteForShell(word)).join(' ');
+function listCommand({ out }: Context, { node, limit, after, rolledBack }: ListFlags, prefix: string | undefined): string {
+  const selector = node === 'leader' ? undefined : node;
+  return readCommand(out, 'list', prefix, { '--node': selector, '--limit': limit, '--after': after, '--rolled-back': rolledBack });
 }
 
 async function listRolledBack(context: Context, { client, node }: TargetNode, options: ListFlags, prefix = ''): Promise<void> {

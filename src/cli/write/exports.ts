@@ -3,7 +3,7 @@
  * doubt. Among several objects, a resemblance is enough.
  */
 import * as z from 'zod/mini';
-import { dumpHeader } from '../../store/api/api.ts';
+import { dumpHeader, readFreshness } from '../../store/api/api.ts';
 import { isObject, type Members } from './read-objects.ts';
 
 const LIST_NAMES = ['items', 'kvs'] as const;
@@ -15,6 +15,7 @@ const kvctlList = z.strictObject({
   node: z.optional(z.string()),
   items: z.array(z.custom((item) => isObject(item) && 'key' in item)),
   next: z.optional(z.nullable(z.string())),
+  ...readFreshness.shape,
 });
 
 /** A number of 64 bits, which etcd's HTTP gateway sends as a string. */

@@ -13,7 +13,7 @@ import { majorityOf, promotionOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { parseVersion } from '../../store/core/version.ts';
+import { compareVersions, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 
 export interface StatusQuery {
@@ -210,4 +210,11 @@ export function explainMissingMajority(left: number, quorum: number, followers: 
   if (needed === null) return followers === 1 ? 'one follower alone is not a majority' : `all ${followers} followers together are too few`;
   if (left >= needed) return null;
   return `that needs ${needed} of ${followers} followers, and ${left} ${left === 1 ? 'is' : 'are'} left`;
+}
+
+/** Returns the node that is the least behind, and among equals the first by name. */
+export function mostAdvancedOf(statuses: readonly NodeStatus[]): NodeStatus | null {
+  const versionOf = ({ watermark }: NodeStatus): Version => parseVersion(watermark) ?? ZERO;
+  const byName = statuses.toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
+  return byName.toSorted((a, b) => compareVersions(versionOf(b), versionOf(a)))[0] ?? null;
 }

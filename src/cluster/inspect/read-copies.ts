@@ -1,6 +1,6 @@
 /** Reads one key from several nodes at once. A node that cannot be read is a result, and not an error. */
 import { KvctlError } from '../../lib/errors.ts';
-import type { ReadResponse } from '../../store/api/api.ts';
+import type { ReadFreshness, ReadResponse } from '../../store/api/api.ts';
 import { type Cluster, reach } from './cluster-ref.ts';
 import { type InspectedNode, inspectNodes } from './node-reports.ts';
 
@@ -10,6 +10,11 @@ export type Copy = { readonly node: string } & (
   | { readonly status: 'down' | 'paused' }
   | { readonly status: 'missing' | 'unreachable' | 'failed'; readonly error: KvctlError }
 );
+
+export function freshnessOf(copy: Copy): ReadFreshness {
+  if (copy.status === 'found') return copy.response;
+  return copy.status === 'missing' ? copy.error.detail : {};
+}
 
 type Read = (url: string) => Promise<ReadResponse>;
 

@@ -124,8 +124,8 @@ export class Gateway {
     return this.#writer.write(node, write);
   }
 
-  hasHiddenWrite(node: number, key: string): boolean {
-    return this.#writer.hasHiddenWrite(node, key);
+  hiddenKeys(node: number): string[] {
+    return this.#writer.hiddenKeys(node);
   }
 
   status(node: number): Promise<NodeStatus> {

@@ -20,6 +20,7 @@ import { Bodies } from '../../store/node/body.ts';
 import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
 import type { Handlers, Input, RequestRules } from '../../store/node/operation-routes.ts';
 import { requestedWrite, writeHeaders, writeResponse } from '../../store/node/routes/write.ts';
+import { isInPage } from '../../store/node/store/key-order.ts';
 import { formatSeq, seqOf } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import type { Gateway } from './gateway.ts';
@@ -120,7 +121,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
     const { primary } = gateway.roles;
     // Without the parameter, the primary makes its strongest read.
     const isLocal = read === 'local';
-    const isPending = gateway.hasHiddenWrite(node, key);
+    const isPending = gateway.hiddenKeys(node).includes(key);
     const row = await gateway.servers.awaitResponse(
       node,
       timeoutMs,
@@ -136,18 +137,25 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
         ...(isPending && { pending_version: null }),
       });
     if (!row.isForeign) context.set('etag', entityTag(formatSeq(row.seq)));
-    const pending = isPending ? ',"pending_version":null' : '';
-    const silence = silentMs === undefined ? '' : `,"leader_silent_ms":${silentMs}`;
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
-    return `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"${silence}${pending}}`;
+    return `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"${warningMembers(silentMs, isPending)}}`;
   }
 
   async function listKeys({ query }: Input<'listKeys'>, context: Koa.Context): Promise<string> {
+    const hiddenKeys = gateway.hiddenKeys(node);
     const { rows, next } = await listRows(gateway, node, { ...query, isOwnOnly: lacksToken(context) });
-    return `{"items":[${rows.map(itemText).join(',')}],"next":${JSON.stringify(next)}}`;
+    const isPending = hiddenKeys.some((key) => isInPage(key, query, next));
+    const silentMs = lostContactMs(gateway.leaderSilentMs(node));
+    return `{"items":[${rows.map(itemText).join(',')}],"next":${JSON.stringify(next)}${warningMembers(silentMs, isPending)}}`;
   }
 
   return { getKey, listKeys, putKey: writeKey, deleteKey: writeKey };
+}
+
+/** Returns the members that a read and a list have in common, each after a comma. */
+function warningMembers(silentMs: number | null | undefined, isPending: boolean): string {
+  const silence = silentMs === undefined ? '' : `,"leader_silent_ms":${silentMs}`;
+  return isPending ? `${silence},"pending_version":null` : silence;
 }
 
 function statusHandlers({ gateway, log, metrics, node, id, lacksToken }: RouteContext, prover: Prover): Handlers {

@@ -69,8 +69,9 @@ export class Writer {
     return this.ifOpen(node, timeoutMs, () => this.#send(node, { ...checked, quorum: quorum ?? leadership.quorum }));
   }
 
-  hasHiddenWrite(node: number, key: string): boolean {
-    return this.#hidden.values().some((hidden) => hidden.node === node && hidden.key === key);
+  /** Returns the keys of writes that have timed out, and that reads at this node do not show yet. */
+  hiddenKeys(node: number): string[] {
+    return [...this.#hidden].filter((hidden) => hidden.node === node).map(({ key }) => key);
   }
 
   async #send(node: number, write: EngineWrite): Promise<GatewayAcceptedWrite> {

@@ -39,6 +39,15 @@ export const writeResponse = z.object({
 });
 export type WriteResponse = z.infer<typeof writeResponse>;
 
+/** Why newer data may exist than those of a read or a list. */
+export const readFreshness = z.object({
+  /** Present if this follower has lost contact with its leader: for how long, or null if it has had none since its start. */
+  leader_silent_ms: z.nullish(z.number()),
+  /** The newest write that the response does not show, because it waits for its quorum; null if its version is unknown. */
+  pending_version: z.nullish(versionText),
+});
+export type ReadFreshness = z.infer<typeof readFreshness>;
+
 export const readResponse = z.object({
   key: z.string(),
   value: z.unknown(),
@@ -46,12 +55,9 @@ export const readResponse = z.object({
   /** Null if this node cannot know whether the version is committed. */
   committed: z.nullable(z.boolean()),
   node: z.string(),
-  /** How many writes this node lacks, as far as it knows; only with `read=local`. */
+  /** How many writes this node is behind, as far as it knows; only with `read=local`. */
   lag_records: z.optional(z.nullable(z.int())),
-  /** Present if this follower has lost contact with its leader: for how long, or null if it has had none since its start. */
-  leader_silent_ms: z.nullish(z.number()),
-  /** A newer write of the key that waits for its quorum, and that this read does not show; null if its version is unknown. */
-  pending_version: z.nullish(versionText),
+  ...readFreshness.shape,
 });
 export type ReadResponse = z.infer<typeof readResponse>;
 
@@ -59,6 +65,7 @@ export const listResponse = z.object({
   items: z.array(z.object({ key: z.string(), value: z.unknown(), version: versionText })),
   /** The value of `after` that requests the next page; null on the last page. */
   next: z.nullable(z.string()),
+  ...readFreshness.shape,
 });
 export type ListResponse = z.infer<typeof listResponse>;
 
@@ -109,7 +116,7 @@ export const replicaStatus = z.object({
   /** This and `watermark` are as in `nodeStatus`. */
   is_blank: z.boolean(),
   watermark: versionText,
-  /** How many writes the follower lacks; null while the leader does not know what it holds. */
+  /** How many writes the follower is behind; null while the leader does not know what it holds. */
   lag_records: z.nullable(z.int()),
   /** Present for a database that lacks a part of the log with an unknown number of writes, for example those of other clients. */
   is_behind: z.optional(z.literal(true)),
@@ -483,7 +490,11 @@ export const errorBody = z.object({
   error: z.string(),
   message: z.string(),
   definite: z.boolean(),
-  detail: z.looseObject({ responders: z.optional(z.array(z.string())), pending_version: z.nullish(versionText) }),
+  detail: z.looseObject({
+    responders: z.optional(z.array(z.string())),
+    complete: z.optional(z.array(z.string())),
+    pending_version: z.nullish(versionText),
+  }),
   finding: z.optional(z.string()),
   next: z._default(z.catch(z.array(z.array(encodedStep)), []), []),
 });

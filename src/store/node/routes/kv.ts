@@ -10,12 +10,12 @@ import { lostContactMs } from '../../core/contact-meter.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
 import { writesBetween } from '../../core/progress.ts';
 import type { KvRecord } from '../../core/record.ts';
-import { formatVersion, isNewer, type Version } from '../../core/version.ts';
+import { formatVersion, isNewer, maxVersion, type Version } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { Handlers, Input } from '../operation-routes.ts';
 import { asKvctlError } from '../response.ts';
 import type { Runtime } from '../runtime.ts';
-import { compareKeys } from '../store/key-order.ts';
+import { compareKeys, isInPage } from '../store/key-order.ts';
 import { takeRows } from '../store/page.ts';
 import type { ListRange } from '../store/store.ts';
 import type { WantedVersion } from '../waiting-reads.ts';
@@ -84,11 +84,13 @@ async function listKeys({ runtime }: NodeContext, { query }: Input<'listKeys'>):
   const tooLong = (['prefix', 'after'] as const).find((name) => Buffer.byteLength(query[name]) > MAX_KEY_BYTES);
   if (tooLong !== undefined) throw new KvctlError('bad_request', `expected ${tooLong} of at most ${MAX_KEY_BYTES} bytes`);
   const range = { ...query, maxBytes: PAGE_BYTES };
-  const { rows, next } = isLeading(runtime) ? await listCommitted(runtime, range) : listStored(runtime, range);
+  const isLocal = !isLeading(runtime);
+  const { rows, next } = isLocal ? listStored(runtime, range) : await listCommitted(runtime, range);
+  const freshness = isLocal ? localFreshness(runtime, null) : pageFreshness(runtime, range, next);
   const items = rows.map(
     ({ key, value, version }) => `{"key":${JSON.stringify(key)},"value":${value},"version":"${formatVersion(version)}"}`,
   );
-  return `{"items":[${items.join(',')}],"next":${JSON.stringify(next)}}`;
+  return `{"items":[${items.join(',')}],"next":${JSON.stringify(next)}${warningMembers(freshness)}}`;
 }
 
 /**
@@ -146,17 +148,32 @@ function localFreshness({ replica, clock }: Runtime, record: KvRecord | null): F
   return { isCommitted, lagRecords: writesBetween(replica.watermark, replica.head), leaderSilentMs: lostContactMs(silentMs) };
 }
 
-function committedFreshness({ replica }: Runtime, key: string, record: KvRecord | null): Freshness {
+function committedFreshness(runtime: Runtime, key: string, record: KvRecord | null): Freshness {
+  const pending = hiddenVersion(runtime, key, record);
+  return pending === null ? { isCommitted: true } : { isCommitted: true, pendingVersion: formatVersion(pending) };
+}
+
+function pageFreshness(runtime: Runtime, range: ListRange, next: string | null): Freshness {
+  const pendingWrites = runtime.replica.leader?.pendingWrites;
+  const versions = pendingKeysOf(runtime, range, next).flatMap((key) => {
+    const shown = pendingWrites?.committedNow(key) ?? null;
+    return hiddenVersion(runtime, key, shown) ?? [];
+  });
+  if (versions.length === 0) return { isCommitted: true };
+  return { isCommitted: true, pendingVersion: formatVersion(versions.reduce(maxVersion)) };
+}
+
+/** Returns the version of a write that waits for its quorum, if it is newer than the record that a read shows. */
+function hiddenVersion({ replica }: Runtime, key: string, shown: KvRecord | null): Version | null {
   const pending = replica.leader?.pendingWrites.pendingVersion(key) ?? null;
-  const isPending = pending !== null && (record === null || isNewer(pending, record.version));
-  return isPending ? { isCommitted: true, pendingVersion: formatVersion(pending) } : { isCommitted: true };
+  return pending !== null && (shown === null || isNewer(pending, shown.version)) ? pending : null;
 }
 
 /** How up to date a record is. */
 interface Freshness {
   /** False if the record may still be rolled back. */
   readonly isCommitted: boolean;
-  /** How many writes the node lacks; 0 at the leader. Only a local read has it. */
+  /** How many writes the node is behind; 0 at the leader. Only a local read has it. */
   readonly lagRecords?: number;
   /** See `lostContactMs`. */
   readonly leaderSilentMs?: number | null | undefined;
@@ -173,19 +190,20 @@ function notFoundError(key: string, node: string, { pendingVersion, leaderSilent
 }
 
 /** Returns the JSON body of a read. The value is JSON text already, so the body is built as a string. */
-function readResponseJson(
-  record: KvRecord,
-  key: string,
-  node: string,
-  { isCommitted, lagRecords, leaderSilentMs, pendingVersion }: Freshness,
-): string {
+function readResponseJson(record: KvRecord, key: string, node: string, freshness: Freshness): string {
+  const { isCommitted, lagRecords } = freshness;
   const version = formatVersion(record.version);
   // null means unknown: the record may be committed although this node has not learned that yet.
   const committed = isCommitted ? 'true' : 'null';
   const lag = lagRecords === undefined ? '' : `,"lag_records":${lagRecords}`;
+  return `{"key":${JSON.stringify(key)},"value":${record.value},"version":"${version}","committed":${committed},"node":"${node}"${lag}${warningMembers(freshness)}}`;
+}
+
+/** Returns the members that a read and a list have in common, each after a comma. */
+function warningMembers({ leaderSilentMs, pendingVersion }: Freshness): string {
   const silence = leaderSilentMs === undefined ? '' : `,"leader_silent_ms":${leaderSilentMs}`;
   const pending = pendingVersion === undefined ? '' : `,"pending_version":"${pendingVersion}"`;
-  return `{"key":${JSON.stringify(key)},"value":${record.value},"version":"${version}","committed":${committed},"node":"${node}"${lag}${silence}${pending}}`;
+  return `${silence}${pending}`;
 }
 
 interface KeyPage {
@@ -199,13 +217,15 @@ function listStored({ store }: Runtime, range: ListRange): KeyPage {
   return { rows, next: isCut ? (rows.at(-1)?.key ?? null) : null };
 }
 
+function pendingKeysOf({ replica }: Runtime, range: ListRange, next: string | null): string[] {
+  return [...replica.pendingKeys()].filter((key) => isInPage(key, range, next));
+}
+
 /** Lists the rows of the store. For a key with a pending write, the last committed record is used instead. */
 async function listCommitted(runtime: Runtime, range: ListRange): Promise<KeyPage> {
   runtime.assertServingLeader();
   const stored = listStored(runtime, range);
-  const isInPage = (key: string) =>
-    key.startsWith(range.prefix) && compareKeys(key, range.after) > 0 && (stored.next === null || compareKeys(key, stored.next) <= 0);
-  const pending = [...runtime.replica.pendingKeys()].filter(isInPage);
+  const pending = pendingKeysOf(runtime, range, stored.next);
   if (pending.length === 0) return stored;
   const rowsByKey = new Map(stored.rows.map((row) => [row.key, row]));
   for (const key of pending) {

@@ -36,3 +36,8 @@ export function successorOfPrefix(prefix: string): string | null {
   }
   return null;
 }
+
+/** Returns true if a page of a list covers this key. `next` is the end of the page, and null for the last one. */
+export function isInPage(key: string, range: { readonly prefix: string; readonly after: string }, next: string | null): boolean {
+  return key.startsWith(range.prefix) && compareKeys(key, range.after) > 0 && (next === null || compareKeys(key, next) <= 0);
+}
