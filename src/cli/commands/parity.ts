@@ -22,7 +22,7 @@ import { collectPeers } from '../options/external-servers.ts';
 import { duration, examples, path, usage } from '../options/parsers.ts';
 import { type Program, type ProgramOptions, programOf } from '../options/program.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
-import { printRemarks, renderParity } from '../views/replicas.ts';
+import { type Cause, printRemarks, renderParity } from '../views/replicas.ts';
 
 interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 'trust'> {
   /** Longest time to wait for equal replicas, in ms. */
@@ -68,6 +68,7 @@ missing, stale, extra, corrupt: keys that a replica does not have, has in an old
 Reasons for a difference: lag, which is normal; lost-update (the replica claims to have it), corruption (another value of the same version), \
 phantom (a version that the leader never wrote).
 cut off: the replica lags, and cannot catch up while the leader does not reach it. In JSON and CSV its status is lag.
+down, paused: the replica does not run, or is paused. In JSON and CSV its status is unreachable.
 not read: kvctl cannot reach the replica, which has acknowledged every write to the leader. In JSON and CSV its status is unknown.
 Replicas are compared at the version that the leader has at the start, so other clients may write meanwhile.
 unverified: keys that differ, but that a client wrote during the comparison. They do not change the exit code.
@@ -86,11 +87,12 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   const parity = await compare(context, target, options);
   context.signal.throwIfAborted();
   const { rows, version, hasNewerWrites } = parity;
-  const cutOff = await findCutOffFollowers(target, rows);
+  const causes = await findCauses(target, rows);
+  const cutOff = [...causes.keys()].filter((node) => causes.get(node) === 'cut off');
   const warnings = memberWarnings(target.cluster);
   printRemarks(context, target.cluster, parity);
   context.out.result({
-    table: () => renderParity(context, rows, cutOff),
+    table: () => renderParity(context, rows, causes),
     json: { parity: rows, cut_off: cutOff, version, has_newer_writes: hasNewerWrites, ...(warnings.length > 0 && { warnings }) },
     columns: COLUMNS,
     rows: context.out.format === 'ndjson' ? rows : tableRows(rows),
@@ -155,6 +157,19 @@ async function runForProgram(context: Context, { wait, full, ...options }: Parit
     rows,
   });
   return exitCodeOf(rows, true);
+}
+
+async function findCauses(target: TargetNode, rows: readonly ParityRow[]): Promise<Map<string, Cause>> {
+  const causes = new Map<string, Cause>();
+  for (const node of await findCutOffFollowers(target, rows)) causes.set(node, 'cut off');
+  const silent = rows.filter(({ status }) => status === 'unreachable').map(({ node }) => node);
+  if (silent.length === 0) return causes;
+  const inspected = await inspectNodes(target.cluster);
+  for (const { id, process } of inspected.filter((node) => silent.includes(node.id))) {
+    if (process === 'stopped') causes.set(id, 'down');
+    if (process === 'paused') causes.set(id, 'paused');
+  }
+  return causes;
 }
 
 /** Returns the followers that lag and that the leader does not reach. Unlike other lag, theirs does not end by itself. */

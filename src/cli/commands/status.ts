@@ -62,22 +62,23 @@ export function describe(command: Command): void {
       'after',
       `
 state    running; catching up: it receives missed writes; connecting: it has no connection to the leader yet; \
-cut off: from the leader, by a partition; paused; stopped; \
-unreachable: it does not respond; unknown: kvctl reaches neither this node nor its leader; \
+cut off: from the leader, by a partition; paused; down: it does not run (in JSON and CSV: stopped); \
+unreachable: it may be running, but does not respond; unknown: kvctl reaches neither this node nor its leader; \
 failed: it runs but accepts nothing until it is restarted; taking over: a candidate that takes no writes yet; \
 no data: it is new or was purged, and no leader fills it yet; \
 outdated: it lost stored writes, and no leader fills it yet; \
 blocked: a session on a database's replica stops its replay; \
 stuck: a database's replica cannot catch up without a repair; \
 replaced: an old leader that was cut off and does not know the new one
-version  the newest epoch and write that the node has heard of. 2.17 means epoch 2, after 17 writes in all epochs together. \
+version  the node has every write up to this one. 2.17 means epoch 2, after 17 writes in all epochs together. \
 Each new leader, and each restart of a leader, starts an epoch
-lag      number of writes after the node's watermark, as of its last response. \
-Without a leader, it counts up to the newest version in the table
+lag      how many writes the node is behind: its first missing write and all later ones, as of its last response. \
+Without a leader, it counts up to the newest version that a node has heard of
 
 With --wide also:
 phase/link  phase of the leader (it takes writes when it is open), or state of a follower's link (stream: it receives every write at once)
 epoch       the epoch of the leader that the node follows
+head        the newest version that the node has heard of; it may not have that write yet
 watermark   the version up to which the node has every write; later ones may be missing
 age         age of the oldest write that the node's readers do not see yet
 ${EXAMPLES}`,
@@ -176,7 +177,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
   );
   const noLeaderText = isLeaderUnknown ? 'leader unknown' : 'no leader';
   const leaderText = !hasLeader ? noLeaderText : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
-  const stateCell = (row: NodeRow): string => out.paint(stateText(row) === row.state ? STYLES[row.state] : 'yellow', stateText(row));
+  const stateCell = (row: NodeRow): string => out.paint(styleOf(row), stateText(row));
   const table = isWide
     ? out.table(
         ['node', 'role', 'state', 'phase/link', '>epoch', '>head', '>watermark', '>lag', '>age', '>pid', 'url'],
@@ -196,7 +197,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
       )
     : out.table(
         ['node', 'role', 'state', '>version', '>lag', 'url'],
-        nodes.map((row) => [row.node, roleText(row), stateCell(row), row.head, lagCell(row), row.url]),
+        nodes.map((row) => [row.node, roleText(row), stateCell(row), heldVersion(row), lagCell(row), row.url]),
       );
   return [
     `cluster "${name}": ${leaderText}`,
@@ -236,9 +237,21 @@ function roleText({ role, phase }: NodeRow): string | null {
   return role === 'leader' && phase !== 'open' ? 'candidate' : role;
 }
 
+/** A leader has every write that it has accepted. What a silent node holds now is unknown. */
+function heldVersion({ state, phase, head, watermark }: NodeRow): string | null {
+  if (state !== 'running' && state !== 'failed') return null;
+  return state === 'running' && phase === 'open' ? head : watermark;
+}
+
+function styleOf(row: NodeRow): Style {
+  const isImpaired = row.state === 'running' && stateText(row) !== 'running';
+  return isImpaired ? 'yellow' : STYLES[row.state];
+}
+
 /** Returns the state of the process, or for a running node what keeps it from working normally. */
 function stateText(row: NodeRow): string {
   const { state, role, phase, is_replaced: isReplaced } = row;
+  if (state === 'stopped') return 'down';
   if (state !== 'running') return state;
   if (isReplaced || phase === 'deposed') return 'replaced';
   if ((row.is_blank || (row.is_empty && role === 'follower')) && row.link === null) return 'no data';
@@ -295,7 +308,7 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
   if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, `stopped: ${suggest('up')} starts it again`];
   const advised = diagnosis?.next.flat().flatMap(commandsOf) ?? [];
   const commandByState = {
-    stopped: 'restart',
+    down: 'restart',
     failed: 'restart',
     paused: 'resume',
     unreachable: 'logs',

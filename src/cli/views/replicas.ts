@@ -40,7 +40,10 @@ export function printRemarks({ out }: Context, cluster: Cluster, parity: ParityA
   }
 }
 
-export function renderParity(context: Context, rows: readonly LogParityRow[], cutOff: readonly string[] = []): string {
+/** Why a node lags or cannot be read, in the word of `kvctl status`. */
+export type Cause = 'cut off' | 'down' | 'paused';
+
+export function renderParity(context: Context, rows: readonly LogParityRow[], causes: ReadonlyMap<string, Cause> = new Map()): string {
   const style = { match: 'green', lag: 'yellow', mismatch: 'red', unreachable: 'red', unknown: 'red' } as const;
   const hasDifferences = rows.some(({ keys }) => keys.length > 0);
   // Only databases have a log position. A heading that begins with `>` is aligned to the right.
@@ -60,7 +63,7 @@ export function renderParity(context: Context, rows: readonly LogParityRow[], cu
     rows.map((row) => {
       const counts =
         row.compared_by === null || isUnread(row) ? [null, null, null, null] : [row.missing, row.stale, row.extra, row.corrupt];
-      const word = cutOff.includes(row.node) ? 'cut off' : row.status;
+      const word = causes.get(row.node) ?? row.status;
       const status =
         isUnread(row) && hasCaughtUp(row) ? context.out.paint('yellow', 'not read') : context.out.paint(style[row.status], word);
       return [

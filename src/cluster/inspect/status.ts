@@ -79,7 +79,7 @@ export interface NodeRow
   readonly epoch: number | null;
   readonly head: string | null;
   readonly watermark: string | null;
-  /** How many writes the node lacks, by its last known position; 0 for the leader. Without a leader, see `lagWithoutLeader`. */
+  /** How many writes the node is behind, by its last known position; 0 for the leader. Without a leader, see `lagWithoutLeader`. */
   readonly lag_records: number | null;
   /** Present if a database lacks a part of the log, and `lag_records` is unknown. */
   readonly is_behind?: true;

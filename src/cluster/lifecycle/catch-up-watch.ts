@@ -19,11 +19,11 @@ export class CatchUpWatch {
     return hasProgressed;
   }
 
-  /** Returns a text like `lacks 1200 of 5000 writes`; null if the follower does not catch up, or its lag is unknown. */
+  /** Returns a text like `is 1200 of 5000 writes behind`; null if the follower does not catch up, or its lag is unknown. */
   describe(replica: ReplicaStatus): string | null {
     if (!isCatchingUp(replica)) return null;
     const most = Math.max(replica.lag_records, this.#lags.get(replica.node)?.most ?? 0);
-    return `lacks ${replica.lag_records} of ${count(most, 'write')}`;
+    return `is ${replica.lag_records} of ${count(most, 'write')} behind`;
   }
 }
 

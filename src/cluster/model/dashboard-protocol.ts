@@ -77,7 +77,7 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
 }
 
 export interface ShownNode extends SeenNode {
-  /** Number of writes that the node lacks, as the leader knows; 0 for the leader, null if that is unknown. */
+  /** How many writes the node is behind, as the leader knows; 0 for the leader, null if that is unknown. */
   readonly behind: number | null;
   /** Present if it lacks writes that have no numbers, like those of a database's other clients. */
   readonly isBehind?: true;

@@ -140,11 +140,11 @@ function lagText({ cluster, state, nowMs }: ShownWithCluster): string {
   if ((state.held?.atMs ?? nowMs) - nowMs > LAG_POLL_MS || cluster.leader === null) return '';
   const followers = followersOf(cluster);
   const [furthest] = [...followers].sort((a, b) => (b.behind ?? 0) - (a.behind ?? 0));
-  if (furthest?.behind) return `${furthest.id} lacks ${count(furthest.behind, 'write')} now.`;
+  if (furthest?.behind) return `${furthest.id} is ${count(furthest.behind, 'write')} behind.`;
   const uncounted = followers.find(({ isBehind }) => isBehind);
-  if (uncounted !== undefined) return `${uncounted.id} lacks writes now.`;
+  if (uncounted !== undefined) return `${uncounted.id} is behind.`;
   const unknown = followers.find(({ behind }) => behind === null);
-  return unknown === undefined ? 'No follower lacks a write now.' : `The lag of ${unknown.id} is unknown.`;
+  return unknown === undefined ? 'No follower is behind.' : `The lag of ${unknown.id} is unknown.`;
 }
 
 /** Counts what can be seen in the matrix: empty squares below a ✓. */

@@ -69,11 +69,11 @@ test('a catch-up is shown, and only a timeout that was not typed waits for it', 
     failureOf(waitFor(answers, { timeoutMs: 2_000 })),
     failureOf(waitFor([lacking(9), lacking(7), lacking(8)], { timeoutMs: 2_000, extendsOnProgress: true })),
   ]);
-  expect(steps.at(-1)).toBe('leader n1 accepts writes, 0 of 1 followers have caught up; n2 lacks 901 of 1000 writes');
+  expect(steps.at(-1)).toBe('leader n1 accepts writes, 0 of 1 followers have caught up; n2 is 901 of 1000 writes behind');
   expect(typed.message).toMatch(
-    /n2 is not: it lacks \d+ of 1000 writes\nthe catch-up continues: `kvctl parity -n lab --wait 10m` waits for it$/,
+    /n2 is not: it is \d+ of 1000 writes behind\nthe catch-up continues: `kvctl parity -n lab --wait 10m` waits for it$/,
   );
-  expect(stalled.message).toContain('n2 is not: it lacks 8 of 9 writes, and the leader has reported no progress in that time; its log');
+  expect(stalled.message).toContain('n2 is not: it is 8 of 9 writes behind, and the leader has reported no progress in that time; its log');
 });
 
 const CUT = 'n2 is not: it runs, but is cut off from the leader; `kvctl heal -n lab` connects them';

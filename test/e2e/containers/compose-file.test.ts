@@ -110,7 +110,7 @@ test('while n1 is down, the other containers are used, and a program on its port
   expect((await kvctl('put a 1')).stderr).toMatch(/`docker[ -]compose -p \S+ restart n1`/);
   for (const line of ['status', 'promote n2', 'put a 1', 'del a', 'list', 'network --delay 5', 'quorum 3'])
     expect(await kvctl(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) });
-  expect((await kvctl('parity')).stdout).toMatch(/^n1 +unreachable/m);
+  expect((await kvctl('parity')).stdout).toMatch(/^n1 +down/m);
   expect(requests.filter((request) => request !== 'GET /health without a token')).toEqual([]);
 });
 

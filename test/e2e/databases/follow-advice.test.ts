@@ -1,6 +1,6 @@
 /** Follows the advice of `put`, `status`, `up` and `promote` on processes of each engine. */
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { until } from '../../../src/io/wait.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { ENGINES } from '../../../src/store/api/store.ts';
@@ -11,6 +11,7 @@ import { drawFaults, followAdvice, pick, type Terminal } from '../../support/fol
 import { requireEngine } from '../../support/require.ts';
 import { consecutiveSeeds } from '../../support/seeds.ts';
 import { homeOfTest } from '../home-per-test.ts';
+import { expectViewsOfDumps } from './views-of-dumps.ts';
 
 /** Seed 0 stands for a fixed case. */
 const SEEDS = [0, ...consecutiveSeeds(2)];
@@ -50,7 +51,27 @@ test.for(['kvctl', ...ENGINES] as const)(
       expect(await terminal.type(`put key-${seed} kept --timeout 60s`)).toMatchObject({ isOk: true });
       const story = [`seed ${seed}`];
       for (const fault of faults) story.push(`$ kvctl ${fault}\n${(await terminal.type(fault)).text}`);
+      if (engine === 'kvctl') {
+        // This write may miss nodes, or its quorum.
+        await terminal.type(`put during-faults ${seed} --timeout 1s`);
+        await vi.waitFor(() => expectViewsOfDumps(home, 'during-faults'), { timeout: 60_000 });
+      }
       await followAdvice(terminal, prng, [question], story);
     }
   },
 );
+
+test('redis: force is advised after the restart of a replica, but not after it resumes', async (context) => {
+  requireEngine(context, 'redis');
+  const home = homeOfTest();
+  const kvctl = (line: string): Promise<string> => succeed(home, ...line.split(' '));
+  await kvctl(`up --engine redis --followers 2 --quorum 1 --delay 0 --port ${await freePorts(20)}`);
+  await expect.poll(async () => JSON.parse(await kvctl('promote n2 --dry-run --json')).log.compared).toEqual(NODES);
+  await kvctl('pause n3');
+  await kvctl('kill n1');
+  expect(await kvctl('status')).toMatch(/`kvctl resume n3`\n.*`kvctl promote n2`/);
+  await kvctl('resume n3');
+  await kvctl('promote n2 --dry-run');
+  await kvctl('kill n3');
+  expect(await kvctl('status')).toMatch(/`kvctl restart n3`\n.*`kvctl promote n2 --force`/);
+});

@@ -31,7 +31,7 @@ test('with a quorum of 1, writes that two nodes have acknowledged are lost', asy
   };
   const next = () => lesson.getByRole('button', { name: 'Next' }).click();
   // Without writes there is nothing to lose.
-  await page.getByText(/^n\d lacks (?:9|1\d) writes now/).waitFor();
+  await page.getByText(/^n\d is (?:9|1\d) writes behind/).waitFor();
   // The comparison below needs a write that is older than the longest delay.
   await page
     .getByText(/ms on average/)

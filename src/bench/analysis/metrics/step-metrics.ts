@@ -99,7 +99,7 @@ export type WaitMetrics = Readonly<Record<'lag_records' | 'lag_ms' | 'up' | 'str
 const LEADER_PHASES = ['open', 'looking', 'fencing', 'installing', 'deposed', 'none'];
 
 export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
-  { names: ['lag_records'], meaning: 'number of writes that the slowest follower lacks', value: (seen) => seen.lag_records },
+  { names: ['lag_records'], meaning: 'how many writes the slowest follower is behind', value: (seen) => seen.lag_records },
   { names: ['lag_ms'], meaning: 'age of the oldest write that a follower lacks', value: (seen) => seen.lag_ms },
   { names: ['up'], meaning: 'number of followers that respond to the leader', better: 'more', value: (seen) => seen.up },
   {
