@@ -53,8 +53,6 @@ import { compareCopiedWal } from './wal-files.ts';
 interface Connection {
   readonly client: Client;
   isOpen: boolean;
-  /** Whether its commits wait for standbys. */
-  isSynchronous: boolean;
   warning: string | null;
 }
 
@@ -69,8 +67,20 @@ const POOL_CONNECT_MS = 4_000;
 const POLL_MS = 5;
 /** The commits of the control connection do not wait for standbys, because these may not be there yet. */
 const LOCAL_COMMITS = 'set synchronous_commit = local';
-/** kvctl's writes wait for standbys even if the default of their user or database is not to. */
-const WAITING_COMMITS = `select set_config('synchronous_commit', 'on', false) where current_setting('synchronous_commit') in ('off', 'local')`;
+/** kvctl reports only the level of the server, so the default of a user or a database must not weaken it. */
+const REPORTED_COMMITS = `
+select set_config(name, 'on', false) from pg_settings
+where current_setting('synchronous_commit') = 'remote_write' and name = 'synchronous_commit' and source <> 'configuration file'`;
+/**
+ * Sets the level of one commit, and leaves that of the session alone, which follows the server's. `$3` is true if the write has a quorum.
+ * It then waits for standbys even if the default is not to.
+ */
+const SET_COMMIT_LEVEL = `
+set_config('synchronous_commit', case
+  when not $3 then 'local'
+  when current_setting('synchronous_commit') in ('off', 'local') then 'on'
+  else current_setting('synchronous_commit')
+end, true)`;
 
 /** The SQLSTATE of a server that starts or shuts down. Only the message tells which, and kvctl's servers do not translate it. */
 const CANNOT_CONNECT_NOW = '57P03';
@@ -85,7 +95,7 @@ const WRITE = `
 with before as (select value is not null as existed from kv where key = $1)
 insert into kv values ($1, $2, nextval('kv_seq'))
 on conflict (key) do update set value = excluded.value, seq = case when excluded.seq > kv.seq then excluded.seq else nextval('kv_seq') end
-returning seq::float8, coalesce((select existed from before), false) as existed`;
+returning seq::float8, coalesce((select existed from before), false) as existed, ${SET_COMMIT_LEVEL}`;
 
 /** The name of the oldest WAL segment, without its timeline, and the segment size. */
 const OLDEST_LOG = `
@@ -144,7 +154,7 @@ export class PostgresEngine implements Engine {
   constructor(options: EngineOptions) {
     this.#options = options;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
-      openPooled: (node) => this.#connect(node, POOL_CONNECT_MS, WAITING_COMMITS),
+      openPooled: (node) => this.#connect(node, POOL_CONNECT_MS, REPORTED_COMMITS),
       openControl: (node) => this.#connect(node, CONTROL_CONNECT_MS, LOCAL_COMMITS),
       identify: async ({ client }) => (await client.query('select pg_postmaster_start_time()::text as time')).rows[0].time,
       close: ({ client }) => void client.end().catch(() => undefined),
@@ -258,13 +268,9 @@ export class PostgresEngine implements Engine {
   async write(node: number, { key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
     rejectNul(key);
     const written = this.#connections.use(node, async (connection): Promise<WriteOutcome> => {
-      const isSynchronous = quorum > 0;
-      if (connection.isSynchronous !== isSynchronous) {
-        await connection.client.query(`set synchronous_commit = ${isSynchronous ? 'on' : 'local'}`);
-        connection.isSynchronous = isSynchronous;
-      }
       connection.warning = null;
-      const response = await connection.client.query({ name: 'write', text: WRITE, values: [key, value] }).catch((error: Error) => error);
+      const values = [key, value, quorum > 0];
+      const response = await connection.client.query({ name: 'write', text: WRITE, values }).catch((error: Error) => error);
       if (response instanceof Error) {
         // It is unknown whether a commit happened whose connection broke, or whose session or server ended (FATAL, PANIC).
         const isDefinite = response instanceof DatabaseError && response.severity === 'ERROR';
@@ -424,7 +430,7 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
       return password;
     };
     const client = managedClient(ports[node] as number, passwordFor, timeoutMs);
-    const connection: Connection = { client, isOpen: true, isSynchronous: true, warning: null };
+    const connection: Connection = { client, isOpen: true, warning: null };
     client.on('end', () => {
       connection.isOpen = false;
     });

@@ -65,6 +65,38 @@ test.for([
   expect(await printed('promote n2 --dry-run')).toContain('the quorum was 0 before it was raised');
 });
 
+test('postgres: after a write with quorum 0, the next one has the level of the server, and at least "on"', async (context) => {
+  requireEngine(context, 'postgres');
+  await start('postgres', '--followers', '1', '--quorum', '1');
+  const { nodes, token } = loadState('default', home.path);
+  vi.stubEnv('KVCTL_HOME', home.path);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const cluster = { name: 'default', store: 'postgres', access: { token }, nodes, leader: { id: 'n1', url: urlOf('n1') } } as const;
+  // A deferred trigger runs at the commit, and so sees the level that counts.
+  const body = `begin update kv set value = to_json(current_setting('synchronous_commit')) where key = 'level'; return null; end`;
+  await put('level', '0');
+  await sendTo('postgres', 'n1', `create function note_level() returns trigger language plpgsql as $$ ${body} $$`);
+  const trigger = `after insert or update on kv initially deferred for each row when (new.key = 'a') execute function note_level()`;
+  await sendTo('postgres', 'n1', `create constraint trigger note_level ${trigger}`);
+  const levelOfBenchmark = async (): Promise<unknown> => {
+    const connection = (await connectorOf(cluster, { quorum: 1, delays: [] }))();
+    await connection.open();
+    expect(await connection.put('a', '1', null).finally(() => connection.close())).toMatchObject({ ok: true });
+    return (await client.get(urlOf('n1'), 'level')).value;
+  };
+  for (const level of ['off', 'local', 'remote_write']) {
+    await sendTo('postgres', 'n1', `alter role current_user set synchronous_commit = ${level}`);
+    expect(await levelOfBenchmark()).toBe('on');
+  }
+  await administer(
+    'postgres',
+    'n1',
+    'alter role current_user reset all; alter system set synchronous_commit = remote_apply; select pg_reload_conf()',
+  );
+  await untilDrifts('synchronous_commit');
+  expect(await levelOfBenchmark()).toBe('remote_apply');
+});
+
 test('mariadb: after its own timeout, status and put call the writes unreplicated', async (context) => {
   requireEngine(context, 'mariadb');
   await start('mariadb', '--followers', '1', '--quorum', '1');
