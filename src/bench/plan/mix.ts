@@ -20,12 +20,16 @@ type PlannedRequest =
 export class RequestMix {
   readonly #spec: MixSpec;
   readonly #keys: Prng;
+  /** Every load of a run has the same seed, so with the stream of the writes, reads would ask only for keys that were written before. */
+  readonly #readKeys: Prng;
+  readonly #readTimes: Prng;
   readonly #ops: Prng;
 
-  /** Uses only the substreams `keys` and `ops` of `prng`. */
   constructor(spec: MixSpec, prng: Prng) {
     this.#spec = spec;
     this.#keys = prng.fork('keys');
+    this.#readKeys = prng.fork('read-keys');
+    this.#readTimes = prng.fork('read-times');
     this.#ops = prng.fork('ops');
   }
 
@@ -33,10 +37,20 @@ export class RequestMix {
     return this.#spec.readShare === 0 || this.#ops.fork(`${index}`).next() >= this.#spec.readShare;
   }
 
+  /**
+   * Returns the fraction of an interval by which a request of an open loop is early: 0 for a write, and random for a read. Reads on the
+   * grid of the writes would never meet a lag that is shorter than one interval.
+   */
+  advanceOf(index: number): number {
+    return this.isWrite(index) ? 0 : this.#readTimes.fork(`${index}`).next();
+  }
+
   /** Returns request number `index`, an integer from 0. The same index always gives the same request. */
   at(index: number): PlannedRequest {
-    const key = `${this.#spec.keyPrefix ?? ''}${keyOf(index, this.#spec.keys, this.#keys)}`;
-    if (!this.isWrite(index)) return { op: 'get', key };
+    const isWrite = this.isWrite(index);
+    const keys = isWrite ? this.#keys : this.#readKeys;
+    const key = `${this.#spec.keyPrefix ?? ''}${keyOf(index, this.#spec.keys, keys)}`;
+    if (!isWrite) return { op: 'get', key };
     return { op: 'put', key, valueText: valueTextOf(this.#spec.label, index, this.#spec.valueBytes) };
   }
 }

@@ -18,6 +18,8 @@ interface PaceSpec {
   readonly writes: number | null;
   readonly durationMs: Ms | null;
   readonly isWrite: (index: number) => boolean;
+  /** The fraction of an interval, from 0 to below 1, by which a request of an open loop is due before its turn. */
+  readonly advanceOf?: (index: number) => number;
 }
 
 export type Pace =
@@ -50,10 +52,12 @@ export class Pacer {
    * counts as sent, so call this only when a request can be sent.
    */
   next(nowMs: Ms): Pace {
-    const { rate, writes, durationMs, isWrite } = this.#spec;
-    const intendedMs = rate === null ? nowMs : intendedStart(rate, this.#sent);
-    // The time at which a request was due decides, so an open loop sends all requests that belong to its duration, however late.
-    if (this.#written >= (writes ?? Infinity) || intendedMs >= (durationMs ?? Infinity)) return { kind: 'done' };
+    const { rate, writes, durationMs, isWrite, advanceOf } = this.#spec;
+    const turnMs = rate === null ? nowMs : intendedStart(rate, this.#sent);
+    // The turn of a request decides, so an open loop sends all requests that belong to its duration, however late.
+    if (this.#written >= (writes ?? Infinity) || turnMs >= (durationMs ?? Infinity)) return { kind: 'done' };
+    const position = Math.max(0, this.#sent - (advanceOf?.(this.#sent) ?? 0));
+    const intendedMs = rate === null ? nowMs : intendedStart(rate, position);
     if (intendedMs > nowMs) return { kind: 'wait', ms: intendedMs - nowMs };
     const index = this.#sent;
     this.#sent += 1;

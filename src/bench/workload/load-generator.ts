@@ -140,7 +140,13 @@ class Load {
       { label: `${spec.phase === 'warmup' ? 'w' : 'q'}${spec.quorum}`, keyPrefix, keys, valueBytes, readShare },
       prng,
     );
-    this.#pacer = new Pacer({ rate, writes: spec.writes, durationMs, isWrite: (index) => this.#mix.isWrite(index) });
+    this.#pacer = new Pacer({
+      rate,
+      writes: spec.writes,
+      durationMs,
+      isWrite: (index) => this.#mix.isWrite(index),
+      advanceOf: (index) => this.#mix.advanceOf(index),
+    });
   }
 
   async run(): Promise<LoadOutcome> {

@@ -16,9 +16,9 @@ test('request i is the same in whatever order requests are made', async () => {
   );
 });
 
-test('another read share leaves the keys as they were', () => {
+test('another read share leaves the keys of the writes as they were', () => {
   const [few, many] = [0.1, 0.9].map((readShare) => new RequestMix({ ...spec, readShare }, new Prng(1))) as [RequestMix, RequestMix];
-  for (let i = 0; i < 100; i++) expect(few.at(i).key).toBe(many.at(i).key);
+  for (let i = 0; i < 100; i++) if (many.isWrite(i)) expect(few.at(i).key).toBe(many.at(i).key);
 });
 
 test('reads make up their share, within chance', () => {
