@@ -3,7 +3,7 @@ import type { LagSample } from '../../src/bench/analysis/lag.ts';
 import { withLoads } from '../../src/bench/analysis/loads.ts';
 import type { RunResult } from '../../src/bench/analysis/result-schema.ts';
 import { expectationBlocks } from '../../src/bench/report/kinds/kind.ts';
-import type { Sample } from '../../src/store/client/sample.ts';
+import { latencyOf, type Sample } from '../../src/store/client/sample.ts';
 import { atNode, expectLag, READING, runSteps } from './follower-reads.ts';
 import { IS_TIMED } from './scenario-result.ts';
 
@@ -45,11 +45,14 @@ test('a partition of 3 s gives a lag of about 3 s, and without a leader the read
   expectLag(rows[0], 'n3', 3_200 - (partitioned?.done_ms ?? 0), { moreMs: PROBE_MS });
   expect(partitioned?.lag?.node).toBe('n3');
   expect(partitioned?.reads_stale).toBeGreaterThan((partitioned?.reads ?? 0) / 3);
-  // Injecting the partition does not hold up the other follower.
-  if (IS_TIMED) expect(atNode(rows[0], 'n2').p999_latency_ms).toBeLessThan(60);
+  const allReads = linesOf<Sample & { row: string }>('samples.ndjson').filter(({ op }) => op === 'get');
+  // Injecting the partition does not hold up the other follower. That would slow several reads of this moment, and not a single one.
+  const isDuringInjection = ({ intendedMs }: Sample): boolean => intendedMs >= 200 && intendedMs <= (partitioned?.done_ms ?? 0);
+  const heldUp = allReads.filter((read) => read.row === 'cut' && read.node === 'n2' && isDuringInjection(read) && latencyOf(read) > 60);
+  if (IS_TIMED) expect(heldUp.length).toBeLessThan(2);
 
   const killedMs = result.timelines?.[1]?.phases[1]?.done_ms ?? 0;
-  const reads = linesOf<Sample & { row: string }>('samples.ndjson').filter(({ row, op }) => row === 'headless' && op === 'get');
+  const reads = allReads.filter(({ row }) => row === 'headless');
   expect(new Set(reads.filter(({ startMs, ok }) => startMs > killedMs && ok).map(({ node }) => node))).toEqual(new Set(['n2', 'n3']));
   expect(linesOf<LagSample>('lag.ndjson').at(-1)).toMatchObject({ row: 'headless', lagMs: null });
   expect(result.expectations.map(({ is_met: isMet }) => isMet)).toEqual([false, true]);

@@ -38,3 +38,32 @@ export function expectLag(row: QuorumResult | undefined, id: string, expectedMs:
   expect(maxMs).toBeGreaterThan(hasGaps && !IS_TIMED ? 0 : expectedMs - RESOLUTION_MS);
   if (IS_TIMED) expect(maxMs).toBeLessThan(expectedMs + 300 + moreMs);
 }
+
+export interface KnownResult {
+  /** Why the result follows from the set-up. */
+  readonly derivation: string;
+  /** The last step is the measured load. */
+  readonly steps: readonly object[];
+  /** The least and the greatest share of stale reads, in percent. A random share has about three standard deviations on each side. */
+  readonly stale?: readonly [number, number];
+  /** The least and the greatest `lag_max`. The greatest is checked only on an idle machine. */
+  readonly lagMs?: readonly [number, number];
+}
+
+export function onlyReads(node: string, keys: number, more: object = {}): { load: object } {
+  return { load: { rate: 200, duration: '200ms', read_share: 1, read_from: node, keys, ...more } };
+}
+
+/** Runs the set-ups one after the other on one cluster, because its start takes longer than most of them. */
+export async function expectKnownResults(cluster: object, table: readonly KnownResult[]): Promise<void> {
+  const allSteps = table.flatMap(({ steps }, index) => steps.with(-1, { ...steps.at(-1), name: `known-${index}` }));
+  const { rows } = await runSteps(cluster, allSteps);
+  for (const [index, { derivation, stale, lagMs }] of table.entries()) {
+    const { reads, lag = [] } = rows.find(({ row }) => row === `known-${index}`) as QuorumResult;
+    const expectBetween = (value: number, least: number, most: number): void => {
+      expect.soft(least <= value && value <= most, `${derivation}: expected ${least} to ${most}, got ${value}`).toBe(true);
+    };
+    if (stale) expectBetween((100 * Number(reads?.stale)) / Number(reads?.successes), ...stale);
+    if (lagMs) expectBetween(Math.max(...lag.map(({ max_ms: ms }) => ms ?? 0)), lagMs[0], IS_TIMED ? lagMs[1] : Infinity);
+  }
+}

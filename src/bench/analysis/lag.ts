@@ -1,5 +1,5 @@
 /**
- * The lag of the followers during a load, as their leader reported it: the age of the oldest write that each one lacks. A time without
+ * The lag of the followers during a load (proven-lag.ts): the age of the oldest write that each one lacks. A time without
  * an observation is a gap, and never 0. Rows, phases and the timeline all read these samples.
  */
 import { z } from 'zod';

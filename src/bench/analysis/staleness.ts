@@ -1,59 +1,85 @@
 /**
- * A read is stale if a newer write of its key was acknowledged before the read was sent. A failed write makes no read stale. Neither does
- * a write before a change of the leader, because it may be lost.
+ * A read is stale if a newer write of its key was acknowledged before the read was sent. A delete is a write, too. A failed write makes no
+ * read stale, and neither does a write after it was lost. If a read missed only writes that may be lost, it stays unjudged.
  *
- * Loads and the step `stale-reads` apply this rule to their samples, afterwards.
+ * Loads and the step `stale-reads` apply this rule to their samples, afterwards. write-survival.ts finds the losses.
  */
 
 import { isNewer, versionOf } from '../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { DumpedRow } from '../../store/api/api.ts';
 import type { Sample } from '../../store/client/sample.ts';
+import type { Version } from '../../store/core/version.ts';
 import type { Bound } from './bound.ts';
-import { partAt } from './boundary.ts';
 
-type Version = DumpedRow['version'];
-/** A read of a missing key has no version, and is older than any write. */
-const MISSING = '0.0';
-
-type Request = Pick<Sample, 'op' | 'key' | 'ok' | 'version' | 'startMs' | 'endMs' | 'node'>;
-
-export interface LeaderChange {
-  /** When the change began, on the clock of the requests. */
-  readonly atMs: Ms;
-  readonly leader: string;
+/** Its times are on the clock of the reads. */
+export interface AcknowledgedWrite {
+  readonly key: string;
+  readonly version: Version;
+  readonly quorum: number;
+  readonly acknowledgedMs: Ms;
+  /** The leader that acknowledged it; absent for a write of an earlier step. */
+  readonly node?: string | undefined;
+  /** True for a delete, and for a write that a failed delete followed. */
+  readonly mayLeaveNoValue?: boolean;
+  /** Absent if the write has survived. */
+  readonly loss?: { readonly fromMs: Ms; readonly isCertain: boolean };
 }
 
-interface History {
-  /** The newest version of each key that the first leader had acknowledged before these requests. */
-  readonly earlier?: ReadonlyMap<string, Version>;
-  /** In the order of their times. */
-  readonly changes?: readonly LeaderChange[];
+type Read = Pick<Sample, 'key' | 'version' | 'startMs' | 'endMs'>;
+
+/** `sinceMs` is when the oldest write that the read missed was acknowledged. */
+export type Freshness = { readonly kind: 'fresh' | 'unjudged' } | { readonly kind: 'stale'; readonly sinceMs: Ms };
+
+/** Returns null for a read, and for a failed write. */
+export function acknowledgedWrite({ op, ok, key, version, quorum, endMs, node }: Sample): AcknowledgedWrite | null {
+  if (op !== 'put' || !ok || version === null) return null;
+  return { key, version: versionOf(version), quorum, acknowledgedMs: endMs, node };
 }
 
-export function staleReadsAmong(requests: readonly Request[], { earlier, changes = [] }: History = {}): Set<Request> {
-  const startsMs = [0, ...changes.map(({ atMs }) => atMs)];
-  const successful = requests.filter(({ ok }) => ok);
-  const stale = new Set<Request>();
-  for (const [part, own] of Map.groupBy(successful, ({ endMs }) => partAt(startsMs, endMs))) {
-    const change = changes[part - 1];
-    const acknowledged = new Map(change === undefined ? earlier : []);
-    for (const request of own.sort((a, b) => momentOf(a) - momentOf(b))) {
-      const version = versionOf(request.version ?? MISSING);
-      const newest = acknowledged.get(request.key) ?? versionOf(MISSING);
-      // The old leader may acknowledge writes until the change is done.
-      const isAtLeader = change === undefined || request.node === change.leader;
-      if (request.op === 'put' && isAtLeader && isNewer(version, newest)) acknowledged.set(request.key, version);
-      if (request.op === 'get' && isNewer(newest, version)) stale.add(request);
+export class ReadJudge {
+  /** For each key, a chain for each kind and time of loss. In a chain, both the versions and their acknowledgements ascend. */
+  readonly #chains = new Map<string, AcknowledgedWrite[][]>();
+
+  constructor(writes: readonly AcknowledgedWrite[]) {
+    for (const [key, own] of Map.groupBy(writes, (write) => write.key)) {
+      const byLoss = Map.groupBy(own, ({ loss }) => JSON.stringify(loss));
+      this.#chains.set(key, [...byLoss.values()].map(ascendingChain));
     }
   }
-  return stale;
+
+  /** The read must have succeeded. */
+  judge(read: Read): Freshness {
+    const newer = (this.#chains.get(read.key) ?? []).flatMap((chain) => firstNewer(chain, read) ?? []);
+    const missed = newer.filter(({ acknowledgedMs }) => acknowledgedMs <= read.startMs);
+    const existing = missed.filter(({ loss }) => loss === undefined || read.endMs < loss.fromMs);
+    if (existing.length > 0) return { kind: 'stale', sinceMs: Math.min(...existing.map(({ acknowledgedMs }) => acknowledgedMs)) };
+    return { kind: missed.every(({ loss }) => loss?.isCertain) ? 'fresh' : 'unjudged' };
+  }
 }
 
-/** Returns the samples of a load, with `isStale` for each successful read. */
-export function withStaleness(samples: readonly Sample[], history: History): readonly Sample[] {
-  const stale = staleReadsAmong(samples, history);
-  return samples.map((sample) => (sample.op === 'get' && sample.ok ? { ...sample, isStale: stale.has(sample) } : sample));
+/** Leaves out the writes that were acknowledged after a newer one, because a read that misses them also misses that one. */
+function ascendingChain(writes: readonly AcknowledgedWrite[]): AcknowledgedWrite[] {
+  const chain: AcknowledgedWrite[] = [];
+  for (const write of writes.toSorted((a, b) => a.acknowledgedMs - b.acknowledgedMs)) {
+    const newest = chain.at(-1);
+    if (newest === undefined || isNewer(write.version, newest.version)) chain.push(write);
+  }
+  return chain;
+}
+
+/** Searches by bisection, because a load may write one key a million times. */
+function firstNewer(chain: readonly AcknowledgedWrite[], read: Read): AcknowledgedWrite | undefined {
+  // A load does not delete, so only the first write of a chain can leave no value.
+  if (read.version === null) return chain.find(({ mayLeaveNoValue }) => !mayLeaveNoValue);
+  const returned = versionOf(read.version);
+  let low = 0;
+  let high = chain.length;
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (isNewer((chain[middle] as AcknowledgedWrite).version, returned)) high = middle;
+    else low = middle + 1;
+  }
+  return chain[low];
 }
 
 /** Returns undefined if no read was judged: all failed, or the run is of an older version, an existing database or a user's program. */
@@ -69,8 +95,4 @@ export function countUnjudged(reads: readonly Pick<Sample, 'isUnjudged'>[]): num
 export function staleBound(unjudged = 0): Bound | null {
   if (unjudged === 0) return null;
   return { side: 'lower', within: unjudged, doubt: 'whether more reads were stale: some missed a write that may be lost' };
-}
-
-function momentOf({ op, startMs, endMs }: Request): Ms {
-  return op === 'put' ? endMs : startMs;
 }

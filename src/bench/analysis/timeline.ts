@@ -15,7 +15,7 @@ import { type Load, withLoads } from './loads.ts';
 import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
 import { compareNodeIds } from './row-figures.ts';
 import { judgePhase } from './row-reliability.ts';
-import { countStale, countUnjudged, type LeaderChange } from './staleness.ts';
+import { countStale, countUnjudged } from './staleness.ts';
 import { outagesOf } from './write-outage.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
@@ -92,6 +92,12 @@ function timelineOf(load: Load, marks: readonly Mark[], samples: Samples, lag: L
 /** Returns when the events of a load began, also those after its end. The load began at `originMs`. */
 export function eventTimes(marks: readonly Mark[], originMs: Ms): Ms[] {
   return boundariesOf(marks, originMs, Number.POSITIVE_INFINITY).map(({ fromMs }) => fromMs);
+}
+
+export interface LeaderChange {
+  /** When the change began, on the clock of the requests. */
+  readonly atMs: Ms;
+  readonly leader: string;
 }
 
 /** Returns the changes of the leader since a load began. A restart of the leader is one, too, because it can lose writes. */

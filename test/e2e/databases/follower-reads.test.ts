@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ENGINES } from '../../../src/store/api/store.ts';
 import { requireEngine } from '../../support/require.ts';
-import { atNode, expectLag, READING, runSteps } from '../follower-reads.ts';
+import { atNode, expectKnownResults, expectLag, onlyReads, READING, runSteps } from '../follower-reads.ts';
 
 test.for(ENGINES)('on %s, a replica that is cut off returns stale reads, and its lag grows', async (store, context) => {
   requireEngine(context, store);
@@ -16,4 +16,26 @@ test.for(ENGINES)('on %s, a replica that is cut off returns stale reads, and its
   expect(stale).toBeGreaterThan(requests / 2);
   expect(atNode(rows[0], 'n2').stale).toBeLessThan(stale);
   expectLag(rows[0], 'n3', 2_500 - (result.timelines?.[0]?.phases[1]?.done_ms ?? 0));
+});
+
+test('on Redis, stale reads and lag follow from the set-up', async (context) => {
+  requireEngine(context, 'redis');
+  await expectKnownResults({ store: 'redis', followers: 3, quorum: 0, delay: 60 }, [
+    {
+      derivation: 'a write takes 60 ms to a replica, and a read comes every 10 ms',
+      steps: [{ load: { rate: 100, duration: '1500ms', keys: 1, read_share: 0.9, read_from: 'n2' } }],
+      lagMs: [45, 300],
+    },
+    {
+      derivation: 'a safe promotion keeps the delete that n4 lacks',
+      steps: [
+        { quorum: 2, load: { writes: 1, keys: 1 } },
+        { partition: 'n4' },
+        { del: { key: 'key0' } },
+        { promote: 'n2' },
+        onlyReads('n4', 1),
+      ],
+      stale: [100, 100],
+    },
+  ]);
 });

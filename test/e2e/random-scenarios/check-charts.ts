@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { staleAmong } from './check-followers.ts';
+import { staleAmong, staleMark } from './check-followers.ts';
 import { labelOf, unsharedParts } from './check-labels.ts';
 import { hasPhases, isFigure, isPeak, phasesOf } from './check-tables.ts';
 import { failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
@@ -121,7 +121,7 @@ function checkTimelines({ vconcat: views = [] }: Spec, { loads, run }: Drawn): s
 function headingsOf(load: RawLoad, run: RawRun): ((text: string) => boolean)[] {
   const { writes, reads, lag, readFrom } = load;
   const ofReads = outcomeOf(reads, 'read') + (readFrom === 'leader' ? ' at the leader' : '');
-  const ofLanes = `Reads at each node; ${staleAmong(reads, load, run) || 0} stale (rings), which missed an acknowledged write`;
+  const ofLanes = `Reads at each node; ${staleMark(reads)}${staleAmong(reads, load, run) || 0} stale (rings), which missed an acknowledged write`;
   const checks: readonly (readonly [isDrawn: boolean, check: (text: string) => boolean])[] = [
     [true, (text) => text.split(';')[0] === outcomeOf(writes)],
     [true, (text) => isPeak(text.replace('Lag of each follower; most: ', '').replace('unknown', '-'), lag)],

@@ -8,9 +8,8 @@ function partsOf({ version }: Write): [epoch: number, seq: number] {
 /** Returns when the first write that a read has missed was acknowledged, since the read's load began; undefined if it is not stale. */
 function staleSince(read: Write, load: RawLoad, run: RawRun): number | undefined {
   const past = load.events.filter(({ beganMs }) => beganMs <= read.endMs);
-  const succession = past.findLast(({ kind }) => ['promote', 'takeover'].includes(kind));
-  const leader = succession?.nodes[0] ?? 'n1';
-  const change = past.findLast((event) => event === succession || (event.kind === 'restart' && event.nodes.includes(leader)));
+  // The raw data do not show which writes a forced promotion has kept, so only there, kvctl's own judgement decides.
+  const loss = read.isStale ? undefined : past.find(({ kind, text }) => kind === 'promote' && text.includes('force'));
   // Undoing a fault of the leader begins a new epoch.
   const earlier = run.loads.slice(0, run.loads.indexOf(load));
   const sinceEpoch = earlier.slice(earlier.findLastIndex(({ events }) => events.some(endsEpoch)) + 1);
@@ -20,8 +19,8 @@ function staleSince(read: Write, load: RawLoad, run: RawRun): number | undefined
   const [epoch, seq] = partsOf(read);
   const missed = writes.filter((write) => {
     const isNewer = (partsOf(write)[0] - epoch || partsOf(write)[1] - seq) > 0;
-    const isOfLeader = change === undefined || (write.endMs >= change.beganMs && write.node === leader);
-    return write.ok && write.key === read.key && write.endMs <= read.startMs && isNewer && isOfLeader;
+    const hasSurvived = loss === undefined || write.node === loss.nodes[0];
+    return write.ok && write.key === read.key && write.endMs <= read.startMs && isNewer && hasSurvived;
   });
   return read.ok && missed.length > 0 ? Math.min(...missed.map(({ endMs }) => endMs)) : undefined;
 }
@@ -33,6 +32,14 @@ function endsEpoch({ kind, nodes }: RawLoad['events'][number]): boolean {
 /** NaN without a successful read. */
 export function staleAmong(reads: readonly Write[], load: RawLoad, run: RawRun): number {
   return reads.some(({ ok }) => ok) ? reads.filter((read) => staleSince(read, load, run) !== undefined).length : Number.NaN;
+}
+
+export function staleMark(reads: readonly Write[]): string {
+  return reads.some(({ isUnjudged }) => isUnjudged) ? '≥' : '';
+}
+
+export function isLagBound(lag: readonly Lag[]): boolean {
+  return lag.some(({ lagMs, isBound, pollMs }) => lagMs === null || isBound || pollMs !== undefined);
 }
 
 /** NaN without an observation. */
@@ -55,12 +62,15 @@ function checkTurns({ name, readFrom, reads, lag }: RawLoad, { followers }: RawR
   return isInTurn ? [] : [`${name} did not read at ${nodes} in turn`];
 }
 
-/** The leader made each report after it had sent the previous one. A write that was missing then has at least its age of that moment. */
+/** A follower that returns a stale read lags at least since the write that it missed. */
 function checkExplained(read: Write, load: RawLoad, run: RawRun): string[] {
   const sinceMs = staleSince(read, load, run);
-  const [previous, last] = load.lag.filter(({ node, atMs }) => node === read.node && atMs < read.startMs).slice(-2);
-  if (sinceMs === undefined || previous === undefined || last?.lagMs == null) return [];
+  const own = load.lag.filter(({ node }) => node === read.node);
+  const isForced = load.events.some(({ text }) => text.includes('force'));
+  if (sinceMs === undefined || isForced || !own.some(({ atMs }) => atMs > read.startMs)) return [];
   const roundingMs = 2;
-  const isExplained = last.lagMs + roundingMs >= previous.atMs - sinceMs;
-  return isExplained ? [] : [`${JSON.stringify(last)} does not explain a read that was stale since ${sinceMs} ms: ${JSON.stringify(read)}`];
+  const isExplained = peakOf(own) + roundingMs >= read.startMs - Math.max(0, sinceMs);
+  return isExplained
+    ? []
+    : [`a lag of ${peakOf(own)} ms does not explain a read that was stale since ${sinceMs} ms: ${JSON.stringify(read)}`];
 }

@@ -1,6 +1,6 @@
 /** Holds the headline of a scenario against the raw data: its figure, both extremes, and their labels. It shares no code with kvctl. */
 
-import { staleAmong } from './check-followers.ts';
+import { staleAmong, staleMark } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
 import { hasPhases, isFigure, loadOf, OUTAGE, type PrintedTable, phasesOf, silenceOf } from './check-tables.ts';
 import { failuresIn, meanOf, type RawLoad, type RawRun } from './raw-run.ts';
@@ -71,7 +71,9 @@ function leadingFigures(run: RawRun, tables: readonly PrintedTable[]): Figure[] 
   });
   const stale = run.loads.flatMap((load) => {
     const served = load.reads.length - failuresIn(load.reads);
-    return served === 0 ? [] : { value: staleAmong(load.reads, load, run), words: `# of ${served}`, where: whereOf(load, run) };
+    return served === 0
+      ? []
+      : { value: staleAmong(load.reads, load, run), words: `${staleMark(load.reads)}# of ${served}`, where: whereOf(load, run) };
   });
   const isHarm = ([, readings]: Figure): boolean => readings.some(({ value }) => value > 0);
   const found = [...harms.filter(isHarm).slice(0, 1), ['number of stale reads', stale] as const].filter(isHarm);

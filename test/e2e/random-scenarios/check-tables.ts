@@ -1,6 +1,6 @@
 /** Holds each cell of a scenario's tables against the raw data and the file. It shares no code with kvctl. */
 
-import { peakOf, staleAmong } from './check-followers.ts';
+import { isLagBound, peakOf, staleAmong, staleMark } from './check-followers.ts';
 import { unsharedParts } from './check-labels.ts';
 import {
   type Event,
@@ -76,7 +76,7 @@ export function phasesOf(load: RawLoad): RawPhase[] {
 export function isPeak(text: string, lag: readonly Lag[]): boolean {
   const [, bound, figure = '', node] = /^(≥)?(.*?)(?:, (n\d))?$/.exec(text) ?? [];
   const isOfNode = node === undefined || peakOf(lag.filter((each) => each.node === node)) === peakOf(lag);
-  return isFigure(figure, peakOf(lag)) && isOfNode && (text === '-' || (bound !== undefined) === lag.some(({ lagMs }) => lagMs === null));
+  return isFigure(figure, peakOf(lag)) && isOfNode && (text === '-' || (bound !== undefined) === isLagBound(lag));
 }
 
 export function hasPhases(load: RawLoad): boolean {
@@ -200,7 +200,7 @@ function followerCells(load: RawLoad, index: number, run: RawRun): Cells {
     'most lag': (cell) => isPeak(cell, lag),
     reads: reads.length,
     'reads failed': failuresIn(reads),
-    stale: staleAmong(reads, load, run),
+    stale: (cell) => isFigure(cell.slice(staleMark(reads).length), staleAmong(reads, load, run)),
   };
 }
 
@@ -221,7 +221,7 @@ function checkReads(run: RawRun, rows: readonly Row[]): string[] {
         p95: percentileOf(reads, 95),
         p99: percentileOf(reads, 99),
         'p99.9': percentileOf(reads, 99.9),
-        stale: (cell) => isFigure(cell.replace(' %', ''), share),
+        stale: (cell) => isFigure(cell.slice(staleMark(reads).length).replace(' %', ''), share),
         'most lag': (cell) => reads[0]?.row !== load.name || isPeak(cell, lag),
       };
     });

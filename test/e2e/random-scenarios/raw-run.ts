@@ -13,6 +13,8 @@ export interface Write {
   readonly ok: boolean;
   readonly error: string | null;
   readonly version: string | null;
+  readonly isStale?: boolean;
+  readonly isUnjudged?: true;
   readonly acks: number | null;
   readonly floorMs: number | null;
   /** Since the load began. */
@@ -35,6 +37,8 @@ export interface Lag {
   readonly node: string;
   readonly atMs: number;
   readonly lagMs: number | null;
+  readonly isBound?: true;
+  readonly pollMs?: number;
 }
 
 interface Traced {

@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
@@ -29,12 +30,19 @@ export async function runDataStep(context: StepContext, step: DataStep): Promise
   const client = step.kind === 'get' ? new KvClient({ timeoutMs: READ_MS }) : context.cluster.client;
   const fits = (answer: DataAnswer) => meets(answer, step.expect) || context.signal.aborted;
   const answer = await pollFor(() => ask(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
-  if (step.kind === 'del') context.writtenKeys.forgetVersion(step.key);
-  if (answer.ok && answer.version !== undefined) context.writtenKeys.add([{ op: 'put', ok: true, key: step.key, version: answer.version }]);
+  noteWrite(context, step, answer);
   const isMet = meets(answer, step.expect);
   const got = describeAnswer(answer);
   context.recorder.recordExpectation(step.step, describeExpectation(step.expect), got, isMet);
   return { isMet, detail: got };
+}
+
+function noteWrite({ writtenKeys, control }: StepContext, { kind, key, quorum }: DataStep, answer: DataAnswer): void {
+  if (!answer.ok && kind === 'del') writtenKeys.addFailedDelete(key);
+  if (!answer.ok || answer.version === undefined) return;
+  const write = { key, version: versionOf(answer.version), quorum: quorum ?? control.settings.quorum };
+  if (kind === 'del') writtenKeys.addDelete(write);
+  else writtenKeys.addPut(write);
 }
 
 /** Returns the expectation in the form of a threshold, for example `value==1` or `error==quorum_not_met`. */
@@ -43,7 +51,7 @@ export function describeExpectation(expect: DataExpectation): string {
   return expect.kind === 'value' ? `value==${expect.valueText}` : `error==${expect.codes.join('|')}`;
 }
 
-/** Only a `put` has `version`. */
+/** Only a write has `version`. */
 type DataAnswer =
   { readonly ok: true; readonly valueText: string | null; readonly version?: string } | { readonly ok: false; readonly code: string };
 
@@ -55,8 +63,8 @@ async function ask(client: KvClient, step: DataStep, { url }: NodeAddress): Prom
       return { ok: true, valueText: null, version };
     }
     if (step.kind === 'del') {
-      await client.del(url, step.key, options);
-      return { ok: true, valueText: null };
+      const { version } = await client.del(url, step.key, options);
+      return { ok: true, valueText: null, version };
     }
     const answer = await client.get(url, step.key, { read: step.read ?? undefined, timeoutMs: step.timeoutMs ?? undefined });
     return { ok: true, valueText: JSON.stringify(answer.value) };

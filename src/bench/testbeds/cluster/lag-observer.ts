@@ -6,7 +6,7 @@ import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { knownLagMs } from '../../../store/api/lag.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
-import type { LagSample } from '../../analysis/lag.ts';
+import type { LagPoll } from '../../analysis/proven-lag.ts';
 import { hasFault, type StepContext } from './step-context.ts';
 
 /** A gateway asks all its servers. So that this does not slow the load, the interval grows with the response time, within these limits. */
@@ -17,7 +17,7 @@ const LONGEST_INTERVAL_MS: Ms = 500;
 const GAP_MS: Ms = 1_000;
 
 /** Its time is on the clock of the run. */
-interface Observation extends LagSample {
+interface Observation extends LagPoll {
   readonly isFollowing: boolean;
 }
 
@@ -29,9 +29,14 @@ export class LagObserver {
   #pause = new AbortController();
   #observing: Promise<void> = Promise.resolve();
   #beganMs: Ms = 0;
+  #longestIntervalMs = SHORTEST_INTERVAL_MS;
 
   constructor(context: StepContext) {
     this.#context = context;
+  }
+
+  get longestIntervalMs(): Ms {
+    return Math.round(this.#longestIntervalMs);
   }
 
   /** @param beganMs when the load began, on the clock of the run */
@@ -53,11 +58,11 @@ export class LagObserver {
   }
 
   /** @param activeMs how long the load lasted */
-  samples(activeMs: Ms): LagSample[] {
+  polls(activeMs: Ms): LagPoll[] {
     const byNode = Map.groupBy(this.#observations, ({ node }) => node);
     const kept = [...byNode.values()].flatMap((own) => untilCaughtUp(own, this.#beganMs + activeMs));
-    const samples = kept.map(({ node, atMs, lagMs }) => ({ node, atMs: Math.round(atMs - this.#beganMs), lagMs }));
-    return samples.sort((a, b) => a.atMs - b.atMs);
+    const polls = kept.map(({ isFollowing: _, ...poll }) => ({ ...poll, atMs: Math.round(poll.atMs - this.#beganMs) }));
+    return polls.sort((a, b) => a.atMs - b.atMs);
   }
 
   async #observeUntilStopped(): Promise<void> {
@@ -82,12 +87,14 @@ export class LagObserver {
     const previousMs = this.#observations.at(-1)?.atMs ?? this.#beganMs;
     const response = await client.replicaStatus(leader.url).catch(() => null);
     const atMs = context.nowMs();
+    this.#longestIntervalMs = Math.max(this.#longestIntervalMs, atMs - previousMs);
     for (const { id: node } of followers) {
       const replica = response?.replicas.find((each) => each.node === node);
       const lagMs = replica === undefined ? null : knownLagMs(replica);
       const isFollowing = replica?.is_up === true && !hasFault(context, node);
       if (atMs - previousMs > GAP_MS) this.#observations.push({ node, atMs: askedMs, lagMs: null, isFollowing });
-      this.#observations.push({ node, atMs, lagMs: lagMs === null ? null : Math.round(lagMs), isFollowing });
+      const unreachedIn = replica !== undefined && lagMs === null ? response?.epoch : undefined;
+      this.#observations.push({ node, atMs, lagMs: lagMs === null ? null : Math.round(lagMs), unreachedIn, isFollowing });
     }
   }
 }

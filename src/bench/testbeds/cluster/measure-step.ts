@@ -20,19 +20,19 @@ import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import type { Caveat } from '../../analysis/caveats.ts';
-import { type LagSample, lagInPart, thinLag } from '../../analysis/lag.ts';
+import { type LagSample, lagInPart } from '../../analysis/lag.ts';
 import type { RowEvidence } from '../../analysis/metrics/row-metrics.ts';
 import { withQuorumsInForce } from '../../analysis/quorum-in-force.ts';
 import type { RowFigures } from '../../analysis/result-schema.ts';
-import { withStaleness } from '../../analysis/staleness.ts';
 import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
-import { cutLoad, eventTimes, leaderChanges, shifted } from '../../analysis/timeline.ts';
+import { cutLoad, shifted } from '../../analysis/timeline.ts';
 import { parityFromTrace } from '../../analysis/trace-parity.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, nameSegment } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
 import { countLost, type Losses } from './count-lost.ts';
+import { followerFigures, forgetLostWrites } from './follower-figures.ts';
 import { LagObserver } from './lag-observer.ts';
 import { lateActions, lateFaults } from './late-actions.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
@@ -150,6 +150,7 @@ class RowMeasurement {
     context.writtenKeys.add(this.#samples);
     if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
     const before = await reseedAndReadState(context, settings);
+    if (step.load.readShare > 0) await forgetLostWrites(context, before.status.epoch);
     const load = await runTimedLoad(context, step, settings, { target: connect, lag: this.lagObserver });
     this.#samples = [...this.#samples, ...load.samples];
     this.#isBeyondModel = isBeyondModel(context, settings);
@@ -160,8 +161,13 @@ class RowMeasurement {
     }
 
     const hasNewLeader = leaders.length > 1;
-    let after = await readStateAfter(context, step, { settings, leaders, before, load }).finally(() => this.#addFollowers(load, before));
-    this.#trace = await traceSince(cluster, before.status.head);
+    let after: StateAfter;
+    try {
+      after = await readStateAfter(context, step, { settings, leaders, before, load }).finally(() => this.lagObserver.stop());
+      this.#trace = await traceSince(cluster, before.status.head);
+    } finally {
+      await this.#addFollowers(load, before);
+    }
     if (context.otherClients !== null) {
       this.#trace = ownTrace(this.#trace, this.#samples);
       const changes = context.otherClients.changesIn({ step, settings, network: before.network, trace: this.#trace });
@@ -185,14 +191,11 @@ class RowMeasurement {
 
   /** Adds the lag and the staleness of each read to the raw data. Both need the times of the actions. */
   async #addFollowers(load: TimedLoad, before: StateBefore): Promise<void> {
-    const { recorder, writtenKeys, nowMs } = this.#context;
-    await this.lagObserver.stop();
-    const marks = recorder.marks.list(nowMs());
-    this.#lag = thinLag(this.lagObserver.samples(load.activeMs), eventTimes(marks, load.beganMs));
-    if (this.#step.load.readShare === 0) return;
-    const history = { earlier: writtenKeys.versionsIn(before.status.epoch), changes: leaderChanges(marks, load.beganMs, before.leader.id) };
+    const observed = { load, firstLeader: before.leader.id, observer: this.lagObserver, trace: this.#trace };
+    const { samples, lag } = await followerFigures(this.#context, observed);
     const ofWarmUp = this.#samples.filter(({ phase }) => phase === 'warmup');
-    this.#samples = [...ofWarmUp, ...withStaleness(load.samples, history)];
+    this.#samples = [...ofWarmUp, ...samples];
+    this.#lag = lag;
   }
 
   /** Returns what has been measured so far. */

@@ -3,6 +3,7 @@
  * writers work at the same time, each with its own keys, so that no later write of a key hides an earlier one.
  */
 
+import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
@@ -12,7 +13,7 @@ import { formatDelayMap } from '../../../lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import { LoadConnection } from '../../../store/client/load-client.ts';
 import { type StaleRead, stalePoints } from '../../analysis/stale-reads.ts';
-import { staleReadsAmong } from '../../analysis/staleness.ts';
+import { ReadJudge } from '../../analysis/staleness.ts';
 import { staleFindings } from '../../analysis/verdict/stale-findings.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { traceSince } from './measure-step.ts';
@@ -110,14 +111,11 @@ function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: n
       if (!written.ok) return null;
       if (written.version === null || follower === undefined) return [];
       const { version, endMs } = written;
+      const judge = new ReadJudge([{ key, version: versionOf(version), quorum, acknowledgedMs: endMs }]);
       const reads = step.afterMs.map(async (afterMs, at): Promise<StaleRead> => {
         await sleepUntil(endMs + afterMs, signal);
         const read = await (follower.connections[at] as LoadConnection).get(key);
-        const requests = [
-          { ...written, op: 'put', key },
-          { ...read, op: 'get', key },
-        ] as const;
-        const isStale = read.ok && !signal.aborted ? staleReadsAmong(requests).size > 0 : null;
+        const isStale = read.ok && !signal.aborted ? judge.judge({ ...read, key }).kind === 'stale' : null;
         return { version, follower: follower.id, afterMs, sentMs: read.startMs - endMs, isStale };
       });
       return Promise.all(reads);
