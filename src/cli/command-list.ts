@@ -38,7 +38,7 @@ const DESTRUCTIVE = { isDestructive: true } as const;
 export const COMMAND_LIST = {
   up: { group: LIFE, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP },
   down: { group: LIFE, summary: 'stop one cluster or all; data are kept, unless --purge', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
-  restart: { group: LIFE, summary: 'restart stopped nodes; they keep their data', ...ON_PROCESSES, ...CLEANS_UP, ...DESTRUCTIVE },
+  restart: { group: LIFE, summary: 'restart running or stopped nodes, with their data', ...ON_PROCESSES, ...CLEANS_UP, ...DESTRUCTIVE },
   ls: { group: LIFE, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
   status: { group: LIFE, summary: 'show roles, versions and lag of every node' },
   logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },

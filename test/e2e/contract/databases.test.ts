@@ -40,7 +40,7 @@ async function downAndUp(): Promise<void> {
 
 /** Runs the commands that the manual has for this database. */
 async function readCopy(database: Database, directory: string): Promise<string> {
-  const [, section = ''] = readFileSync(join(packageRoot, 'docs', 'repair.md'), 'utf8').split(`**${traitsOf(database).title}.**`);
+  const [, section = ''] = readFileSync(join(packageRoot, 'docs', 'engine-limits.md'), 'utf8').split(`**${traitsOf(database).title}.**`);
   const [, script] = section.split(/```(?:sh)?\n/);
   using home = new Home();
   const options = { env: { COPY: directory, HOME: home.path }, timeout: 120_000 };
