@@ -18,24 +18,55 @@ export interface FileSettings {
   readonly delayVariables: Variables;
 }
 
-/** `environment` is that of the leader in the Compose file. */
-export function fileSettingsOf({ quorum, delay }: ComposeSettings, environment: ReadonlyMap<string, string>): FileSettings {
-  const given = (...names: readonly (string | undefined)[]): Variables =>
-    Object.fromEntries(names.flatMap((name) => [...environment].filter(([each, value]) => each === name && value !== '')));
-  const [quorumVariables, delayVariables] = [given(quorum?.name), given(delay?.min, delay?.max)];
-  const [least, most] = delay === null ? [Number.NaN, Number.NaN] : boundsIn(new Map(Object.entries(delayVariables)), delay);
-  const longest = Number.isNaN(most) ? (delay?.range?.[1] ?? 0) : most;
-  return {
-    quorum: quorum !== null && quorum.name in quorumVariables ? quorum.value : null,
-    delay: delay === null ? null : rangeOf(delay, least, most),
-    longestDelayMs: Number.isFinite(longest) && longest > 0 ? longest * MS_OF[delay?.unit ?? 's'] : 0,
-    quorumVariables,
-    delayVariables,
-  };
+/** The shortest and the longest delay, in the unit of the settings. A bound is null unless the file sets it to a number. */
+interface Bounds {
+  readonly least: number | null;
+  readonly most: number | null;
 }
 
-function rangeOf({ unit }: DelaySettings, least: number, most: number): DelayRange | null {
-  if (unit === null || !(least >= 0 && most >= least && Number.isFinite(most))) return null;
+/** The variables of the leader in the Compose file. */
+type Environment = ReadonlyMap<string, string>;
+
+export function fileSettingsOf({ quorum, delay }: ComposeSettings, environment: Environment): FileSettings {
+  return { ...readQuorum(quorum, environment), ...readDelay(delay, environment) };
+}
+
+function readQuorum(setting: ComposeSettings['quorum'], environment: Environment): Pick<FileSettings, 'quorum' | 'quorumVariables'> {
+  if (setting === null) return { quorum: null, quorumVariables: {} };
+  const quorumVariables = variablesWithValues([setting.name], environment);
+  const isSet = setting.name in quorumVariables;
+  return { quorum: isSet ? setting.value : null, quorumVariables };
+}
+
+function readDelay(settings: DelaySettings | null, environment: Environment): Omit<FileSettings, 'quorum' | 'quorumVariables'> {
+  if (settings === null) return { delay: null, longestDelayMs: 0, delayVariables: {} };
+  const delayVariables = variablesWithValues([settings.min, settings.max], environment);
+  const bounds = readBounds(settings, delayVariables);
+  return { delay: delayRange(settings, bounds), longestDelayMs: longestDelayMs(settings, bounds), delayVariables };
+}
+
+/** An empty variable counts as not set. */
+function variablesWithValues(names: readonly string[], environment: Environment): Variables {
+  const entries = names.map((name) => [name, environment.get(name) ?? ''] as const);
+  return Object.fromEntries(entries.filter(([, value]) => value !== ''));
+}
+
+function readBounds(settings: DelaySettings, variables: Variables): Bounds {
+  const [least, most] = boundsIn(new Map(Object.entries(variables)), settings);
+  return { least: Number.isNaN(least) ? null : least, most: Number.isNaN(most) ? null : most };
+}
+
+function delayRange({ unit }: DelaySettings, { least, most }: Bounds): DelayRange | null {
+  if (unit === null || least === null || most === null) return null;
+  const isValid = least >= 0 && most >= least && Number.isFinite(most);
+  if (!isValid) return null;
   const unitMs = MS_OF[unit];
-  return least === most ? { kind: 'constant', value: least * unitMs } : { kind: 'uniform', min: least * unitMs, max: most * unitMs };
+  if (least === most) return { kind: 'constant', value: least * unitMs };
+  return { kind: 'uniform', min: least * unitMs, max: most * unitMs };
+}
+
+function longestDelayMs({ unit, range }: DelaySettings, { most }: Bounds): Ms {
+  const longest = most ?? range?.[1] ?? null;
+  if (longest === null || longest <= 0 || !Number.isFinite(longest)) return 0;
+  return longest * MS_OF[unit ?? 's'];
 }
