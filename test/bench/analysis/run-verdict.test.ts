@@ -14,82 +14,90 @@ import { loadFacts } from '../report/bench-fixture.ts';
 import { makeDurability } from '../report/durability-fixture.ts';
 import { lookOf, makeBenchRun, makeRun, NOTHING } from '../report/run-fixture.ts';
 
-const DONE: Ending = { isInterrupted: false, error: null };
-const CUT: Ending = { isInterrupted: true, error: null };
-const DEAD: Ending = { isInterrupted: false, error: { message: 'n3 did not come back' } };
-const ALL = { failures: true, inconclusive: true };
+const COMPLETED: Ending = { isInterrupted: false, error: null };
+const INTERRUPTED: Ending = { isInterrupted: true, error: null };
+const ENDED_BY_ERROR: Ending = { isInterrupted: false, error: { message: 'n3 did not come back' } };
 
-function textOf(found: RunResult, ending = DONE, accepted = { failures: false, inconclusive: false }): string {
-  const { verdict, reason } = conclude(found, ending, accepted);
+const ACCEPTS_NOTHING = { failures: false, inconclusive: false };
+const ACCEPTS_PLANNED_FAILURES = { failures: true, inconclusive: false };
+const ACCEPTS_EVERYTHING = { failures: true, inconclusive: true };
+
+function verdictText(run: RunResult, { ending = COMPLETED, accepted = ACCEPTS_NOTHING } = {}): string {
+  const { verdict, reason } = conclude(run, ending, accepted);
   return `${verdict}: ${reason}`;
 }
 
-const unmet = { step: 'lab quorum=3', threshold: 'p(95)<900', got: 1010.23456789, is_met: false };
-const wrong = lookOf('parity', 'looked', 1, ['match', 'mismatch', 'mismatch']);
-const right = makeBenchRun({ quorums: [3] }).result;
-const doubtful = makeBenchRun({ quorums: [3], busy: { generator: 0.9 } }).result;
-const failing = makeBenchRun({ quorums: [3], failShare: () => 1 }).result;
-const DOUBT = 'quorum=3: the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load';
-const UNMET = 'lab quorum=3: expected p(95)<900, got 1010.23';
+const MISSED_LIMIT = { step: 'lab quorum=3', threshold: 'p(95)<900', got: 1010.23456789, is_met: false };
+const TWO_MISMATCHES = lookOf('parity', 'looked', 1, ['match', 'mismatch', 'mismatch']);
+const HEALTHY_RUN = makeBenchRun({ quorums: [3] }).result;
+const RUN_WITH_BUSY_GENERATOR = makeBenchRun({ quorums: [3], busy: { generator: 0.9 } }).result;
+const RUN_WITH_FAILED_WRITES = makeBenchRun({ quorums: [3], failShare: () => 1 }).result;
+const BUSY_GENERATOR_REASON =
+  'quorum=3: the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load';
+const MISSED_LIMIT_REASON = 'lab quorum=3: expected p(95)<900, got 1010.23';
 
 /** Returns the benchmark with other members of its only row. */
 function withRow(change: object, expectations: RunResult['expectations'] = []): RunResult {
-  const [sweep] = right.sweeps;
-  return { ...right, expectations, sweeps: [{ ...sweep!, results: sweep!.results.map((row) => ({ ...row, ...change })) }] };
+  const [sweep] = HEALTHY_RUN.sweeps;
+  return { ...HEALTHY_RUN, expectations, sweeps: [{ ...sweep!, results: sweep!.results.map((row) => ({ ...row, ...change })) }] };
 }
 
 test.each<[string, RunResult, Ending, string]>([
-  ['nothing went wrong', right, DONE, 'ok: all writes were acknowledged'],
-  ['expectations are met', makeRun().result, DONE, 'ok: the expectation is met'],
+  ['nothing went wrong', HEALTHY_RUN, COMPLETED, 'ok: all writes were acknowledged'],
+  ['expectations are met', makeRun().result, COMPLETED, 'ok: the expectation is met'],
   [
     'a replica lags or is down',
     { ...NOTHING, parity: [lookOf('p', 'looked', 1, ['lag', 'unreachable'])] },
-    DONE,
+    COMPLETED,
     'ok: the run has no expectations',
   ],
-  ['one row cannot be trusted', doubtful, DONE, `inconclusive: ${DOUBT}`],
-  ['writes failed, which comes before a doubtful mean', failing, DONE, 'failed: quorum=3: 100 of 100 writes failed'],
-  ['reads failed', withRow({ reads: { fails: 1, requests: 9 } }), DONE, 'failed: quorum=3: 1 of 9 reads failed'],
+  ['one row cannot be trusted', RUN_WITH_BUSY_GENERATOR, COMPLETED, `inconclusive: ${BUSY_GENERATOR_REASON}`],
+  ['writes failed, which comes before a doubtful mean', RUN_WITH_FAILED_WRITES, COMPLETED, 'failed: quorum=3: 100 of 100 writes failed'],
+  ['reads failed', withRow({ reads: { fails: 1, requests: 9 } }), COMPLETED, 'failed: quorum=3: 1 of 9 reads failed'],
   [
     'requests were dropped',
     withRow({ dropped: 7 }),
-    DONE,
+    COMPLETED,
     'inconclusive: quorum=3: kvctl dropped 7 requests, because the cluster did not keep up with the rate',
   ],
   [
     'expectations are not met, which comes before failed writes',
-    { ...failing, expectations: [unmet, unmet] },
-    DONE,
-    `threshold: ${UNMET}, and 1 similar finding`,
+    { ...RUN_WITH_FAILED_WRITES, expectations: [MISSED_LIMIT, MISSED_LIMIT] },
+    COMPLETED,
+    `threshold: ${MISSED_LIMIT_REASON}, and 1 similar finding`,
   ],
   [
     'an error ended the run, whatever it had not shown by then',
-    { ...failing, expectations: [unmet] },
-    DEAD,
+    { ...RUN_WITH_FAILED_WRITES, expectations: [MISSED_LIMIT] },
+    ENDED_BY_ERROR,
     'failed: n3 did not come back',
   ],
-  ['the user ended it', { ...failing, expectations: [unmet] }, CUT, 'interrupted: the results are incomplete'],
+  [
+    'the user ended it',
+    { ...RUN_WITH_FAILED_WRITES, expectations: [MISSED_LIMIT] },
+    INTERRUPTED,
+    'interrupted: the results are incomplete',
+  ],
   [
     'a replica is wrong, which comes before everything',
-    { ...failing, parity: [wrong] },
-    CUT,
+    { ...RUN_WITH_FAILED_WRITES, parity: [TWO_MISMATCHES] },
+    INTERRUPTED,
     'violation: n3, n4 had other data than the leader',
   ],
-  ['acknowledged writes are lost', withRow({ lost: 1 }), DONE, 'violation: quorum=3: 1 acknowledged write is lost'],
+  ['acknowledged writes are lost', withRow({ lost: 1 }), COMPLETED, 'violation: quorum=3: 1 acknowledged write is lost'],
   [
     'they are lost at quorum 0, where no follower needs them',
     withRow({ lost: 1, lost_unprotected: 1 }),
-    DONE,
+    COMPLETED,
     'ok: all writes were acknowledged',
   ],
-])('%s', (_name, found, ending, text) => {
-  expect(textOf(found, ending)).toBe(text);
+])('%s', (_name, run, ending, text) => {
+  expect(verdictText(run, { ending })).toBe(text);
 });
 
 test('an interrupt after the last step hides no violation', () => {
-  const verdictOf = (run: RunResult) =>
-    withLateInterrupt({ ...run, ...conclude(run, DONE, { failures: false, inconclusive: false }) }).verdict;
-  expect([withRow({ lost: 1 }), withRow({ lost: 1, lost_unprotected: 1 }), failing].map(verdictOf)).toEqual([
+  const verdictOf = (run: RunResult) => withLateInterrupt({ ...run, ...conclude(run, COMPLETED, ACCEPTS_NOTHING) }).verdict;
+  expect([withRow({ lost: 1 }), withRow({ lost: 1, lost_unprotected: 1 }), RUN_WITH_FAILED_WRITES].map(verdictOf)).toEqual([
     'violation',
     'interrupted',
     'interrupted',
@@ -97,11 +105,13 @@ test('an interrupt after the last step hides no violation', () => {
 });
 
 test('what the plan accepts is not a fault of the run, but saves no expectation', () => {
-  expect([failing, doubtful].map((found) => textOf(found, DONE, ALL))).toEqual([
+  expect([RUN_WITH_FAILED_WRITES, RUN_WITH_BUSY_GENERATOR].map((run) => verdictText(run, { accepted: ACCEPTS_EVERYTHING }))).toEqual([
     'ok: the run has no expectations',
     'ok: all writes were acknowledged',
   ]);
-  expect(textOf({ ...failing, expectations: [unmet] }, DONE, ALL)).toBe(`threshold: ${UNMET}`);
+  expect(verdictText({ ...RUN_WITH_FAILED_WRITES, expectations: [MISSED_LIMIT] }, { accepted: ACCEPTS_EVERYTHING })).toBe(
+    `threshold: ${MISSED_LIMIT_REASON}`,
+  );
 });
 
 test('failed/n<x, ok/n>1-x and the negated --fail-on give one verdict', async () => {
@@ -117,7 +127,7 @@ test('failed/n<x, ok/n>1-x and the negated --fail-on give one verdict', async ()
       const { threshold } = orUsage(limit);
       const { got, isMet } = judge(threshold, lookup);
       const expectations = [{ step: 'quorum=3', threshold: threshold.text, got, is_met: isMet }];
-      const { verdict } = conclude({ ...run, expectations }, DONE, { failures: isScenario, inconclusive: false });
+      const { verdict } = conclude({ ...run, expectations }, COMPLETED, { failures: isScenario, inconclusive: false });
       expect(verdict).toBe(fails < percent ? 'ok' : 'threshold');
     }
   });
@@ -129,18 +139,17 @@ test('failed/n<x, ok/n>1-x and the negated --fail-on give one verdict', async ()
   });
 });
 
-const SCENARIO = { failures: true, inconclusive: false };
-
 /** The writes of a row, and how many failed before and after its change had taken effect. */
 type Segment = readonly [requests: number, early: number, late: number];
 
 function verdictOfSplit(segments: readonly Segment[], expectations: RunResult['expectations'] = []): string {
-  const sweep = right.sweeps[0]!;
+  const sweep = HEALTHY_RUN.sweeps[0]!;
   const results = segments.map(([requests, early, late], index) => {
     const counts = { requests, fails: early + late, successes: requests - early - late, fails_before_change: early || undefined };
     return { ...sweep.results[0]!, ...counts, row: `l from=${index}s`, load: loadFacts('l', ['n1']) };
   });
-  return conclude({ ...NOTHING, sweeps: [{ ...sweep, is_split: true, results }], expectations }, DONE, SCENARIO).verdict;
+  return conclude({ ...NOTHING, sweeps: [{ ...sweep, is_split: true, results }], expectations }, COMPLETED, ACCEPTS_PLANNED_FAILURES)
+    .verdict;
 }
 
 test('without thresholds, one more failed write never improves the verdict', async () => {
@@ -161,7 +170,7 @@ test('without thresholds, one more failed read of stale-reads never improves the
     const reads = failures.map((hasFailed, index) => ({ ...read, follower: `n${2 + (index % 2)}`, isStale: hasFailed ? null : false }));
     const points = stalePoints({ step: 'r', afterMs: [0] }, reads, [], false);
     const findings = staleFindings({ name: 'r', step: 'r', quorum: 1, followers: 2, delay: '0', points }, reads, new Set());
-    return conclude(NOTHING, DONE, SCENARIO, findings).verdict;
+    return conclude(NOTHING, COMPLETED, ACCEPTS_PLANNED_FAILURES, findings).verdict;
   };
   const law = fc.property(fc.array(fc.boolean(), { minLength: 4, maxLength: 4 }), fc.nat(3), (failures, index) => {
     expect([verdictOf(failures), verdictOf(failures.with(index, true))]).not.toEqual(['inconclusive', 'ok']);
@@ -183,84 +192,98 @@ test.each([
   ['lag', 'lag'],
   [null, 'no measured value'],
 ])('an expectation that got %s is told with it', (got, text) => {
-  expect(textOf({ ...NOTHING, expectations: [{ ...unmet, got }] })).toBe(`threshold: lab quorum=3: expected p(95)<900, got ${text}`);
+  expect(verdictText({ ...NOTHING, expectations: [{ ...MISSED_LIMIT, got }] })).toBe(
+    `threshold: lab quorum=3: expected p(95)<900, got ${text}`,
+  );
 });
 
 test('a durability run is in violation if a safe promotion lost a write, else it tells what was seen', () => {
-  const of = (lab: Parameters<typeof makeDurability>[0]) => textOf({ ...NOTHING, durability: makeDurability(lab) });
-  const seen = 'ok: none of 20 safe promotions lost an acknowledged write; for unsafe promotions, the';
-  expect(of({ quorums: [2], lostSafely: 1 })).toBe(
+  const durabilityText = (lab: Parameters<typeof makeDurability>[0]) => verdictText({ ...NOTHING, durability: makeDurability(lab) });
+  const commonStart = 'ok: none of 20 safe promotions lost an acknowledged write; for unsafe promotions, the';
+  expect(durabilityText({ quorums: [2], lostSafely: 1 })).toBe(
     'violation: n2 was promoted safely and lost the acknowledged write 1.1 of "quorum-2-safe-0"',
   );
-  expect(of({ quorums: [2] })).toBe(`${seen} expected share of lost writes lies within the 95 % interval at every quorum`);
-  expect(of({ quorums: [4], lostAlone: 9 })).toBe(
-    `${seen} expected share of lost writes lies outside the 95 % interval at quorum 4, as it does in one row of twenty by chance`,
+  expect(durabilityText({ quorums: [2] })).toBe(
+    `${commonStart} expected share of lost writes lies within the 95 % interval at every quorum`,
   );
-  expect(of({ quorums: [4], lostAlone: 16 })).toBe('inconclusive: 16 of 20 lost is far from the expected 20 %');
+  expect(durabilityText({ quorums: [4], lostAlone: 9 })).toBe(
+    `${commonStart} expected share of lost writes lies outside the 95 % interval at quorum 4, as it does in one row of twenty by chance`,
+  );
+  expect(durabilityText({ quorums: [4], lostAlone: 16 })).toBe('inconclusive: 16 of 20 lost is far from the expected 20 %');
 });
 
-const kept = { judge: 'acknowledged-writes', verdict: 'ok', why: '' };
-const judgement = { verdict: 'ok', why: 'every key is linearizable', judges: [kept] };
-const fault = { kind: 'kill', took_effect: true };
-const lost = { ...kept, verdict: 'violation', why: 'write 1 was acknowledged, and null was read' };
+const WRITES_KEPT = { judge: 'acknowledged-writes', verdict: 'ok', why: '' };
+const LINEARIZABLE = { verdict: 'ok', why: 'every key is linearizable', judges: [WRITES_KEPT] };
+const EFFECTIVE_KILL = { kind: 'kill', took_effect: true };
+const WRITE_LOST = { ...WRITES_KEPT, verdict: 'violation', why: 'write 1 was acknowledged, and null was read' };
 const NO_LOSS = 'no answer was wrong, no acknowledged write is lost';
 
 test.each<[string, object, Ending, string]>([
   [
     'found nothing wrong',
-    { faults: [fault, { ...fault, took_effect: false }] },
-    DONE,
+    { faults: [EFFECTIVE_KILL, { ...EFFECTIVE_KILL, took_effect: false }] },
+    COMPLETED,
     `ok: 1 fault took effect, ${NO_LOSS}, and the replicas are equal`,
   ],
-  ['ended early', {}, DEAD, 'failed: n3 did not come back'],
-  ['was not decided', { judgement: { ...judgement, verdict: 'unknown', why: 'too many' } }, DONE, 'inconclusive: too many'],
-  ['was not judged', { judgement: null }, DONE, 'inconclusive: the history was not judged'],
+  ['ended early', {}, ENDED_BY_ERROR, 'failed: n3 did not come back'],
+  ['was not decided', { judgement: { ...LINEARIZABLE, verdict: 'unknown', why: 'too many' } }, COMPLETED, 'inconclusive: too many'],
+  ['was not judged', { judgement: null }, COMPLETED, 'inconclusive: the history was not judged'],
   [
     'did not read after the last write',
-    { judgement: { ...judgement, judges: [{ ...kept, verdict: 'not_applicable', why: 'no read' }] } },
-    DONE,
+    { judgement: { ...LINEARIZABLE, judges: [{ ...WRITES_KEPT, verdict: 'not_applicable', why: 'no read' }] } },
+    COMPLETED,
     'inconclusive: whether acknowledged writes are kept: no read',
   ],
   [
     'had no fault',
-    { faults: [{ ...fault, took_effect: false }] },
-    DONE,
+    { faults: [{ ...EFFECTIVE_KILL, took_effect: false }] },
+    COMPLETED,
     'inconclusive: no fault of the kind kill took effect: try a longer --for',
   ],
   [
     'had no time for a named kind',
-    { faults: [fault], named_kinds: ['kill', 'disk'] },
-    DONE,
+    { faults: [EFFECTIVE_KILL], named_kinds: ['kill', 'disk'] },
+    COMPLETED,
     'inconclusive: no fault of the kind disk took effect: try a longer --for',
   ],
-  ['found a wrong answer', { judgement: { ...judgement, verdict: 'violation', why: 'a was wrong' } }, DEAD, 'violation: a was wrong'],
-  ['read a wrong value at a follower', { local_reads: { reads: 1, violations: ['n2 showed a'] } }, DONE, 'violation: n2 showed a'],
+  [
+    'found a wrong answer',
+    { judgement: { ...LINEARIZABLE, verdict: 'violation', why: 'a was wrong' } },
+    ENDED_BY_ERROR,
+    'violation: a was wrong',
+  ],
+  ['read a wrong value at a follower', { local_reads: { reads: 1, violations: ['n2 showed a'] } }, COMPLETED, 'violation: n2 showed a'],
   [
     'lost writes by a promotion',
-    { judgement: { ...judgement, verdict: 'violation', judges: [lost] }, promotes_alone: true, faults: [{ ...fault, kind: 'promote' }] },
-    DONE,
+    {
+      judgement: { ...LINEARIZABLE, verdict: 'violation', judges: [WRITE_LOST] },
+      promotes_alone: true,
+      faults: [{ ...EFFECTIVE_KILL, kind: 'promote' }],
+    },
+    COMPLETED,
     'violation: acknowledged writes were lost: write 1 was acknowledged, and null was read; a replica was promoted that lacked writes which clients had been told of, and they are lost; with --gather all it first receives what the others have',
   ],
 ])('chaos that %s', (_name, change, ending, text) => {
   const chaos = {
-    judgement,
+    judgement: LINEARIZABLE,
     faults: [],
     promotes_alone: false,
     local_reads: { reads: 1, violations: [] },
     ...change,
   } as unknown as ChaosResult;
-  expect(textOf({ ...NOTHING, chaos }, ending)).toBe(text);
+  expect(verdictText({ ...NOTHING, chaos }, { ending })).toBe(text);
   // Chaos always requires equal replicas, although the user has not set that as a threshold.
-  if (text.startsWith('ok')) expect(textOf({ ...NOTHING, chaos, expectations: [unmet] })).toBe(`failed: ${UNMET}`);
+  if (text.startsWith('ok'))
+    expect(verdictText({ ...NOTHING, chaos, expectations: [MISSED_LIMIT] })).toBe(`failed: ${MISSED_LIMIT_REASON}`);
 });
 
 test.each([
-  ['no promotion', fault],
-  ['a promotion without effect', { ...fault, kind: 'promote', took_effect: false }],
+  ['no promotion', EFFECTIVE_KILL],
+  ['a promotion without effect', { ...EFFECTIVE_KILL, kind: 'promote', took_effect: false }],
 ])('%s does not explain lost writes', (_what, each) => {
-  const found = { judgement: { ...judgement, verdict: 'violation', judges: [lost] }, faults: [each], promotes_alone: true };
-  const chaos = { ...found, local_reads: { reads: 1, violations: [] } } as unknown as ChaosResult;
-  expect(textOf({ ...NOTHING, chaos })).toMatch(/^violation: acknowledged writes were lost: write 1 .* null was read$/);
+  const withLoss = { judgement: { ...LINEARIZABLE, verdict: 'violation', judges: [WRITE_LOST] }, faults: [each], promotes_alone: true };
+  const chaos = { ...withLoss, local_reads: { reads: 1, violations: [] } } as unknown as ChaosResult;
+  expect(verdictText({ ...NOTHING, chaos })).toMatch(/^violation: acknowledged writes were lost: write 1 .* null was read$/);
 });
 
 test.each([
@@ -268,7 +291,7 @@ test.each([
   ['unacked==0', false, 'no measured value'],
   ['reads_mean<9', true, 'no measured value'],
 ])('the reason for %s without a value names a new leader (%s) only if that is the cause', (threshold, hasNewLeader, got) => {
-  const { row, load } = right.sweeps[0]!.results[0]!;
+  const { row, load } = HEALTHY_RUN.sweeps[0]!.results[0]!;
   const run = withRow({ load: { ...load, has_new_leader: hasNewLeader } }, [{ step: row, threshold, got: null, is_met: false }]);
-  expect(conclude(run, DONE, ALL).reason).toBe(`${row}: expected ${threshold}, got ${got}`);
+  expect(conclude(run, COMPLETED, ACCEPTS_EVERYTHING).reason).toBe(`${row}: expected ${threshold}, got ${got}`);
 });
