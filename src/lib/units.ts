@@ -48,3 +48,8 @@ function significant(value: number): string {
   if (value >= 9.995) return value.toFixed(1);
   return value >= 0.9995 ? value.toFixed(2) : value.toFixed(3);
 }
+
+/** Formats a share that the user has set, with all its digits: 0.075 is `7.5 %`. */
+export function exactPercent(share: number): string {
+  return `${Number((share * 100).toPrecision(12))} %`;
+}

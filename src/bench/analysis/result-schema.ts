@@ -136,7 +136,7 @@ export type BenchResult = RunResult['sweeps'][number];
 export type Parameter = BenchResult['sweep']['parameter'];
 export type QuorumResult = BenchResult['results'][number];
 /** A row as a testbed measures it. The recorder adds its place in the run. */
-export type RowFigures = Omit<QuorumResult, 'value' | 'load'>;
+export type RowFigures = Omit<QuorumResult, 'value' | 'load' | 'conditions'>;
 export type LoadFacts = QuorumResult['load'];
 export type ReadResult = NonNullable<QuorumResult['reads']>;
 export type Workload = BenchResult['workload'];

@@ -5,6 +5,7 @@ import { parityRowSchema, parityTotalsSchema } from '../../cluster/model/parity-
 import { adviceSchema } from '../../databases/advice/topology.ts';
 import { MEASURED_STORES } from '../../store/api/store.ts';
 import { caveatSchema } from './caveats.ts';
+import type { Conditions } from './conditions.ts';
 import { peakLagSchema } from './lag.ts';
 
 /** The default of `read_from`, and its only value that follows a change of the leader. */
@@ -57,6 +58,8 @@ const row = requests.extend({
   /** The value of the swept parameter, as it was written. */
   value: z.string(),
   load,
+  /** The load and the cluster when the row began, by the names of conditions.ts. */
+  conditions: z.record(z.string(), z.string().nullish()) as z.ZodType<Conditions>,
   /** The write quorum in force when the load began. */
   quorum: count,
   /** Delays of the followers that were up when the load began, as in `--delay`. The model is computed from them. */

@@ -11,6 +11,7 @@ import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
 import { reliabilityOf } from '../analysis/caveats.ts';
+import type { Conditions } from '../analysis/conditions.ts';
 import { counterfactual } from '../analysis/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
 import { boundOfLeft, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
@@ -33,11 +34,12 @@ import {
   type StepResult,
   type Workload,
 } from '../analysis/result-schema.ts';
+import { clusterConditions, foundConditions, injectedFaults, settingsCondition, workloadConditions } from '../analysis/row-conditions.ts';
 import { overlappingQuorums } from '../analysis/row-reliability.ts';
 import { conclude, type Ending } from '../analysis/run-verdict.ts';
 import { judge, termsIn } from '../analysis/threshold.ts';
 import { type Finding, failedRequests, findingAt, wholeStep } from '../analysis/verdict/finding.ts';
-import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
+import { describeStages, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import {
   type DurabilityStep,
   type Expectation,
@@ -46,12 +48,15 @@ import {
   rowsOf,
   type Step,
   type SweepPlan,
+  type TestbedChoice,
 } from '../plan/plan.ts';
 import { Marks } from './marks.ts';
 
 /** The cluster as it was when a row was measured. */
 export interface ClusterFacts extends BenchCluster {
   readonly leaderUrl: string;
+  /** What the testbed has observed. It takes precedence over what follows from the plan and from the other members. */
+  readonly conditions?: Conditions;
 }
 
 /** The results of one row, from which its figures are computed. */
@@ -68,6 +73,7 @@ export interface RowMeasurements extends RowEvidence {
 export interface SegmentEvidence extends RowEvidence {
   /** When it begins, like `3s`. */
   readonly value: string;
+  readonly cluster: ClusterFacts;
   /** The same without the requests that were sent before the change had taken effect. */
   readonly afterChange?: RowEvidence;
 }
@@ -132,7 +138,8 @@ export class Recorder {
     const { row: rowResult, cluster } = measurements;
     const stepName = step.step;
     sweep.cluster ??= cluster;
-    sweep.rows.push(...tableRows(step, sweep.plan, measurements, segments));
+    const parts = segments.length > 0 ? segments : [{ ...measurements, value: sweptValue(step, sweep.plan, rowResult) }];
+    for (const part of parts) sweep.rows.push({ ...tableRow(step, measurements, part), conditions: this.#conditionsOf(step.load, part) });
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
     sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
     sweep.parity = mergeParity(sweep.parity, measurements.settled);
@@ -144,6 +151,26 @@ export class Recorder {
       if (segments.length === 0 || !isAboutLatency(expectation)) this.#judgeExpectation(expectation, ROW_METRICS, measurements);
     }
     for (const segment of segments) this.#judgeSegment(segment, rowResult);
+  }
+
+  #conditionsOf(load: LoadOptions, { row, cluster }: SegmentEvidence): Conditions {
+    const { testbed, seed } = this.#plan;
+    const planned = { ...workloadConditions(workloadOf(load)), stages: describeStages(load), quorum: `${row.quorum}`, seed: `${seed}` };
+    return { ...planned, ...clusterConditions(cluster), ...this.#stateOf(testbed, row), ...cluster.conditions };
+  }
+
+  #stateOf(testbed: TestbedChoice, row: RowFigures): Conditions {
+    switch (testbed.kind) {
+      case 'temporary':
+        return { ...injectedFaults(this.marks.list(row.ended_ms), row.began_ms), settings: settingsCondition(testbed.spec.settings) };
+      case 'running':
+        return foundConditions(testbed.view.settings);
+      case 'program':
+        return { program: testbed.name };
+      // The delays of an existing database are a result.
+      case 'database':
+        return { delay: undefined };
+    }
   }
 
   /** The load's expectations about latency apply to each segment. A segment can also be the subject of expectations itself. */
@@ -265,7 +292,7 @@ export class Recorder {
   #sweepResult(index: number): BenchResult {
     const { plan, rows, parity, counterfactuals, cluster } = this.#sweeps[index] as SweepData;
     const { name, scenarioStep = name, parameter, fixed, load } = plan;
-    const { leaderUrl, ...facts } = cluster ?? this.cluster;
+    const { leaderUrl, conditions: _, ...facts } = cluster ?? this.cluster;
     const isSplit = rowsOf(this.#plan).some((step) => step.sweep === index && step.isSplit);
     // Only the run shows which segments a split load reaches.
     const values = isSplit ? rows.map(({ value }) => value) : plan.values;
@@ -324,21 +351,22 @@ export class Recorder {
   }
 }
 
-/** Returns the rows that a load adds to its table, each with the record of the load. */
-function tableRows(step: MeasureStep, sweep: SweepPlan, whole: RowMeasurements, segments: readonly SegmentEvidence[]): QuorumResult[] {
+/** Returns the row of a load or of one of its segments, with the record of the load. */
+function tableRow(
+  step: MeasureStep,
+  whole: RowMeasurements,
+  { row, value, afterChange }: SegmentEvidence,
+): Omit<QuorumResult, 'conditions'> {
   const load = {
     name: step.step,
     has_actions: step.during.length > 0,
     has_new_leader: whole.hasNewLeader ?? false,
     ended_without_leader: whole.endedWithoutLeader ?? false,
   };
-  const parts = segments.length > 0 ? segments : [{ ...whole, value: sweptValue(step, sweep, whole.row) }];
-  return parts.map(({ row, value, afterChange }: SegmentEvidence) => {
-    const earlyFails = row.fails - (afterChange?.row ?? row).fails;
-    const early = earlyFails > 0 && { fails_before_change: earlyFails };
-    const inherited = step.quorumFrom !== undefined && row.quorum === step.quorum && { quorum_from: step.quorumFrom };
-    return { ...row, ...early, ...inherited, value, load };
-  });
+  const earlyFails = row.fails - (afterChange?.row ?? row).fails;
+  const early = earlyFails > 0 && { fails_before_change: earlyFails };
+  const inherited = step.quorumFrom !== undefined && row.quorum === step.quorum && { quorum_from: step.quorumFrom };
+  return { ...row, ...early, ...inherited, value, load };
 }
 
 /** A row shows the quorum that was in force. A split load that ended before its first change has its name in place of a time. */

@@ -181,14 +181,13 @@ export function describeLoad(load: LoadOptions): string {
     ...(writes === null ? [] : [executor === 'per-vu-iterations' ? `${writes} writes of each client` : `${writes} writes`]),
     ...(durationMs === null ? [] : [`${writes === null ? '' : 'at most '}${formatMs(durationMs)}`]),
   ];
-  const stages = load.stages.map(({ durationMs: ms, target }) => `${target} within ${formatMs(ms)}`).join(', ');
   const loop = {
     'shared-iterations': `${concurrency} at a time`,
     'per-vu-iterations': `${concurrency} at a time`,
     'constant-vus': `${concurrency} at a time`,
-    'ramping-vus': `concurrency from ${load.start} to ${stages}`,
+    'ramping-vus': `concurrency ${describeStages(load)}`,
     'constant-arrival-rate': `open loop, ${rate} requests/s, timed from the intended start`,
-    'ramping-arrival-rate': `open loop, requests/s from ${load.start} to ${stages}, timed from the intended start`,
+    'ramping-arrival-rate': `open loop, requests/s ${describeStages(load)}, timed from the intended start`,
   }[executor];
   const place = load.readFrom === AT_LEADER ? '' : ` at ${load.readFrom}`;
   const extras = [
@@ -196,4 +195,10 @@ export function describeLoad(load: LoadOptions): string {
     ...(load.warmup === 0 ? [] : [`after ${count(load.warmup, 'unmeasured write')}`]),
   ];
   return [...amount, `${load.keys} keys`, `values of ${load.valueBytes} bytes`, loop, ...extras].join(', ');
+}
+
+/** Returns the course of a ramping load, like `from 0 to 10 within 2.00 s`; null for other loads. */
+export function describeStages({ start, stages }: Ramp): string | null {
+  const targets = stages.map(({ durationMs, target }) => `${target} within ${formatMs(durationMs)}`);
+  return targets.length === 0 ? null : `from ${start} to ${targets.join(', ')}`;
 }

@@ -7,15 +7,16 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
+import { differingConditions } from '../analysis/conditions.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
+import { conditionColumn, titleWithWorkload } from './captions.ts';
 import { columnsOf, hasProtectionColumns, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
 import { BOUND_NOTE } from './format.ts';
-import { QUORUM_COLUMN } from './quorum-tables.ts';
-import { rowsInRunOrder, sweptHeading, titleWithWorkload } from './sweep.ts';
+import { rowsInRunOrder, sweptHeading } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { type ColumnDefinition, type Table, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
@@ -112,13 +113,12 @@ function withTradeoffs(sweep: BenchResult): TableLine[] {
 /** Returns the swept value, and the settings that differ between the rows besides it. */
 function labelColumns(sweep: BenchResult): ColumnDefinition<TableLine>[] {
   const { parameter } = sweep.sweep;
-  const quorums = new Set(sweep.results.map(({ quorum }) => quorum));
-  const delay: ColumnDefinition<TableLine> = { heading: 'delay', unit: 'ms', priority: 'medium', value: ({ row }) => row?.delay ?? null };
-  return [
-    { ...sweptHeading(sweep), value: ({ row }) => row?.value ?? null },
-    ...(parameter === 'quorum' || quorums.size === 1 ? [] : [QUORUM_COLUMN]),
-    ...(sweep.is_split ? [delay] : []),
-  ];
+  const others = differingConditions(sweep.results).filter((name) => name !== parameter);
+  const columns = others.map((name): ColumnDefinition<TableLine> => {
+    const column = conditionColumn(name, ({ row }: TableLine) => row?.conditions[name]);
+    return name === 'quorum' ? column : { ...column, priority: 'medium' };
+  });
+  return [{ ...sweptHeading(sweep), value: ({ row }) => row?.value ?? null }, ...columns];
 }
 
 /** The title of the table has the unit. */

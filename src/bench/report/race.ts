@@ -1,9 +1,10 @@
 /** Shows the race between the messages of one key, which analysis/reordering.ts has counted: as sentences, a table and a chart. */
 import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
+import { sweepCaption } from './captions.ts';
 import { barChart } from './charts/bars.ts';
 import { type Chart, COLORS, chart } from './charts/chart.ts';
 import { whole } from './format.ts';
-import { rowsInRunOrder, type SweptRow, sweptHeading, workloadText } from './sweep.ts';
+import { rowsInRunOrder, type SweptRow, sweptHeading } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
@@ -61,7 +62,7 @@ export function raceChart(sweep: BenchResult, prefix: string): Chart | null {
   const bars = rows.map((row) => ({ x: row.x, height: row.reordering.wrong_values, text: shareText(row), color: COLORS.model }));
   const panel = {
     title: `Without versions, ${whole(race.wrong_values)} of ${whole(race.values)} values would have ended wrong`,
-    subtitle: [workloadText(sweep)],
+    subtitle: [sweepCaption(sweep)],
     alt: `Values that would be wrong without versions. ${rows.map((row) => `${facts.name([row])}: ${shareText(row)}`).join('; ')}.`,
     draw: (width: number) => barChart(facts, width, bars, 'values on followers that a late message would overwrite'),
   };

@@ -48,7 +48,7 @@ export function documentOf(input: ReportInput): ReportDocument {
     parts,
     advice,
     verdict,
-    circumstances: [...circumstances, startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC')],
+    circumstances: [...new Set(circumstances), startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC')],
     sections: [...details.filter(({ blocks }) => blocks.length > 0), ...common],
   };
 }

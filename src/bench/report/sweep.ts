@@ -5,8 +5,8 @@
  * The values are unique: a second row with the value 5 is named `5 (2)`.
  */
 
-import { count, list } from '../../lib/text.ts';
-import { describeStore } from '../../store/api/store.ts';
+import { list } from '../../lib/text.ts';
+import { CONDITIONS } from '../analysis/conditions.ts';
 import type { Load } from '../analysis/loads.ts';
 import type { BenchResult, Parameter, QuorumResult } from '../analysis/result-schema.ts';
 import { quorums } from './format.ts';
@@ -19,8 +19,7 @@ export type SweptRow = QuorumResult & {
 
 interface ParameterWords {
   readonly noun: string;
-  /** Unit behind the value; empty if it has none. */
-  readonly unit: string;
+  readonly unit?: string;
   readonly axis: string;
   /** True if the value counts things, so that texts say `3 followers` instead of `followers 3`. */
   readonly isCount?: true;
@@ -28,19 +27,19 @@ interface ParameterWords {
 
 /** How texts and axes name what was swept. */
 export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
-  quorum: { noun: 'write quorum', unit: '', axis: 'write quorum k: followers that must hold a write before it is acknowledged' },
-  delay: { noun: 'delay', unit: 'ms', axis: 'simulated delay of replication, ms' },
-  loss: { noun: 'loss', unit: '', axis: 'probability that a replication message is lost' },
-  followers: { noun: 'followers', unit: '', axis: 'followers', isCount: true },
-  store: { noun: 'store', unit: '', axis: 'store of the nodes' },
-  concurrency: { noun: 'concurrency', unit: '', axis: 'concurrency: requests in flight' },
-  rate: { noun: 'rate', unit: '/s', axis: 'requests per second' },
-  keys: { noun: 'keys', unit: '', axis: 'keys that are written', isCount: true },
-  writes: { noun: 'writes', unit: '', axis: 'writes of the load', isCount: true },
-  value_bytes: { noun: 'value size', unit: 'bytes', axis: 'bytes of each value' },
-  read_share: { noun: 'read share', unit: '', axis: 'share of the requests that read' },
-  failover: { noun: 'failover', unit: '', axis: 'how long the leader must be silent before another node takes over' },
-  from: { noun: 'time', unit: '', axis: 'time since the load began' },
+  quorum: { ...CONDITIONS.quorum, axis: 'write quorum k: followers that must hold a write before it is acknowledged' },
+  delay: { ...CONDITIONS.delay, axis: 'simulated delay of replication, ms' },
+  loss: { ...CONDITIONS.loss, axis: 'probability that a replication message is lost' },
+  followers: { ...CONDITIONS.followers, axis: 'followers', isCount: true },
+  store: { ...CONDITIONS.store, axis: 'store of the nodes' },
+  concurrency: { ...CONDITIONS.concurrency, axis: 'concurrency: requests in flight' },
+  rate: { ...CONDITIONS.rate, axis: 'requests per second' },
+  keys: { ...CONDITIONS.keys, axis: 'keys that are written', isCount: true },
+  writes: { ...CONDITIONS.writes, axis: 'writes of the load', isCount: true },
+  value_bytes: { ...CONDITIONS.value_bytes, axis: 'bytes of each value' },
+  read_share: { ...CONDITIONS.read_share, axis: 'share of the requests that read' },
+  failover: { ...CONDITIONS.failover, axis: 'how long the leader must be silent before another node takes over' },
+  from: { noun: 'time', axis: 'time since the load began' },
 };
 
 const NUMBER = /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
@@ -62,7 +61,7 @@ export function firstRowOf({ sweep, rows: [first] }: Load): SweptRow {
 /** Returns the heading of the first column of a sweep's tables. */
 export function sweptHeading(sweep: BenchResult): Pick<TableColumn, 'heading' | 'unit' | 'isNumber'> {
   const { parameter } = sweep.sweep;
-  const { noun, unit } = PARAMETERS[parameter];
+  const { noun, unit = '' } = PARAMETERS[parameter];
   return {
     heading: parameter === 'quorum' ? 'quorum' : noun,
     unit,
@@ -84,7 +83,7 @@ export function nameRows(parameter: Parameter, rows: readonly SweptRow[]): strin
 }
 
 export function nameValues(parameter: Parameter, texts: readonly string[]): string {
-  const { noun, unit, isCount } = PARAMETERS[parameter];
+  const { noun, unit = '', isCount } = PARAMETERS[parameter];
   const values = list(texts);
   if (isCount) return values === '1' ? `1 ${noun.replace(/s$/, '')}` : `${values} ${noun}`;
   const name = parameter === 'quorum' ? 'quorum' : noun;
@@ -100,74 +99,7 @@ function unique(values: readonly string[]): string[] {
   });
 }
 
-/** Returns workload and cluster in one line, for the small print of charts. What was swept is left out, because the axis shows it. */
-export function workloadText(sweep: BenchResult): string {
-  return workloadParts(sweep).join(' · ');
-}
-
-export function workloadParts(sweep: BenchResult): string[] {
-  const { workload, cluster, results } = sweep;
-  const { parameter } = sweep.sweep;
-  const quorums = [...new Set(results.map((row) => row.quorum))];
-  // The segments of a split load can differ in their network.
-  const isNetworkShared = !sweep.is_split;
-  const parts = [
-    parameter !== 'writes' && amountText(sweep),
-    parameter !== 'read_share' && workload.read_share > 0 && `${Math.round(workload.read_share * 100)} % reads at ${readPlace(workload)}`,
-    parameter !== 'rate' && parameter !== 'concurrency' && paceText(workload),
-    quorums.length === 1 && `quorum ${quorums[0]}`,
-    parameter !== 'followers' && count(cluster.followers, 'follower'),
-    isNetworkShared && parameter !== 'delay' && `delay ${cluster.delay} ms`,
-    isNetworkShared && parameter !== 'loss' && cluster.loss > 0 && `${cluster.loss * 100} % lost`,
-    // A real database is named with its version.
-    parameter !== 'store' && cluster.store !== 'lab' && (cluster.engine?.version ?? describeStore(cluster)),
-  ];
-  return parts.filter((part) => part !== false);
-}
-
-export function readPlace({ read_from: selector }: BenchResult['workload']): string {
-  if (selector === 'all') return 'all nodes';
-  return selector === 'leader' || selector === 'followers' ? `the ${selector}` : selector;
-}
-
-/** Returns a title like `Phases: 3 s per row, on 10 keys`, with only those parts of the workload that all rows share. */
-export function titleWithWorkload(subject: string, sweeps: readonly BenchResult[]): string {
-  const workload = sharedWorkload(sweeps);
-  return workload === '' ? subject : `${subject}: ${workload}`;
-}
-
-export function sharedWorkload(sweeps: readonly BenchResult[]): string {
-  const amountOf = (sweep: BenchResult): string => (sweeps.length === 1 ? amountText(sweep) : `${sizeText(sweep.workload)} per load`);
-  const [first = [], ...others] = sweeps.map((sweep) => unsweptWorkload(sweep, amountOf(sweep)));
-  return first.filter((part) => others.every((parts) => parts.includes(part))).join(', ');
-}
-
-function unsweptWorkload(sweep: BenchResult, amount: string): string[] {
-  const { parameter } = sweep.sweep;
-  const parts = [
-    parameter !== 'writes' && amount,
-    parameter !== 'rate' && parameter !== 'concurrency' && paceText(sweep.workload),
-    parameter !== 'keys' && `on ${count(sweep.workload.keys, 'key')}`,
-  ];
-  return parts.filter((part) => part !== false);
-}
-
-/** Returns the size of each load, like `100 writes per quorum` or `30 s`. */
-function amountText({ workload, is_split: isSplit, sweep: { parameter, values } }: BenchResult): string {
-  if (values.length === 1 || isSplit) return sizeText(workload);
-  return `${sizeText(workload)} per ${parameter === 'quorum' ? 'quorum' : 'row'}`;
-}
-
-function sizeText(workload: BenchResult['workload']): string {
-  const whose = workload.executor === 'per-vu-iterations' ? ' per client' : '';
-  const duration = workload.duration_ms === null ? 'stages' : `${workload.duration_ms / 1000} s`;
-  const limit = workload.writes !== null && workload.duration_ms !== null ? ` or ${duration}` : '';
-  return workload.writes === null ? duration : `${count(workload.writes, 'write')}${whose}${limit}`;
-}
-
-/** Returns how requests are sent, like `10 at a time` or `50 requests per second`. */
-function paceText({ loop, rate, concurrency, executor }: BenchResult['workload']): string {
-  const isRamping = executor.startsWith('ramping');
-  if (loop === 'open') return isRamping ? 'at a changing rate' : `${rate ?? 0} requests per second`;
-  return isRamping ? 'at a changing concurrency' : `${concurrency} at a time`;
+/** Returns false for a single load, which results store as a sweep of one quorum, or of its segments. */
+export function isSwept({ is_split: isSplit, sweep: { parameter, values, fixed } }: BenchResult): boolean {
+  return !isSplit && (parameter !== 'quorum' || values.length > 1 || fixed !== undefined);
 }

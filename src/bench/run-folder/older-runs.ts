@@ -15,8 +15,9 @@ import { withRecommendation } from '../analysis/quorum-tradeoffs.ts';
 import { type BenchResult, type LoadFacts, type Mark, type QuorumTradeoffs, type RunResult, runSchema } from '../analysis/result-schema.ts';
 import { followersOf } from '../analysis/row-figures.ts';
 import { sweepSchema } from '../analysis/sweep-schema.ts';
+import { inferConditions } from './older-conditions.ts';
 
-const storedRow = sweepSchema.shape.results.element.partial({ value: true, load: true });
+const storedRow = sweepSchema.shape.results.element.partial({ value: true, load: true, conditions: true });
 const storedSweep = sweepSchema.partial({ step: true, is_split: true }).extend({ results: z.array(storedRow) });
 const storedReads = staleReadsSchema.partial({ step: true });
 /** Today's schema, in which the members that `upgradeRun` adds may be absent. */
@@ -49,9 +50,10 @@ function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActio
   const isSplit = sweep.parameter === 'from';
   // The fixed values follow the name of the step, as in `crash delay=50`.
   const step = sweep.fixed === undefined ? name : name.replace(/ .*/, '');
-  const results = stored.results.map((row, index) => ({
+  const valued = stored.results.map((row, index) => ({ ...row, value: row.value ?? sweptValue(row, index, sweep) }));
+  const results = valued.map((row) => ({
     ...row,
-    value: row.value ?? sweptValue(row, index, sweep),
+    conditions: row.conditions ?? inferConditions(row, stored, run),
     load: row.load ?? inferLoad(isSplit ? name : row.row, row, run, actions),
     caveats: row.caveats.length === row.reasons.length ? row.caveats : row.reasons.map(caveatOf),
   }));

@@ -1,6 +1,7 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 import { type Command, Option } from 'commander';
 import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts';
+import { compareConditions } from '../../bench/analysis/compare-conditions.ts';
 import { LATENCY_FIGURES } from '../../bench/analysis/compare-latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare-limits.ts';
 import { compareParity } from '../../bench/analysis/compare-parity.ts';
@@ -27,8 +28,7 @@ import { programsText } from '../../bench/report/program.ts';
 import { findRun, type SavedRun } from '../../bench/run-folder/reader.ts';
 import { isComplete, readSeries, type Series } from '../../bench/run-folder/series.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { count, list, markdownText, visible } from '../../lib/text.ts';
-import { describeStore } from '../../store/api/store.ts';
+import { count, list, markdownText } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
 import { expectOption } from '../options/fail-on.ts';
@@ -95,7 +95,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   if (seriesA.dir === seriesB.dir) out.warn(`a and b are the same folder, so no change can be found: ${seriesA.dir}`);
   const remarks = [...comparabilityWarnings('a', seriesA, rowsA, rowsB), ...comparabilityWarnings('b', seriesB, rowsB, rowsA)];
   for (const warning of [...remarks, ...reliabilityWarnings(seriesA, seriesB), ...environmentWarnings(a, b)]) out.warn(warning);
-  const settings = differingSettings(a, b, changes);
+  const settings = compareConditions(a.result, b.result, [...new Set(changes.map(({ row }) => row))]);
   const hasPrograms = a.result.lab !== undefined || b.result.lab !== undefined;
   const shown = hasPrograms && !out.isWide ? changes.filter(({ figure }) => figure === 'mean') : changes;
   const parity = compareParity(resultsOf(seriesA), resultsOf(seriesB));
@@ -206,46 +206,6 @@ function caveatsOf({ result: { durability }, loads }: SavedRun): string[] {
   const rows = trials ?? loads.flatMap((load) => load.rows);
   const reasons = new Set(rows.flatMap((row) => row.reasons));
   return [...reasons].map((reason) => ` at ${listRowNames(rows.filter((row) => row.reasons.includes(reason)))}: ${reason}`);
-}
-
-/** Returns a sentence for each setting that differs in a row of both runs, because it alone may explain a change. */
-function differingSettings(a: SavedRun, b: SavedRun, changes: readonly { readonly row: string }[]): string[] {
-  const found = [...new Set(changes.map(({ row }) => row))].flatMap((row) => {
-    const ofA = settingsOf(a, row);
-    const ofB = settingsOf(b, row);
-    return Object.keys(ofA)
-      .filter((name) => name in ofB && ofA[name] !== ofB[name])
-      .map((name) => `The runs differ in ${name}: ${ofA[name]} in a, ${ofB[name]} in b.`);
-  });
-  return [...new Set(found)];
-}
-
-/** Returns the settings of one row as text, by the names that messages use for them. */
-function settingsOf({ result: { durability, seed, lab }, loads }: SavedRun, name: string): Readonly<Record<string, string>> {
-  const sweep = loads.find(({ rows }) => rows.some(({ row }) => row === name))?.sweep;
-  const row = sweep?.results.find((each) => each.row === name);
-  const cluster = durability?.cluster ?? sweep?.cluster;
-  // `lab` is present if the run measured an external program, whose store is unknown.
-  const program =
-    lab === undefined
-      ? { program: 'kvctl', store: cluster === undefined ? 'unknown' : describeStore(cluster) }
-      : { program: visible(lab.name) };
-  const common = { followers: `${cluster?.followers}`, ...program, seed: `${seed}` };
-  if (sweep === undefined || row === undefined) return { delay: `${durability?.cluster.delay} ms`, ...common };
-  const { concurrency, rate, keys, value_bytes: bytes, read_share: reads, writes } = sweep.workload;
-  return {
-    'write quorum': `${row.quorum}`,
-    delay: lab?.has_known_delays === false ? 'unknown' : `${row.delay} ms`,
-    ...common,
-    'simulated loss': `${sweep.cluster.loss}`,
-    concurrency: rate === null ? `${concurrency}` : 'an open loop',
-    rate: rate === null ? 'a closed loop' : `${rate}/s`,
-    'number of writes': writes === null ? 'as many as its duration allows' : `${writes}`,
-    keys: `${keys}`,
-    'value size': `${bytes} bytes`,
-    'read share': `${reads}`,
-    'place of the reads': sweep.workload.read_from,
-  };
 }
 
 /** Returns in which respects the machines and versions of the runs differ, because this may explain a change. */

@@ -3,6 +3,7 @@ import * as z from 'zod/mini';
 import { formatDelaysByNode } from '../../lib/delay-plan.ts';
 import type { Document } from '../../lib/document.ts';
 import { list, visible } from '../../lib/text.ts';
+import { exactPercent } from '../../lib/units.ts';
 
 export const settingsInForceSchema = z.object({
   /** Null without a leader. */
@@ -31,32 +32,42 @@ export function delayInForce({ links }: SettingsInForce): string | null {
 
 /** Returns a phrase for each difference from a new cluster, except for the quorum and the delays. */
 export function describeDeviations(settings: SettingsInForce): string[] {
-  const { cuts, down, is_held: isHeld } = settings;
-  return [
-    ...describeTuning(settings),
-    ...(cuts.length === 0 ? [] : [`${list(cuts)} cut`]),
-    ...(isHeld ? ['followers held'] : []),
-    ...(down.length === 0 ? [] : [`${list(down)} down`]),
-  ];
+  const down = settings.down.length === 0 ? [] : [`${list(settings.down)} down`];
+  return [...describeTuning(settings), ...describeCuts(settings), ...down];
 }
 
 /** Returns the deviations that the states of the nodes do not show. */
-export function describeTuning({ links, slow_disks: slowDisks, changed }: SettingsInForce): string[] {
-  return [
-    ...describeLoss(links),
-    ...Object.entries(slowDisks).map(([id, delay]) => `disk delay ${delay} ms at ${id}`),
-    ...Object.entries(changed).map(([name, value]) => describeSetting(name, value)),
-  ].map(visible);
+export function describeTuning(settings: SettingsInForce): string[] {
+  const losses = describeLosses(settings.links).map((loss) => `loss ${loss}`);
+  const changed = Object.entries(settings.changed).map(([name, value]) => describeSetting(name, value));
+  return [...losses, ...describeSlowDisks(settings), ...changed].map(visible);
+}
+
+/** Returns the faults of nodes that are up. */
+export function describeFaults(settings: SettingsInForce): string[] {
+  return [...describeSlowDisks(settings), ...describeCuts(settings)];
+}
+
+function describeSlowDisks({ slow_disks: slowDisks }: SettingsInForce): string[] {
+  return Object.entries(slowDisks).map(([id, delay]) => `disk delay ${delay} ms at ${id}`);
+}
+
+function describeCuts({ cuts, is_held: isHeld }: SettingsInForce): string[] {
+  const phrases = cuts.length === 0 ? [] : [`${list(cuts)} cut`];
+  return isHeld ? [...phrases, 'followers held'] : phrases;
 }
 
 function describeSetting(name: string, value: string): string {
   return name === 'FAILOVER_MS' ? `failover after ${Number(value) / 1000} s` : `${name}=${value}`;
 }
 
-function describeLoss(links: SettingsInForce['links']): string[] {
+/** Returns the simulated loss, like `7 % to n3`; null if there is none. */
+export function lossInForce(links: SettingsInForce['links']): string | null {
+  return describeLosses(links).join(', ') || null;
+}
+
+function describeLosses(links: SettingsInForce['links']): string[] {
   const byLoss = Map.groupBy(Object.keys(links), (id) => links[id]?.loss ?? 0);
-  return [...byLoss].flatMap(([loss, ids]) => {
-    const percent = Number((loss * 100).toPrecision(6));
-    return loss === 0 ? [] : [`loss ${percent} %${byLoss.size === 1 ? '' : ` to ${list(ids)}`}`];
-  });
+  const lossy = [...byLoss].filter(([loss]) => loss > 0);
+  return lossy.map(([loss, ids]) => (byLoss.size === 1 ? exactPercent(loss) : `${exactPercent(loss)} to ${list(ids)}`));
 }

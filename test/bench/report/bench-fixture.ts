@@ -2,15 +2,19 @@
 // summarises them as it does for real runs. `override` changes single figures for cases that are hard to simulate.
 
 import { addSweepTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
+import type { Conditions } from '../../../src/bench/analysis/conditions.ts';
 import { counterfactual } from '../../../src/bench/analysis/counterfactual.ts';
 import type {
+  BenchCluster,
   BenchResult,
   LoadFacts,
   Parameter,
   ParityColumn,
   QuorumResult,
   RowFigures,
+  Workload,
 } from '../../../src/bench/analysis/result-schema.ts';
+import { clusterConditions, downCondition, workloadConditions } from '../../../src/bench/analysis/row-conditions.ts';
 import { overlappingQuorums } from '../../../src/bench/analysis/row-reliability.ts';
 import { summarizeRow } from '../../../src/bench/analysis/summarize-row.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
@@ -22,6 +26,7 @@ import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import { formatDelayMap, parseDelays } from '../../../src/lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../../src/lib/distribution.ts';
 import { Prng } from '../../../src/lib/prng.ts';
+import { exactPercent } from '../../../src/lib/units.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
 import { latencyOf, measured, type Sample } from '../../../src/store/client/sample.ts';
 import { parityRow } from '../../support/parity-row.ts';
@@ -88,10 +93,9 @@ export interface MadeBench {
 
 /** Runs the same load once per value of a parameter, with half a second between the rows. */
 export function makeSweep(lab: SweptLab): MadeBench {
-  const { name = 'bench', parameter, values, delay = '0-1000', followers = 5, concurrency = 10, keys = 10, seed = 1, loss = 0 } = lab;
-  const { writes = 100, rate = null, readShare = 0 } = lab;
+  const { name = 'bench', parameter, values, followers = 5, seed = 1 } = lab;
   const nodes = nodesOf(followers);
-  const loop = rate === null ? 'closed' : 'open';
+  const { loop } = workloadOf(lab);
   let beganMs = lab.beganMs ?? 0;
   const runs = values.map((value) => {
     const row = `${name === 'bench' ? '' : `${name} `}${parameter}=${value}`;
@@ -102,7 +106,8 @@ export function makeSweep(lab: SweptLab): MadeBench {
   const isSplit = parameter === 'from';
   const results = runs.map(({ row: figures }, index): QuorumResult => {
     const loadName = isSplit ? name : figures.row;
-    const row = { ...figures, value: values[index]!, load: loadFacts(loadName) };
+    const value = values[index]!;
+    const row = { ...figures, value, load: loadFacts(loadName), conditions: conditionsOf({ ...lab, ...lab.each(value) }, figures.quorum) };
     const changes = lab.override?.(row);
     return { ...row, load: loadFacts(loadName, changes?.leaders), ...changes };
   });
@@ -114,20 +119,8 @@ export function makeSweep(lab: SweptLab): MadeBench {
     sweep: { parameter, values },
     leader_url: nodes[0]!.url,
     seed,
-    workload: {
-      executor: loop === 'open' ? 'constant-arrival-rate' : 'shared-iterations',
-      writes,
-      concurrency,
-      keys,
-      value_bytes: 16,
-      read_share: readShare,
-      read_from: 'leader',
-      rate,
-      duration_ms: null,
-      warmup: 0,
-      loop,
-    },
-    cluster: { name: 'bench', followers, store: lab.store ?? 'sqlite', delay: delayText(delay, followers), loss, nodes, leader: 'n1' },
+    workload: workloadOf(lab),
+    cluster: clusterOf(lab),
     results,
     parity: nodes.slice(1).map(({ id, url }) => parityRow({ url, node: id })),
     overlaps: parameter === 'quorum' ? overlappingQuorums(results) : [],
@@ -144,6 +137,39 @@ export function makeSweep(lab: SweptLab): MadeBench {
     distributions: runs.map(({ distribution }) => distribution),
     samples,
     trace: runs.flatMap(({ row, trace }) => trace.map((write) => ({ ...write, row: row.row }))),
+  };
+}
+
+function workloadOf({ writes = 100, concurrency = 10, keys = 10, rate = null, readShare = 0 }: Lab): Workload {
+  const executor = rate === null ? 'shared-iterations' : 'constant-arrival-rate';
+  const loop = rate === null ? 'closed' : 'open';
+  return {
+    executor,
+    writes,
+    concurrency,
+    keys,
+    value_bytes: 16,
+    read_share: readShare,
+    read_from: 'leader',
+    rate,
+    duration_ms: null,
+    warmup: 0,
+    loop,
+  };
+}
+
+function clusterOf({ followers = 5, store = 'sqlite', delay = '0-1000', loss = 0 }: Lab): BenchCluster {
+  return { name: 'bench', followers, store, delay: delayText(delay, followers), loss, nodes: nodesOf(followers), leader: 'n1' };
+}
+
+function conditionsOf(lab: Lab, quorum: number): Conditions {
+  const state = { down: downCondition(lab.down ?? []), loss: lab.loss ? exactPercent(lab.loss) : null };
+  return {
+    ...workloadConditions(workloadOf(lab)),
+    ...clusterConditions(clusterOf(lab)),
+    ...state,
+    quorum: `${quorum}`,
+    seed: `${lab.seed ?? 1}`,
   };
 }
 

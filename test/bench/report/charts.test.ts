@@ -196,8 +196,8 @@ describe('thinning', () => {
 });
 
 test('the title of stale reads is the finding', () => {
-  expect(titleText(staleReadsChart(makeStale({ quorum: 5 }).stale)!)).toBe('No read at a follower missed the write');
-  expect(titleText(staleReadsChart(makeStale({ afterMs: [0, 10] }).stale)!)).toMatch(
+  expect(titleText(staleReadsChart(makeStale({ quorum: 5 }).stale, '')!)).toBe('No read at a follower missed the write');
+  expect(titleText(staleReadsChart(makeStale({ afterMs: [0, 10] }).stale, '')!)).toMatch(
     /right after its ack, and still \d+\.\d % after 10\.0 ms$/,
   );
 });

@@ -164,7 +164,7 @@ test('a sweep with actions begins with its timelines, keeps its other chart file
   const [first, ...others] = chartsOf(documentOf(input)).map(({ name }) => name);
   expect(first).toBe('timeline');
   expect(others).toEqual(expect.arrayContaining(['time', 'latency-vs-rate', 'throughput']));
-  expect(/^## .*/m.exec(markdownOf(input))?.[0]).toBe('## Phases, with reads at the leader: 100 writes per row, on 10 keys');
+  expect(/^## .*/m.exec(markdownOf(input))?.[0]).toBe('## Phases: 100 writes per row, on 10 keys, 50 % reads at the leader');
 });
 
 test('the main plot has one line of subtitle, and the same digits as the table and the headline', () => {

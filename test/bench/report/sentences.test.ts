@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { candidatesTable, changesOf, linesText } from '../../../src/bench/report/advice-tables.ts';
+import { sweepCaption } from '../../../src/bench/report/captions.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
 import { explainDatabase } from '../../../src/bench/report/existing-database.ts';
 import { explainRowLocks } from '../../../src/bench/report/explain/engine.ts';
@@ -16,7 +17,6 @@ import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { detailsTable, latencyTable } from '../../../src/bench/report/latency-tables.ts';
 import { failoverTable, quorumLegend } from '../../../src/bench/report/quorum-tables.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
-import { workloadText } from '../../../src/bench/report/sweep.ts';
 import { type Facts, factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { mainColumns } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
@@ -295,7 +295,7 @@ const TEXTS: Readonly<Record<string, (facts: Facts) => string | null>> = {
   failures: explainFailures,
   'row-locks': explainRowLocks,
   doubts: ({ result }) => mainColumns(latencyTable(result).table).notes.join('\n') || null,
-  workload: ({ result }) => workloadText(result),
+  workload: ({ result }) => sweepCaption(result),
   'quorum-table': ({ result }) => markdownTable(latencyTable(result, { legend: quorumLegend(result) }).table, true),
   'details-table': ({ result }) => markdownTable(detailsTable(result), false),
   'failover-table': ({ result }) => (result.answer === undefined ? null : markdownTable(failoverTable(result.answer).table, true)),

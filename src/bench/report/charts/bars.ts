@@ -2,7 +2,8 @@
 
 import { capitalised } from '../../../lib/text.ts';
 import { followersOf, hasOnlyFailures } from '../../analysis/row-figures.ts';
-import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
+import { sweepCaption } from '../captions.ts';
+import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { barWidth, fromZeroWithFigures, sweptBands } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE, widthOf } from './chart.ts';
@@ -19,7 +20,7 @@ export function barsPanel(facts: Facts, figure: Figure): Panel {
   const bars = facts.rows.map((row) => barOf(row, figure));
   return {
     title: `${figure.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
-    subtitle: [workloadText(facts.result)],
+    subtitle: [sweepCaption(facts.result)],
     alt: altOf(capitalised(figure.axis), facts, (row) => barOf(row, figure).text),
     draw: (width) => barChart(facts, width, bars, figure.axis),
   };
@@ -78,7 +79,7 @@ export function parityAtLastAck(facts: Facts): Panel {
     });
   return {
     title: facts.measured.length === 0 ? 'No write succeeded' : `Followers in sync ${parityMoment(facts)}`,
-    subtitle: [workloadText(facts.result)],
+    subtitle: [sweepCaption(facts.result)],
     alt: altOf(`Followers in sync ${parityMoment(facts)}`, facts, (row) =>
       row.successes === 0 ? 'no write succeeded' : `${row.parity_at_last_ack.match} of ${followersOf(row)}`,
     ),

@@ -1,9 +1,9 @@
 /** The chart of a run that measured the same quorums on different databases: a line for each, and what the delays alone take. */
 import { list } from '../../../lib/text.ts';
+import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { BenchResult } from '../../analysis/result-schema.ts';
 import { engineFinding } from '../explain/engine.ts';
 import { ms } from '../format.ts';
-import { workloadText } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { fromZero, sweptAxis } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor } from './chart.ts';
@@ -24,10 +24,10 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
   const all: Series[] = [{ label: 'delays alone', color: COLORS.model, style: 'dashed', points: model }, ...series];
   const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.ms)))}`).join('; ');
   const versions = list(sweeps.map(({ name, cluster }) => cluster.engine?.version ?? name));
-  const { cluster } = first.result;
+  const shared = describeConditions(sharedConditions(sweeps.flatMap(({ results }) => results)));
   return chart('engines', {
     title: engineFinding(sweeps),
-    subtitle: [workloadText({ ...first.result, cluster: { ...cluster, engine: { version: versions, settings: {} } } })],
+    subtitle: [[...shared, versions].join(' · ')],
     alt: `Mean write latency against the write quorum. ${alt}.`,
     draw: (width, height) => {
       const values = all.flatMap(({ points }) => points.map((point) => point.ms));

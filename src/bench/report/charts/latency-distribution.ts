@@ -4,9 +4,10 @@
  */
 import { percentile } from '../../../lib/quantile.ts';
 import { count } from '../../../lib/text.ts';
+import { sweepCaption } from '../captions.ts';
 import { figure, ms, short } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
-import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
+import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { roundUp } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, type Panel, quorumShade, TEXT, UPRIGHT_TITLE } from './chart.ts';
@@ -58,7 +59,7 @@ export function latencyDistribution(facts: Facts, distributions: readonly Latenc
   const model = rows.some((row) => row.bins.some((bin) => bin.expected !== null)) ? '; outline: model' : '';
   return {
     title: 'Distribution of the write latency',
-    subtitle: [workloadText(facts.result)],
+    subtitle: [sweepCaption(facts.result)],
     alt:
       `Histograms of write latency, one per ${PARAMETERS[facts.result.sweep.parameter].noun}. ` +
       `Means: ${rows.map((row) => `${row.name}: ${ms(row.mean)}`).join('; ')}.`,

@@ -2,9 +2,10 @@
 
 import { isDisturbed } from '../../analysis/loads.ts';
 import { halfInterval } from '../../analysis/row-figures.ts';
+import { sweepCaption } from '../captions.ts';
 import { describeTrend } from '../explain/latency.ts';
 import { latencyText, ms } from '../format.ts';
-import { PARAMETERS, workloadText } from '../sweep.ts';
+import { PARAMETERS } from '../sweep.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { fromZero, sweptAxis } from './axes.ts';
@@ -15,7 +16,7 @@ export function latencyPanel(facts: Facts): Panel {
   const caveat = facts.measured.some(({ verdict }) => verdict !== 'ok') ? ` · ${CAVEAT_MARK} not reliable` : '';
   return {
     title: titleOf(facts),
-    subtitle: [workloadText(facts.result) + caveat],
+    subtitle: [sweepCaption(facts.result) + caveat],
     alt: latencyAlt(facts),
     draw: (width, height) => drawLatency(facts, percentilesOf(facts.measured), width, height),
   };
@@ -28,7 +29,7 @@ export function meanVsModel(facts: Facts): Panel | null {
   const drawn: Series = { label: 'delays', color: COLORS.text, style: 'rings', points };
   return {
     title: 'The mean, the model, and the delays that this run drew',
-    subtitle: [workloadText(facts.result), 'rings: what the drawn delays cost, without any overhead'],
+    subtitle: [sweepCaption(facts.result), 'rings: what the drawn delays cost, without any overhead'],
     alt: `What the drawn delays cost. ${points.map((point) => `${point.x}: ${latencyText(point.ms)}`).join('; ')}.`,
     draw: (width, height) => drawLatency(facts, [drawn], width, height),
   };

@@ -32,8 +32,7 @@ interface Frame {
 }
 
 /** Returns the chart of one step, whose title is its finding. */
-export function staleReadsChart(reads: StaleReads): Chart | null {
-  const cluster = `quorum ${reads.quorum} of ${reads.followers} followers · delay ${reads.delay} ms`;
+export function staleReadsChart(reads: StaleReads, cluster: string): Chart | null {
   const frame = { title: staleFinding(reads), cluster, axis: timeAxis, names: endLabels };
   return sharesChart(`${slug(reads.name)}-stale-reads`, byTime({ reads, label: '' }), frame);
 }

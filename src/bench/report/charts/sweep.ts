@@ -1,8 +1,9 @@
 /** The charts of a sweep: an overview, and each of its panels as a chart of its own. */
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { sweepCaption } from '../captions.ts';
 import { slug } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
-import { PARAMETERS, workloadText } from '../sweep.ts';
+import { PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { barsPanel, parityAtLastAck } from './bars.ts';
 import { type Chart, chart, overviewOf } from './chart.ts';
@@ -53,7 +54,7 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
   if (facts.followers > 0) panels.push([`${prefix}parity-at-last-ack`, parityAtLastAck(facts), LOW]);
   const title = `Latency, throughput and parity by ${PARAMETERS[sweep.sweep.parameter].noun}`;
   const contents = panels.map(([, panel]) => panel);
-  const overview = overviewOf(`${prefix}overview`, { title, subtitle: workloadText(sweep) }, contents);
+  const overview = overviewOf(`${prefix}overview`, { title, subtitle: sweepCaption(sweep) }, contents);
   const single = panels.map((each) => chart(...each));
   const model = meanVsModel(facts);
   if (model !== null) single.splice(1, 0, chart(`${prefix}model`, model));

@@ -1,9 +1,11 @@
 /** The report of `bench` on a cluster that kvctl has started. */
 
+import { sharedConditions } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
+import { captionParts, titleWithCluster } from '../captions.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { explainChance } from '../explain/model.ts';
@@ -15,10 +17,9 @@ import { clusterMethod } from '../method.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
 import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
-import { workloadParts } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { loadVerdict } from '../verdict.ts';
-import { clusterCircumstances, clusterText, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
+import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { mainChart, measuredSweeps, raceSection, readsBlocks, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
 import { settingBlocks } from './settings.ts';
@@ -34,11 +35,11 @@ export function benchReport(result: Run): ReportKind {
 function frameOf(result: RunResult): ReportBody {
   const [planned] = result.sweeps;
   return {
-    title: `What a write quorum costs${planned === undefined ? '' : `: ${clusterText(planned.cluster)}`}`,
+    title: titleWithCluster('What a write quorum costs', sharedConditions(planned?.results ?? [])),
     summary: [],
     sections: [],
     verdict: loadVerdict(result),
-    circumstances: [...(planned === undefined ? [] : workloadParts(planned)), ...clusterCircumstances(result)],
+    circumstances: [...(planned === undefined ? [] : captionParts(planned)), ...clusterCircumstances(result)],
     method: clusterMethod(result),
   };
 }

@@ -1,7 +1,9 @@
 /** The report of `chaos`. Its result is the verdict of the checkers. */
 import { capitalised, count } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
+import { describeConditions } from '../../analysis/conditions.ts';
 import type { ChaosResult, RunResult } from '../../analysis/result-schema.ts';
+import { networkConditions } from '../../analysis/row-conditions.ts';
 import { timeChart } from '../charts/time.ts';
 import { type Block, chartBlocks, listBlocks, tableBlock, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
@@ -9,7 +11,7 @@ import { TIME_TERMS } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
 import { everyFaultTable, faultsTable, localReadsText, marksBlocks, operationsTable } from '../run-tables.ts';
 import { verdictLine } from '../verdict.ts';
-import { clusterCircumstances, clusterText, type ReportBody, type ReportKind } from './kind.ts';
+import { clusterCircumstances, type ReportBody, type ReportKind } from './kind.ts';
 
 export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
   return { headline: { text: `${capitalised(result.verdict)}: ${result.reason}.`, reason: '' }, body: (input) => bodyOf(input, chaos) };
@@ -19,7 +21,7 @@ function bodyOf({ result, requests }: RunInput, chaos: ChaosResult): ReportBody 
   const { faults, judgement } = chaos;
   const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', title: 'Consistency checks', judgement }];
   return {
-    title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${clusterText(chaos)}`,
+    title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${describeConditions(networkConditions(chaos)).join(', ')}`,
     headlineAt: 'verdict',
     summary: [
       ...judged,

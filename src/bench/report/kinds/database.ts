@@ -5,6 +5,7 @@ import { withLoads } from '../../analysis/loads.ts';
 import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasOnlyReads, isUntimed } from '../../analysis/row-figures.ts';
 import { ESTIMATE_MARK, estimateNote } from '../advice-tables.ts';
+import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../document.ts';
 import {
   databaseHeadline,
@@ -22,7 +23,6 @@ import { latencyTable } from '../latency-tables.ts';
 import { warmUpTerms } from '../method.ts';
 import { explainOnlyReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
-import { workloadParts } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { loadVerdict } from '../verdict.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
@@ -73,7 +73,7 @@ function bodyOf(input: RunInput, database: DatabaseResult, advice: Advice | unde
       ...listBlocks(explainDatabase(database)),
     ],
     verdict: loadVerdict(result),
-    circumstances: [...result.sweeps.flatMap(workloadParts), `seed ${result.seed}`],
+    circumstances: [...result.sweeps.flatMap(captionParts), `seed ${result.seed}`],
     sections: [
       ...(advice === undefined ? [] : [changeSection(advice, store)]),
       ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title, sentences: explainDetails(sweep), shown: [shown] })]),

@@ -1,10 +1,12 @@
 /** The report of `bench --durability`. A terminal begins with its headline, which introduces the chart. */
 import type { DurabilityResult, RunResult } from '../../analysis/result-schema.ts';
+import { networkConditions } from '../../analysis/row-conditions.ts';
+import { titleWithCluster } from '../captions.ts';
 import { chartBlocks, tableBlock, textBlocks } from '../document.ts';
 import { durabilityChart, durabilitySentence, durabilityTable, durabilityTerminalChart } from '../durability.ts';
 import { DURABILITY_TERMS, TIME_TERMS } from '../method.ts';
 import { verdictLine } from '../verdict.ts';
-import { clusterCircumstances, clusterText, type ReportBody, type ReportKind } from './kind.ts';
+import { clusterCircumstances, type ReportBody, type ReportKind } from './kind.ts';
 
 export function durabilityReport(result: RunResult, durability: DurabilityResult): ReportKind {
   return { headline: { text: durabilitySentence(durability), reason: '' }, body: () => bodyOf(result, durability) };
@@ -14,7 +16,7 @@ function bodyOf(result: RunResult, durability: DurabilityResult): ReportBody {
   const chart = chartBlocks([durabilityChart(durability)], (width) => durabilityTerminalChart(durability, width));
   const table = tableBlock(durabilityTable(durability), 'One row per write quorum');
   return {
-    title: `Lost writes by quorum: ${clusterText(durability.cluster)}`,
+    title: titleWithCluster('Lost writes by quorum', networkConditions(durability.cluster)),
     headlineAt: 'top',
     summary: durability.results.length === 0 ? textBlocks('No trial was made.') : [...chart, table],
     verdict: verdictLine(result),

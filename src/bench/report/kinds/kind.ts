@@ -32,10 +32,6 @@ export function clusterCircumstances({ seed, target }: RunResult): string[] {
   return [`seed ${seed}`, TARGETS[target] ?? target];
 }
 
-export function clusterText({ followers, delay }: { readonly followers: number; readonly delay: string }): string {
-  return `${count(followers, 'follower')}, delay ${delay} ms`;
-}
-
 /** Returns the expectations that are not met. After Ctrl-C, one without a value belongs to a step that did not run. */
 export function missedExpectations({ expectations, verdict }: RunResult): ExpectationResult[] {
   return expectations.filter(({ is_met: isMet, got }) => !isMet && (got !== null || verdict !== 'interrupted'));

@@ -2,6 +2,7 @@
 import type { Run } from '../../analysis/loads.ts';
 import type { LabResult } from '../../analysis/result-schema.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
+import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
@@ -9,7 +10,6 @@ import { checkCommand, explainLab, failedWriteLines, labHeadline, labMethod, lab
 import { exampleOfDifference } from '../program-differences.ts';
 import { explainOnlyReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
-import { workloadParts } from '../sweep.ts';
 import { loadVerdict } from '../verdict.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
@@ -41,7 +41,7 @@ function bodyOf(input: RunInput, lab: LabResult): ReportBody {
       ...check,
     ],
     verdict: loadVerdict(result),
-    circumstances: [...result.sweeps.flatMap(workloadParts), `seed ${result.seed}`],
+    circumstances: [...result.sweeps.flatMap(captionParts), `seed ${result.seed}`],
     sections: [
       ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title: 'Distribution and throughput', sentences: [], shown: [shown] })]),
       expectationSection(result),

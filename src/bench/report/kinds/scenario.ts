@@ -2,8 +2,8 @@
 
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { sweepCaption } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
-import { staleReadsChart } from '../charts/stale-reads.ts';
 import { timeChart } from '../charts/time.ts';
 import { type Block, chartBlocks, chartsIn, type ReportDocument, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
@@ -17,10 +17,10 @@ import { scenarioHeadline } from '../scenario/headline.ts';
 import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
 import { measurementsOf } from '../scenario/measurements.ts';
 import { fileCharts } from '../scenario/row-charts.ts';
-import { staleSections } from '../scenario/stale-reads.ts';
+import { staleFileCharts, staleSections } from '../scenario/stale-reads.ts';
 import { timelineChart } from '../scenario/timeline-chart.ts';
 import { scenarioVerdict } from '../scenario/verdict.ts';
-import { PARAMETERS, workloadText } from '../sweep.ts';
+import { PARAMETERS } from '../sweep.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { measuredSweeps, parityBlocks, raceSection, sweepSection, unprefixedCharts } from './loads.ts';
 import { sweepParts } from './parts.ts';
@@ -39,7 +39,7 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
   const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown);
   const ofFiles = [
     ...fileCharts(result, loads),
-    ...result.stale_reads.map(staleReadsChart),
+    ...staleFileCharts(result),
     ...unprefixedCharts(input),
     firstLoadTimeline(input, loads),
   ];
@@ -106,7 +106,7 @@ function generalLayout(input: RunInput, measurements: readonly Block[]): Layout 
 function detailsSection(input: RunInput, sweep: BenchResult, measurements: readonly Block[], explanation: readonly string[]): Section {
   const { parameter, values } = sweep.sweep;
   const title = values.length > 1 ? `${sweep.name}: by ${PARAMETERS[parameter].noun}` : sweep.name;
-  const sentences = [workloadText(sweep), ...explanation, ...explainDetails(sweep)];
+  const sentences = [sweepCaption(sweep), ...explanation, ...explainDetails(sweep)];
   return sweepSection(input, sweep, { title, sentences, shown: chartsIn(measurements) });
 }
 

@@ -1,11 +1,18 @@
 /** Labels the loads of a scenario with the names of their steps and with their swept values: in tables, charts and the headline. */
 
 import { list } from '../../../lib/text.ts';
+import {
+  type ConditionName,
+  type Conditions,
+  describeConditions,
+  differingConditions,
+  sharedConditions,
+} from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Parameter, Phase } from '../../analysis/result-schema.ts';
-import { firstRowOf, nameValues, type SweptRow } from '../sweep.ts';
+import { AMOUNTS, conditionColumn, describeDifferences } from '../captions.ts';
+import { firstRowOf, isSwept, nameValues, type SweptRow } from '../sweep.ts';
 import type { ColumnDefinition } from '../table.ts';
-import { clusterNote, differencesOf, isSwept, type Settings, settingColumn, settingsOf } from './settings.ts';
 
 export interface LabelledLoad extends Load {
   /** Its first row, with its place in the sweep. */
@@ -13,9 +20,9 @@ export interface LabelledLoad extends Load {
   /** The name of its step; empty if no other step has a load. */
   readonly step: string;
   /** The values that its step sweeps; none for a single load. */
-  readonly swept: Settings;
-  /** All settings with which it began. */
-  readonly settings: Settings;
+  readonly swept: Conditions;
+  /** The conditions with which it began. */
+  readonly conditions: Conditions;
 }
 
 /** One value of a figure, for the headline. */
@@ -26,14 +33,13 @@ export interface Reading {
   readonly where: string;
 }
 
-export function labelledLoads({ loads, sweeps, marks }: Run): LabelledLoad[] {
+export function labelledLoads({ loads, sweeps }: Run): LabelledLoad[] {
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
   return loads.map((load) => {
     const { sweep } = load;
     const row = firstRowOf(load);
     const swept = isSwept(sweep) ? { ...sweep.sweep.fixed, [sweep.sweep.parameter]: row.value } : {};
-    const settings = { ...settingsOf(sweep, marks), quorum: `${row.quorum}`, ...swept };
-    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, settings };
+    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions };
   });
 }
 
@@ -53,7 +59,7 @@ export function whereOf({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): 
   return step === '' ? at : `${at} in "${step}"`;
 }
 
-function valuesOf(swept: Settings): string[] {
+function valuesOf(swept: Conditions): string[] {
   return Object.entries(swept).map(([parameter, value]) => nameValues(parameter as Parameter, [`${value}`]));
 }
 
@@ -65,11 +71,11 @@ export function ofStep(loads: readonly LabelledLoad[]): string {
 
 /** Returns the first columns of a table of these loads: the step and the settings if they differ, and the swept values. */
 export function labelColumns<Row>(loads: readonly LabelledLoad[], loadOf: (row: Row) => LabelledLoad | undefined): ColumnDefinition<Row>[] {
-  const swept = new Set(loads.flatMap((load) => Object.keys(load.swept) as (keyof Settings)[]));
-  const others = differencesOf(loads.map(({ settings }) => settings)).filter((name) => !swept.has(name));
+  const swept = new Set(loads.flatMap((load) => Object.keys(load.swept) as ConditionName[]));
+  const others = differingConditions(loads).filter((name) => !swept.has(name) && !AMOUNTS.includes(name));
   const columns = [...others, ...swept].map(
     (name): ColumnDefinition<Row> => ({
-      ...settingColumn(name, (row: Row) => loadOf(row)?.settings[name]),
+      ...conditionColumn(name, (row: Row) => loadOf(row)?.swept[name] ?? loadOf(row)?.conditions[name]),
       priority: swept.has(name) ? 'essential' : 'medium',
     }),
   );
@@ -77,38 +83,28 @@ export function labelColumns<Row>(loads: readonly LabelledLoad[], loadOf: (row: 
   return [{ heading: 'load', value: (row) => loadOf(row)?.step ?? null }, ...columns];
 }
 
-/** Returns the settings of the cluster with which all these loads began. */
-export function sharedCluster(loads: readonly LabelledLoad[]): string {
-  return clusterNote(loads.map(({ settings }) => settings));
-}
+type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'conditions'>;
 
-type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'settings'>;
-
-/** Returns the shared settings for a chart, followed by the networks that its labels do not name. */
+/** Returns the caption of a chart: the shared conditions, followed by the others that its labels do not name. */
 export function chartNote(all: readonly Labelled[]): string {
-  const shared = clusterNote(all.map(({ settings }) => settings));
-  return [shared, ...networkNotes(all)].filter((note) => note !== '').join('; ');
+  const shared = describeConditions(sharedConditions(all)).join(', ');
+  return [shared, ...differenceNotes(all)].filter((note) => note !== '').join('; ');
 }
 
-/** Returns a note like `delay 50 ms in "far"` for each network, if the steps differ in theirs. */
-export function networkNotes(all: readonly Labelled[]): string[] {
-  if (all.every(({ step }) => step === all[0]?.step)) return [];
-  const differing = differencesOf(all.map(({ settings }) => settings)).filter((name) => name === 'delay' || name === 'loss');
-  const byNetwork = Map.groupBy(all, ({ swept, settings }) => {
-    const unlabelled = differing.filter((name) => swept[name] === undefined);
-    return unlabelled.map((name) => nameValues(name, [`${settings[name]}`])).join(', ');
-  });
-  byNetwork.delete('');
-  return [...byNetwork].map(([network, own]) => {
-    const steps = new Set(own.map(({ step }) => `"${step}"`));
-    return `${network} in ${list([...steps])}`;
+/** Returns notes like `delay 50 ms in "far"`. A note names single loads only if their step has others, too. */
+function differenceNotes(all: readonly Labelled[]): string[] {
+  const differences = describeDifferences(all, ({ swept }) => Object.keys(swept));
+  return [...differences].map(([text, own]) => {
+    const isWholeStep = ({ step }: Labelled): boolean => all.every((load) => load.step !== step || own.includes(load));
+    const places = own.map((load) => whereOf(isWholeStep(load) ? { ...load, swept: {} } : load).trim());
+    return `${text} ${list([...new Set(places)])}`;
   });
 }
 
 /** Also names the leader, because the events name only nodes. */
 export function startNote(loads: readonly LabelledLoad[]): string {
   const [leader, other] = new Set(loads.map(({ firstLeader }) => firstLeader));
-  const parts = [other === undefined ? `leader ${leader}` : '', sharedCluster(loads)];
+  const parts = [other === undefined ? `leader ${leader}` : '', chartNote(loads)];
   return `At the start: ${parts.filter((part) => part !== '').join(', ')}.`;
 }
 

@@ -8,11 +8,11 @@ import { FIGURES, type FigureName } from '../charts/figures.ts';
 import { latencyPanel } from '../charts/latency.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
 import { latencyText, short, slug } from '../format.ts';
+import { isSwept } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';
 import { linesPanel } from './lines-panel.ts';
-import { isSwept } from './settings.ts';
 
 /** Longest label of a bar, in characters. */
 const MAX_LABEL = 64;

@@ -1,20 +1,23 @@
-/** The stale reads of a scenario: a row for each step and quorum, with the settings in which the rows differ. */
+/** The stale reads of a scenario: a row for each step and quorum, with the conditions in which the rows differ. */
 import { list } from '../../../lib/text.ts';
+import { type Conditions, describeConditions, differingConditions } from '../../analysis/conditions.ts';
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/result-schema.ts';
+import { injectedFaults, networkConditions } from '../../analysis/row-conditions.ts';
+import { clusterNote, conditionColumn } from '../captions.ts';
+import type { Chart } from '../charts/chart.ts';
 import { shareText, staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
 import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { figure } from '../format.ts';
 import { staleTable } from '../run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
 import { chartNote, labelOf, type Reading, whereOf } from './labels.ts';
-import { clusterNote, delayText, differencesOf, faultsText, type Settings, settingColumn } from './settings.ts';
 
 interface StaleRow {
   readonly reads: StaleReads;
   /** The name of its step; empty if no other step counts stale reads. */
   readonly step: string;
-  readonly swept: Settings;
-  readonly settings: Settings;
+  readonly swept: Conditions;
+  readonly conditions: Conditions;
 }
 
 type Column = ColumnDefinition<StaleRow>;
@@ -26,8 +29,8 @@ function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
   return all.map((reads) => {
     const beganMs = steps.find(({ step }) => step === reads.name)?.began_ms ?? 0;
     const swept = { quorum: `${reads.quorum}` };
-    const settings = { faults: faultsText(marks, beganMs), followers: `${reads.followers}`, delay: delayText(reads.delay), ...swept };
-    return { reads, step: hasSeveralSteps ? reads.step : '', swept, settings };
+    const conditions = { ...injectedFaults(marks, beganMs), ...networkConditions(reads), ...swept };
+    return { reads, step: hasSeveralSteps ? reads.step : '', swept, conditions };
   });
 }
 
@@ -49,19 +52,18 @@ export function staleBlocks(result: RunResult): Block[] {
   const [first] = all;
   if (first === undefined) return [];
   const rows = rowsOf(result);
-  const settings = rows.map((row) => row.settings);
-  const cluster = clusterNote(settings);
+  const cluster = clusterNote(rows);
   const times = [...new Set(all.flatMap(({ points }) => points.map(({ after_ms: afterMs }) => afterMs)))].sort((a, b) => a - b);
   if (isSingleCurve(all)) {
     const place = first.nodes === undefined ? [] : [`Read at ${placeOf(first)}.`];
     const table = { ...staleTable(first), notes: [...place, `Cluster: ${cluster}.`] };
-    return [...chartBlocks([staleReadsChart(first)]), ...titledBlocks({ title: TITLE, table })];
+    return [...chartBlocks([curveChart(rows[0] as StaleRow)]), ...titledBlocks({ title: TITLE, table })];
   }
-  const others = differencesOf(settings).filter((name) => name !== 'quorum');
+  const others = differingConditions(rows).filter((name) => name !== 'quorum');
   const columns: Column[] = [];
   if (rows.some(({ step }) => step !== '')) columns.push({ heading: 'step', value: ({ step }) => step });
   if (all.some(({ nodes }) => nodes)) columns.push({ heading: 'read at', value: ({ reads }) => placeOf(reads) });
-  for (const name of [...others, 'quorum' as const]) columns.push(settingColumn(name, (row) => row.settings[name]));
+  for (const name of [...others, 'quorum' as const]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
   const linePerRow = rows.map((row) => ({ ...row, label: labelOf(row) }));
   const linePerStep = rows.map((row) => ({ ...row, label: row.step }));
   const chart = times.length > 1 ? staleLinesChart(linePerRow, chartNote(rows)) : staleByQuorumChart(linePerStep, chartNote(rows));
@@ -70,13 +72,23 @@ export function staleBlocks(result: RunResult): Block[] {
 }
 
 /** Returns the chart and all figures of each row, unless the report begins with them. */
-export function staleSections({ stale_reads: all }: RunResult): Section[] {
-  if (isSingleCurve(all)) return [];
-  return all.map((reads) => {
-    const chart = reads.points.length > 1 ? staleReadsChart(reads) : null;
+export function staleSections(result: RunResult): Section[] {
+  if (isSingleCurve(result.stale_reads)) return [];
+  return rowsOf(result).map((row) => {
+    const { reads } = row;
+    const chart = reads.points.length > 1 ? curveChart(row) : null;
     const table = tableBlock(staleTable(reads), `Stale reads of ${reads.name}, one row per time after the acknowledgement`);
     return { title: `${reads.name}: reads after the acknowledgement`, level: 'detail', blocks: [...chartBlocks([chart]), table] };
   });
+}
+
+/** Returns the chart of each row, whether or not the report shows it. */
+export function staleFileCharts(result: RunResult): (Chart | null)[] {
+  return rowsOf(result).map(curveChart);
+}
+
+function curveChart({ reads, conditions }: StaleRow): Chart | null {
+  return staleReadsChart(reads, describeConditions(conditions).join(' · '));
 }
 
 function isSingleCurve(all: readonly StaleReads[]): boolean {

@@ -6,15 +6,15 @@ import { lostIn, totalOf } from '../../analysis/loads.ts';
 import type { BenchResult, Outage, Phase } from '../../analysis/result-schema.ts';
 import { staleBound } from '../../analysis/staleness.ts';
 import { AT_LEADER } from '../../analysis/sweep-schema.ts';
+import { clusterNote, titleWithWorkload } from '../captions.ts';
 import type { TableLine } from '../columns.ts';
 import { explainChance } from '../explain/model.ts';
 import { BOUND_NOTE, lagWithNode, latencyCell, staleText } from '../format.ts';
 import { buildLatencyTable, loadNotes } from '../latency-tables.ts';
 import { QUORUM_COLUMN, quorumLegend } from '../quorum-tables.ts';
-import { readPlace, sharedWorkload, titleWithWorkload } from '../sweep.ts';
+import { isSwept } from '../sweep.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
-import { eventsText, type LabelledLoad, labelColumns, lostText, ofStep, sharedCluster, startNote, sweepsOf, whereOf } from './labels.ts';
-import { isSwept } from './settings.ts';
+import { eventsText, type LabelledLoad, labelColumns, lostText, ofStep, startNote, sweepsOf, whereOf } from './labels.ts';
 
 /** The table of phases says when actions finished if one took at least this long. */
 const SLOW_ACTION_MS = 500;
@@ -35,7 +35,7 @@ export function steadyTable(loads: readonly LabelledLoad[]): TitledTable | null 
   const sweeps = withOnly(loads);
   const swept = loads.filter(({ sweep }) => isSwept(sweep));
   const chances = swept.flatMap((load) => explainChance(load.row, `The load${whereOf(load)}`, 'another --seed'));
-  const legend = [`Cluster: ${sharedCluster(loads)}.`, ...quorumLegend(sweeps[0] as BenchResult), ...chances.slice(0, 1)];
+  const legend = [`Cluster: ${clusterNote(loads)}.`, ...quorumLegend(sweeps[0] as BenchResult), ...chances.slice(0, 1)];
   const table = buildLatencyTable(sweeps, labels.length > 0 ? labels : [QUORUM_COLUMN], { legend }, loadNotes(sweeps));
   return { title: titleWithWorkload(`Latency${ofStep(loads)} in ms`, sweeps), table };
 }
@@ -74,9 +74,7 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
   ];
   const isUncounted = loads.some((load) => lostIn(load) === undefined);
   const notes = [EVENTS_NOTE, LONGEST_NOTE, ...onlyIf(isUncounted, UNCOUNTED_NOTE)];
-  const workload = sharedWorkload(sweepsOf(loads));
-  const under = workload === '' ? '' : ` (load: ${workload})`;
-  return { title: `Outages${ofStep(loads)}${under}`, table: tableOf(columns, lines, notes) };
+  return { title: `Outages${ofStep(loads)}`, table: tableOf(columns, lines, notes) };
 }
 
 function lostCell(load: LabelledLoad): string | null {
@@ -148,9 +146,7 @@ export function phasesTable(loads: readonly LabelledLoad[]): TitledTable | null 
   const hasUnexplainedMark = lines.some((line) => line.is_unreliable && isRowReliable(line.load, line));
   const hasBounds = lines.some((line) => lagBound(line.lag) ?? staleBound(line.reads_unjudged));
   const notes = [...onlyIf(hasFailures, DUE_NOTE), ...onlyIf(hasBounds, BOUND_NOTE), ...onlyIf(hasUnexplainedMark, OVERHEAD_NOTE)];
-  const places = new Set(lines.flatMap((line) => (line.reads > 0 ? readPlace(line.load.sweep.workload) : [])));
-  const reads = places.size === 1 ? `, with reads at ${[...places]}` : '';
-  return { title: titleWithWorkload(`Phases${ofStep(loads)}${reads}`, sweepsOf(loads)), table: tableOf(columns, lines, notes) };
+  return { title: titleWithWorkload(`Phases${ofStep(loads)}`, sweepsOf(loads)), table: tableOf(columns, lines, notes) };
 }
 
 function mayHaveStaleReads({ load, reads_stale: stale = 0 }: PhaseLine): boolean {

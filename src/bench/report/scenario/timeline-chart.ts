@@ -5,13 +5,13 @@ import { lostIn } from '../../analysis/loads.ts';
 import { countStale, countUnjudged } from '../../analysis/staleness.ts';
 import { AT_LEADER } from '../../analysis/sweep-schema.ts';
 import { roundUp } from '../charts/axes.ts';
-import { type Chart, type ChartSpec, COLORS, lineColor, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
+import { type Chart, type ChartSpec, COLORS, fitted, lineColor, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
 import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } from '../charts/time.ts';
 import { lanesOf, type TimeScale } from '../charts/time-marks.ts';
 import { lagWithNode, short, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
 import { GAP_LEGEND, lagPlot, type Plot, readLanes } from './follower-panels.ts';
-import { eventsText, type LabelledLoad, labelOf, networkNotes, startNote } from './labels.ts';
+import { eventsText, type LabelledLoad, labelOf, startNote } from './labels.ts';
 
 /** Sizes in px. The timelines share `TOTAL_HEIGHT` until each is down to `MIN_HEIGHT`. */
 const WIDTH = 800;
@@ -76,12 +76,12 @@ export function timelineChart(loads: readonly LabelledLoad[], requests: readonly
   const lagSamples = recordings.flatMap((recording) => recording.lag);
   const title = lagSamples.length === 0 ? TITLE : TITLE_WITH_LAG;
   const alt = `${title}. ${strips.map(({ heading }) => heading).join('; ')}.`;
-  const notes = networkNotes(loads);
+  const notes: string[] = [];
   if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
   if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
   if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);
   if (countUnjudged(all) > 0) notes.push(UNJUDGED_LEGEND);
-  const subtitle = notes.length === 0 ? startNote(loads) : [startNote(loads), ...notes];
+  const subtitle = [fitted(startNote(loads), WIDTH, FONT_SIZE), notes].flat();
   return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
 }
 

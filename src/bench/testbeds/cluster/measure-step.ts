@@ -244,7 +244,12 @@ class RowMeasurement {
         return { ...shared, ...writeLatencies(samples), row: result };
       };
       const sentAfterChange = segment.samples.filter(({ startMs }) => segment.fromMs + startMs >= segment.doneMs);
-      return { ...evidenceOf(segment.samples), value: segment.value, afterChange: evidenceOf(sentAfterChange) };
+      return {
+        ...evidenceOf(segment.samples),
+        value: segment.value,
+        cluster: segment.settings.facts,
+        afterChange: evidenceOf(sentAfterChange),
+      };
     });
     const leadership = { hasNewLeader: observed.hasNewLeader, endedWithoutLeader: after.readings.first.isWithoutLeader };
     this.#context.recorder.recordRow(step, { ...shared, ...leadership, ...writeLatencies(this.#samples), row, trace: this.#trace }, parts);

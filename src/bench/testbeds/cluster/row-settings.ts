@@ -1,10 +1,12 @@
 /** The settings that are in force while a row is measured, and what another user changes meanwhile. */
 import { isDeepStrictEqual } from 'node:util';
+import { lossInForce } from '../../../cluster/model/settings-in-force.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { Caveat } from '../../analysis/caveats.ts';
+import { downCondition } from '../../analysis/row-conditions.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 
@@ -35,6 +37,10 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
     replicas.some((replica) => replica.node === id && replica.is_up) && !network.nodes[id]?.is_partitioned && !down.has(id);
   const up = new Map([...delays].filter(([id]) => isUp(id)));
   const losses = links.filter(([id]) => up.has(id)).map(([, { loss }]) => loss);
+  // The leader cannot tell whether a follower behind a partition is down.
+  const isCut = (id: string): boolean => network.nodes[id]?.is_partitioned === true || network.nodes[id]?.one_way != null;
+  const silent = [...delays.keys()].filter((id) => down.has(id) || (!up.has(id) && !isCut(id)));
+  const failover = cluster.failoverMs === 0 ? null : `${cluster.failoverMs / 1000} s`;
   const facts: ClusterFacts = {
     name: cluster.name,
     followers: cluster.followers.length,
@@ -46,6 +52,7 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
     nodes: cluster.nodes,
     leader: leader.id,
     leaderUrl: leader.url,
+    conditions: { down: downCondition(silent), loss: lossInForce(network.nodes), failover },
   };
   return { quorum, facts, delays, up };
 }

@@ -58,6 +58,7 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Ob
     ...(rows.get(row.quorum)?.ms === null ? withoutTimes(row) : row),
     value: row.value,
     load: row.load,
+    conditions: row.conditions,
     may_be_away: Math.max(0, spares - row.quorum),
   });
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) }));

@@ -214,6 +214,7 @@ export class LabTestbed implements Testbed {
       nodes: [leader, ...followers].map(({ name: id, url }) => ({ id, url })),
       leader: leader.name,
       leaderUrl: leader.url,
+      conditions: delay === null ? { delay: undefined } : {},
     };
   }
 }

@@ -2,7 +2,7 @@ alt: "Longest time without a successful write, ms, by write quorum. quorum 1: 90
 title:
   text: Longest time without a successful write by write quorum
   subtitle:
-    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
 width: 600
 height: 240
 data:

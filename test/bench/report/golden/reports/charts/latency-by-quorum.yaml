@@ -2,7 +2,7 @@ alt: "Mean latency of a write by write quorum. calm: 84.7 ms at 1, 217 ms at 3; 
 title:
   text: Mean latency of a write by write quorum
   subtitle:
-    - 5 followers, store sqlite, delay 0-400 ms
+    - 40 writes, 10 at a time, on 10 keys, 5 followers, delay 0-400 ms, sqlite
 width: 600
 height: 320
 encoding:

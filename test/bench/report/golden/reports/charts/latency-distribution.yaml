@@ -2,7 +2,7 @@ alt: "Histograms of write latency, one per write quorum. Means: quorum 1: 84.7 m
 title:
   text: Distribution of the write latency
   subtitle:
-    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
 width: 600
 height: 144
 encoding:

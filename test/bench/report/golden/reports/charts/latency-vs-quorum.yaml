@@ -2,7 +2,7 @@ alt: "Mean write latency against the write quorum. quorum 1: 84.7 ms ± 18.5 ms,
 title:
   text: The mean latency rises from 84.7 ms at quorum 1 to 217 ms at quorum 3
   subtitle:
-    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
 width: 600
 height: 320
 encoding:

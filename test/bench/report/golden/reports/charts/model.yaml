@@ -2,7 +2,7 @@ alt: "What the drawn delays cost. 1: 82.6 ms; 3: 216 ms."
 title:
   text: The mean, the model, and the delays that this run drew
   subtitle:
-    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
     - "rings: what the drawn delays cost, without any overhead"
 width: 600
 height: 320

@@ -2,7 +2,7 @@ alt: "Followers in sync when the last write was acknowledged, by write quorum. q
 title:
   text: Followers in sync when the last write was acknowledged
   subtitle:
-    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
 width: 600
 height: 240
 encoding:

@@ -2,7 +2,7 @@ alt: "Values that would be wrong without versions. quorum 1: 14 of 50; quorum 3:
 title:
   text: Without versions, 16 of 100 values would have ended wrong
   subtitle:
-    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
 width: 600
 height: 200
 data:

@@ -5,7 +5,7 @@ title:
     - 79.2 % of the reads at a follower miss the write right after its ack, and still
     - 33.3 % after 200 ms
   subtitle:
-    - quorum 1 of 5 followers · delay 0-400 ms
+    - quorum 1 · 5 followers · delay 0-400 ms
     - "shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes"
 width: 600
 height: 320

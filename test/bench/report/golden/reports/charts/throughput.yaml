@@ -2,7 +2,7 @@ alt: "Acknowledged writes per second, by write quorum. quorum 1: 93.1; quorum 3:
 title:
   text: Throughput by write quorum
   subtitle:
-    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
 width: 600
 height: 240
 data:

@@ -1,0 +1,131 @@
+/**
+ * The conditions under which a row was measured. Each has one entry in `CONDITIONS`, and row-conditions.ts records its value.
+ * Captions, titles, tables and `compare` use `sharedConditions` and `differingConditions`.
+ */
+import { count } from '../../lib/text.ts';
+import { exactPercent } from '../../lib/units.ts';
+
+/** A condition is absent if it is unknown, and null if there is none, as for the rate of a closed loop. */
+export type Conditions = Readonly<Partial<Record<ConditionName, string | null | undefined>>>;
+
+interface Condition {
+  readonly of: 'load' | 'cluster';
+  /** Its name in a heading, and in `compare`. */
+  readonly noun: string;
+  readonly unit?: string;
+  readonly isNumber?: true;
+  /** A caption leaves out this value. */
+  readonly default?: string;
+  /** Returns its words in a caption that also has the conditions `beside`; null if their words include it. */
+  readonly phrase: (value: string, beside: Readonly<Record<string, string | null | undefined>>) => string | null;
+}
+
+/** The rate or the concurrency of a load with stages. */
+export const CHANGING = 'changing';
+
+/** In the order of a caption. */
+const ENTRIES = {
+  writes: { of: 'load', noun: 'planned writes', isNumber: true, phrase: (value) => count(Number(value), 'write') },
+  writes_per_client: {
+    of: 'load',
+    noun: 'writes per client',
+    isNumber: true,
+    phrase: (value) => `${count(Number(value), 'write')} per client`,
+  },
+  duration_s: {
+    of: 'load',
+    noun: 'duration',
+    unit: 's',
+    isNumber: true,
+    phrase: (value, { writes, writes_per_client: perClient }) => ((writes ?? perClient) ? `at most ${value} s` : `${value} s`),
+  },
+  concurrency: {
+    of: 'load',
+    noun: 'concurrency',
+    isNumber: true,
+    phrase: (value) => (value === CHANGING ? 'at a changing concurrency' : `${value} at a time`),
+  },
+  rate: {
+    of: 'load',
+    noun: 'rate',
+    unit: '/s',
+    isNumber: true,
+    phrase: (value) => (value === CHANGING ? 'at a changing rate' : `${count(Number(value), 'request')} per second`),
+  },
+  stages: { of: 'load', noun: 'stages', phrase: (value) => value },
+  keys: { of: 'load', noun: 'keys', isNumber: true, phrase: (value) => `on ${count(Number(value), 'key')}` },
+  value_bytes: {
+    of: 'load',
+    noun: 'value size',
+    unit: 'bytes',
+    isNumber: true,
+    default: '16',
+    phrase: (value) => `values of ${count(Number(value), 'byte')}`,
+  },
+  read_share: {
+    of: 'load',
+    noun: 'read share',
+    isNumber: true,
+    default: '0',
+    phrase: (value, { read_from: selector }) => `${exactPercent(Number(value))} ${selector ? readsAt(selector) : 'reads'}`,
+  },
+  read_from: {
+    of: 'load',
+    noun: 'place of the reads',
+    default: 'leader',
+    phrase: (value, { read_share: share }) => (Number(share) > 0 ? null : readsAt(value)),
+  },
+  warmup: { of: 'load', noun: 'warm-up writes', isNumber: true, default: '0', phrase: (value) => count(Number(value), 'warm-up write') },
+  quorum: { of: 'cluster', noun: 'write quorum', isNumber: true, phrase: (value) => `quorum ${value}` },
+  followers: { of: 'cluster', noun: 'followers', isNumber: true, phrase: (value) => count(Number(value), 'follower') },
+  down: { of: 'cluster', noun: 'nodes down', phrase: (value) => `${value} down` },
+  faults: { of: 'cluster', noun: 'faults', phrase: (value) => value },
+  delay: { of: 'cluster', noun: 'delay', unit: 'ms', phrase: (value) => `delay ${value} ms` },
+  loss: { of: 'cluster', noun: 'loss', phrase: (value) => `loss ${value}` },
+  failover: { of: 'cluster', noun: 'failover', isNumber: true, phrase: (value) => `failover after ${value}` },
+  store: { of: 'cluster', noun: 'store', phrase: (value) => value },
+  program: { of: 'cluster', noun: 'program', default: 'kvctl', phrase: (value) => value },
+  settings: { of: 'cluster', noun: 'settings', phrase: (value) => value },
+  seed: { of: 'cluster', noun: 'seed', isNumber: true, default: '1', phrase: (value) => `seed ${value}` },
+} as const satisfies Record<string, Condition>;
+
+export type ConditionName = keyof typeof ENTRIES;
+export const CONDITIONS: Readonly<Record<ConditionName, Condition>> = ENTRIES;
+export const CONDITION_NAMES = Object.keys(ENTRIES) as readonly ConditionName[];
+
+export interface Conditioned {
+  readonly conditions: Conditions;
+}
+
+/** Returns the conditions that are known and equal in all rows. */
+export function sharedConditions(rows: readonly Conditioned[]): Conditions {
+  const first = rows[0]?.conditions ?? {};
+  return pickConditions(first, (name) => rows.every(({ conditions }) => conditions[name] === first[name]));
+}
+
+/** Returns the conditions that have several values. An unknown value is no difference. */
+export function differingConditions(rows: readonly Conditioned[]): ConditionName[] {
+  return CONDITION_NAMES.filter((name) => {
+    const known = rows.map(({ conditions }) => conditions[name]).filter((value) => value !== undefined);
+    return new Set(known).size > 1;
+  });
+}
+
+export function pickConditions(conditions: Conditions, isKept: (name: ConditionName) => boolean): Conditions {
+  const names = CONDITION_NAMES.filter((name) => conditions[name] !== undefined && isKept(name));
+  return Object.fromEntries(names.map((name) => [name, conditions[name]]));
+}
+
+/** Returns a phrase for each condition that does not have its default. */
+export function describeConditions(conditions: Conditions): string[] {
+  return CONDITION_NAMES.flatMap((name) => {
+    const value = conditions[name];
+    if (value == null || value === CONDITIONS[name].default) return [];
+    return CONDITIONS[name].phrase(value, conditions) ?? [];
+  });
+}
+
+function readsAt(selector: string): string {
+  if (selector === 'all') return 'reads at all nodes';
+  return selector === 'leader' || selector === 'followers' ? `reads at the ${selector}` : `reads at ${selector}`;
+}

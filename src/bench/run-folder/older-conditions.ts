@@ -1,0 +1,53 @@
+/**
+ * The conditions of a row in the run of an older release, which recorded a workload and a cluster only for the first row of a sweep.
+ * What does not follow from the files stays unknown.
+ */
+
+import { exactPercent } from '../../lib/units.ts';
+import type { Conditions } from '../analysis/conditions.ts';
+import type { BenchResult, Mark, QuorumResult, RunResult } from '../analysis/result-schema.ts';
+import { clusterConditions, delayCondition, foundConditions, injectedFaults, workloadConditions } from '../analysis/row-conditions.ts';
+
+type OlderRow = Pick<QuorumResult, 'quorum' | 'delay' | 'value' | 'began_ms'>;
+type OlderSweep = Pick<BenchResult, 'sweep' | 'workload' | 'cluster' | 'seed'> & {
+  readonly results: readonly { readonly delay: string }[];
+};
+type OlderRun = Pick<RunResult, 'target' | 'marks' | 'cluster_settings' | 'lab' | 'database'>;
+
+export function inferConditions(row: OlderRow, sweep: OlderSweep, run: OlderRun): Conditions {
+  const { parameter } = sweep.sweep;
+  const workload = parameter in sweep.workload ? { ...sweep.workload, [parameter]: Number(row.value) } : sweep.workload;
+  const state = inferState(row, sweep, run);
+  const conditions = {
+    ...workloadConditions(workload),
+    ...clusterConditions(sweep.cluster),
+    ...state,
+    quorum: `${row.quorum}`,
+    seed: `${sweep.seed}`,
+  };
+  if (parameter === 'followers') conditions.followers = row.value;
+  if (parameter === 'store' && row.value !== sweep.cluster.store) conditions.store = undefined;
+  // A row has only the delays of the followers that the leader reached.
+  const wereAllReached = state.down === null && state.faults === null;
+  const hasOtherDelay = run.target !== 'running' && row.delay !== sweep.results[0]?.delay;
+  if (hasOtherDelay) conditions.delay = wereAllReached ? delayCondition(row.delay) : undefined;
+  if (run.database !== undefined || run.lab?.has_known_delays === false) conditions.delay = undefined;
+  return conditions;
+}
+
+function inferState(row: OlderRow, sweep: OlderSweep, { target, marks, cluster_settings: found, lab }: OlderRun): Conditions {
+  if (lab !== undefined) return { program: lab.name };
+  if (found !== undefined) return foundConditions(found);
+  if (target === 'running') return {};
+  return { ...injectedFaults(marks, row.began_ms), loss: inferLoss(row, sweep, marks) };
+}
+
+/** A sweep has the greatest loss of any follower in its first row. */
+function inferLoss({ value }: OlderRow, { sweep: { parameter }, cluster }: OlderSweep, marks: readonly Mark[]): Conditions['loss'] {
+  const changes = marks.filter(({ kind, text }) => kind === 'network' && text.includes('loss'));
+  if (parameter === 'from' && changes.length > 0) return undefined;
+  const loss = parameter === 'loss' ? Number(value) : cluster.loss;
+  if (loss === 0) return null;
+  const mayDifferByNode = changes.some(({ text }) => text.includes(' of '));
+  return mayDifferByNode || Number.isNaN(loss) ? undefined : exactPercent(loss);
+}

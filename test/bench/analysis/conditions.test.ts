@@ -1,0 +1,77 @@
+import { expect, test } from 'vitest';
+import { compareConditions } from '../../../src/bench/analysis/compare-conditions.ts';
+import { CONDITION_NAMES, CONDITIONS, type ConditionName, type Conditions } from '../../../src/bench/analysis/conditions.ts';
+import { type RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { sweepCaption } from '../../../src/bench/report/captions.ts';
+import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
+import { lossInForce } from '../../../src/cluster/model/settings-in-force.ts';
+import { makeBenchRun, makeRun, quorumSweep } from '../report/run-fixture.ts';
+
+/** Two values of each condition. The first is its default, if it has one. */
+const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> = {
+  writes: ['100', '200'],
+  writes_per_client: [null, '10'],
+  duration_s: [null, '3'],
+  concurrency: ['10', 'changing'],
+  rate: [null, '50'],
+  stages: [null, 'from 0 to 10 within 2.00 s'],
+  keys: ['10', '1000'],
+  value_bytes: ['16', '1000'],
+  read_share: ['0.5', '0.501'],
+  read_from: ['leader', 'n3'],
+  warmup: ['0', '200'],
+  quorum: ['1', '2'],
+  followers: ['5', '4'],
+  down: [null, 'n4 and n5'],
+  faults: [null, 'partition n3'],
+  delay: ['0-1000', '0-1000,n2=5'],
+  loss: ['7 %', '7 % to n3'],
+  failover: [null, '1 s'],
+  store: ['sqlite', 'memory'],
+  program: ['kvctl', 'my-lab'],
+  settings: [null, 'WINDOW=1'],
+  seed: ['1', '2'],
+};
+const USUAL: Conditions = Object.fromEntries(CONDITION_NAMES.map((name) => [name, VALUES[name][0]]));
+
+function runWith(changes: Conditions): RunResult {
+  return makeBenchRun({ quorums: [1], writes: 5, override: () => ({ conditions: { ...USUAL, ...changes } }) }).result;
+}
+
+test.each(CONDITION_NAMES)('if two runs differ in %s, compare names exactly that, and their captions differ', (name) => {
+  const usual = runWith({});
+  const changed = runWith({ [name]: VALUES[name][1] });
+  const named = compareConditions(usual, changed, ['quorum=1']).map((sentence) => /differ in (.*?):/.exec(sentence)?.[1]);
+  expect(named).toEqual([CONDITIONS[name].noun]);
+  expect(sweepCaption(changed.sweeps[0]!)).not.toBe(sweepCaption(usual.sweeps[0]!));
+  expect(compareConditions(runWith({ [name]: undefined }), changed, ['quorum=1'])).toEqual([]);
+});
+
+test('a caption names the rows in which a follower was down', () => {
+  const each = (value: string) => ({ quorums: [Number(value)], down: value === '1' ? [] : ['n6'] });
+  const { result } = makeRun({ sweeps: [quorumSweep({ values: ['1', '2', '3'], each })] });
+  expect(sweepCaption(result.sweeps[0]!)).toMatch(/5 followers .* n6 down at quorums 2 and 3$/);
+});
+
+test('a loss is named with its follower, and with the digits that were typed', () => {
+  expect(lossInForce({ n2: { delay: '0', loss: 0 }, n3: { delay: '0', loss: 0.07 } })).toBe('7 % to n3');
+});
+
+function asOlderRun(result: RunResult): RunResult {
+  const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(({ conditions: _, ...row }) => row) }));
+  return upgradeRun({ ...result, sweeps });
+}
+
+test('a row of an older run has its own swept value, and not that of the first row', () => {
+  const [low, high] = [2, 4].map((first) => {
+    const each = (value: string) => ({ concurrency: Number(value) });
+    const sweep = { name: 'sweep', parameter: 'concurrency', values: [`${first}`, `${2 * first}`], concurrency: first, each } as const;
+    return asOlderRun(makeRun({ sweeps: [sweep] }).result);
+  });
+  expect(compareConditions(low!, high!, ['sweep concurrency=4'])).toEqual([]);
+});
+
+test('nodes that an older run on a running cluster did not record as down are no difference', () => {
+  const { result } = makeBenchRun({ quorums: [1], down: ['n6'] });
+  expect(compareConditions(asOlderRun({ ...result, target: 'running' }), result, ['quorum=1'])).toEqual([]);
+});
