@@ -54,6 +54,7 @@ export interface Experiment extends FolderOptions {
 
 /** A run whose folder is complete. */
 export interface FinishedRun {
+  readonly about: Pick<RunFolder, 'startedAt' | 'environment' | 'command'>;
   readonly result: RunResult;
   /** Absolute path of the run folder. */
   readonly folder: string;
@@ -105,6 +106,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
     const wantsReport = experiment.report !== false && hasMeasurements(result);
     const report = wantsReport ? await tryWriteReport(context, folder, result, raw) : null;
     return {
+      about: folder,
       result: report?.result ?? result,
       plot: report?.plot ?? null,
       folder: folder.run.dir,

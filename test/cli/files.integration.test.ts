@@ -1,5 +1,5 @@
 /** Commands that write or list files. */
-import { readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Spread } from '../../src/bench/analysis/run-variance.ts';
@@ -24,12 +24,24 @@ test('--runs keeps each run in a directory of its own, and reports their spread'
   ]);
 
   const series = join(home.path, 'runs');
+  expect(readdirSync(series)).toEqual(['1', '2', 'charts', 'report.html', 'summary.csv', 'summary.md']);
   const compare = async () => (await runHere(home, ['compare', series, series, '--expect', 'failed<1%'])).exitCode;
   expect(await compare()).toBe(0);
   rmSync(join(series, '2', 'summary.json'));
   expect(await compare(), 'run 2 ended before it had results').toBe(5);
   rmSync(join(series, '2'), { recursive: true });
   expect(await compare(), 'run 2 did not begin').toBe(5);
+
+  const report = await runHere(home, ['report', series]);
+  expect(report.stdout).toMatch(/^interrupted: the series is incomplete\nplot .*\nreport .*runs.report\.html$/m);
+  writeFileSync(join(series, 'summary.md'), 'my notes');
+  expect((await runHere(home, ['report', series])).stderr).toContain('summary.md it would replace');
+
+  // Without --out, the folder of a series lists the runs beside it.
+  const listing = join(series, 'bench-series');
+  mkdirSync(listing);
+  writeFileSync(join(listing, 'series.json'), '{"runs": ["1", "2"]}');
+  expect((await runHere(home, ['compare', listing, series])).stdout).toContain('bench-series (only 1 of 2 runs)');
 });
 
 test('commands with --leader leave the state directory empty', async () => {

@@ -2,6 +2,8 @@
 import type { ParityRow, ParityTotals } from '../../cluster/model/parity-schema.ts';
 import { toleratedOutages } from '../../lib/majority.ts';
 import type { RowFigures } from './result-schema.ts';
+import { type QuorumResult } from './result-schema.ts';
+import { AT_LEADER } from './sweep-schema.ts';
 
 /** Sorts n2 before n10. */
 export function compareNodeIds(a: string, b: string): number {
@@ -44,4 +46,9 @@ export function followersOf({ parity_at_last_ack: totals }: { readonly parity_at
 
 export function isCompared({ status }: ParityRow): boolean {
   return status !== 'unreachable' && status !== 'unknown';
+}
+
+/** Returns false for a row without judged reads, and for fresh reads at the leader, which are no result. */
+export function mayHaveStaleReads({ reads, conditions }: Pick<QuorumResult, 'reads' | 'conditions'>): boolean {
+  return reads?.stale !== undefined && (reads.stale > 0 || conditions.read_from !== AT_LEADER);
 }

@@ -37,3 +37,8 @@ export function spreadOf(results: readonly Pick<RunResult, 'sweeps' | 'database'
     };
   });
 }
+
+/** Returns the lines of a series in CSV and NDJSON. */
+export function seriesRows(results: readonly RunResult[]): Omit<Spread, 'means_ms'>[] {
+  return spreadOf(results).map(({ means_ms: _, ...row }) => row);
+}

@@ -1,3 +1,4 @@
+import { list } from '../../lib/text.ts';
 import {
   CONDITIONS,
   type Conditioned,
@@ -23,6 +24,14 @@ export function captionParts(sweep: BenchResult): string[] {
   const changes = describeDifferences(rowsInAxisOrder(sweep), () => [parameter]);
   const ofSomeRows = [...changes].map(([text, rows]) => `${text} at ${nameRows(parameter, rows)}`);
   return [...describeWithAmount(sharedConditions(sweep.results), [sweep]), ...ofSomeRows];
+}
+
+/** Returns the same for one sweep, or for the same sweep on several stores. */
+export function sweepsCaptionParts(sweeps: readonly BenchResult[]): string[] {
+  if (sweeps.length < 2) return sweeps.flatMap(captionParts);
+  const rows = sweeps.flatMap(({ results }) => results);
+  const stores = new Set(rows.flatMap(({ conditions }) => conditions.store ?? []));
+  return [...describeWithAmount(sharedConditions(rows), sweeps.slice(0, 1)), list([...stores])];
 }
 
 /** Groups the rows by the words for the conditions in which they differ, except those that their labels show. */

@@ -4,8 +4,9 @@ import { withBound } from '../analysis/bound.ts';
 import { greatestLag } from '../analysis/lag.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
-import { halfInterval, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
-import { lagWithNode, latencyCell, percent, signed } from './format.ts';
+import { type ReadResult } from '../analysis/result-schema.ts';
+import { halfInterval, mayHaveStaleReads, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
+import { lagText, lagWithNode, latencyCell, percent, signed, staleShare } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 
@@ -18,7 +19,7 @@ export interface TableLine {
 }
 
 /** `latency` is on the first screen, and `forecast` is what --dry-run prints in its place. */
-export type TableId = 'latency' | 'details' | 'failover' | 'forecast';
+export type TableId = 'latency' | 'details' | 'failover' | 'forecast' | 'series';
 
 /** What decides whether a table has a column. */
 export interface TableFacts {
@@ -27,6 +28,8 @@ export interface TableFacts {
   readonly hasKnownRules: boolean;
   /** True if the copies and the followers that may be down follow from the quorum of each row. */
   readonly showsProtection: boolean;
+  /** True if no other table of the first screen has the reads. */
+  readonly showsReads?: boolean;
   /** True if a fault began, or the leader changed, during a load. */
   readonly isDisturbed: boolean;
 }
@@ -42,12 +45,22 @@ export const OPEN_MARK = '>';
 const COUNT = { isNumber: true } as const;
 const MS = { isNumber: true, unit: 'ms' } as const;
 
+const OF_READS = { isNumber: true, wrapAt: 6, tables: ['latency', 'series'] } as const;
+
 const COLUMNS: readonly Column[] = [
   { heading: 'ok', ...COUNT, tables: ['details'], priority: 'lowest', value: of(({ successes }) => `${successes}`) },
   {
+    heading: 'writes',
+    ...COUNT,
+    tables: ['latency'],
+    priority: 'high',
+    isShown: hasUnplannedCount,
+    value: of(({ requests }) => `${requests}`),
+  },
+  {
     heading: 'failed',
     ...COUNT,
-    tables: ['latency', 'details'],
+    tables: ['latency', 'details', 'series'],
     isBrief: true,
     isShown: ({ lines }) => lines.some(({ row }) => (row?.fails ?? 0) > 0),
     value: of(({ fails }) => `${fails}`),
@@ -99,6 +112,22 @@ const COLUMNS: readonly Column[] = [
   { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details'], priority: 'wide' },
   { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: latency('max_latency_ms') },
   { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', value: of(throughputIn) },
+  { heading: 'reads', ...OF_READS, priority: 'medium', isShown: hasReads(), value: ofReads(({ requests }) => `${requests}`) },
+  {
+    heading: 'failed reads',
+    ...OF_READS,
+    isShown: hasReads(({ reads }) => Boolean(reads?.fails)),
+    value: ofReads(({ fails }) => `${fails}`),
+  },
+  {
+    heading: 'read mean',
+    ...OF_READS,
+    priority: 'high',
+    isShown: hasReads(),
+    value: ofReads((reads) => latencyCell(reads.avg_latency_ms)),
+  },
+  { heading: 'stale reads', ...OF_READS, isBrief: true, isShown: hasReads(mayHaveStaleReads), value: ofReads(staleShare) },
+  { heading: 'most lag', ...OF_READS, priority: 'high', isShown: hasReads(mayHaveStaleReads), value: of(lagCell) },
   {
     heading: 'increase',
     ...MS,
@@ -229,6 +258,28 @@ function percentile(member: 'p95_latency_ms' | 'p99_latency_ms' | 'p999_latency_
 
 function isThin(member: string): (line: TableLine) => boolean {
   return ({ row }) => row?.thin.includes(member) ?? false;
+}
+
+function ofReads(value: (reads: ReadResult) => string | null): (line: TableLine) => string | null {
+  return ({ row }) => (row?.reads == null ? null : value(row.reads));
+}
+
+function hasReads(holds: (row: SweptRow) => boolean = () => true): (facts: TableFacts) => boolean {
+  return ({ lines, showsReads = false }) => showsReads && lines.some(({ row }) => row?.reads != null && holds(row));
+}
+
+function lagCell({ lag }: SweptRow): string | null {
+  const greatest = greatestLag(lag);
+  return greatest === undefined ? null : lagText(greatest);
+}
+
+/** True if a row sent another number of writes than its title or its label says. */
+function hasUnplannedCount({ lines }: TableFacts): boolean {
+  return lines.some(({ row }) => {
+    const { writes, writes_per_client: perClient, concurrency } = row?.conditions ?? {};
+    const planned = perClient == null ? writes : `${Number(perClient) * Number(concurrency)}`;
+    return planned != null && planned !== `${row?.requests}`;
+  });
 }
 
 function hasKnownRules(facts: TableFacts): boolean {

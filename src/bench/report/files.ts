@@ -6,12 +6,14 @@
  *   const files = reportFiles(document, input, await render(chartsOf(document)), false);
  */
 import { toCsv } from '../../lib/csv.ts';
+import { seriesRows, spreadOf } from '../analysis/run-variance.ts';
 import { requestRows, runRows } from './csv.ts';
 import { chartsOf, type ReportDocument } from './document.ts';
 import { reportMarkdown } from './formats/markdown.ts';
 import { reportPage } from './formats/page.ts';
 import { downloadLink, type Pictures } from './html.ts';
 import type { ReportInput } from './input.ts';
+import { type SeriesInput } from './kinds/series.ts';
 
 export const REPORT_FILE = 'report.html';
 
@@ -31,13 +33,38 @@ export function reportFiles(document: ReportDocument, input: ReportInput, pictur
     { file: 'summary.csv', text: toCsv(runRows(result), { isForSpreadsheets: true }) },
     { file: 'summary.md', text: reportMarkdown(document, isWide) },
     ...(hasRequestsFile(input) ? [{ file: 'requests.csv', text: toCsv(requestRows(requests), { isForSpreadsheets: true }) }] : []),
-    ...chartsOf(document).map(({ name, spec }) => ({ file: `charts/${name}.vl.json`, text: `${JSON.stringify(spec, null, 2)}\n` })),
-    ...chartsOf(document).flatMap(({ name }) => {
-      const svg = pictures.get(name);
-      return svg === undefined ? [] : [{ file: `charts/${name}.svg`, text: svg }];
-    }),
+    ...chartFiles(document, pictures),
     { file: REPORT_FILE, text: reportHtml(document, input, pictures) },
   ];
+}
+
+export function seriesFiles(
+  document: ReportDocument,
+  { results, environment }: SeriesInput,
+  pictures: Pictures,
+  isWide: boolean,
+): ReportFile[] {
+  const data = downloadLink(
+    'kvctl-series.json',
+    { spread: spreadOf(results), environment },
+    'The raw data are in the folders of the runs.',
+  );
+  return [
+    { file: 'summary.csv', text: toCsv(seriesRows(results), { isForSpreadsheets: true }) },
+    { file: 'summary.md', text: reportMarkdown(document, isWide) },
+    ...chartFiles(document, pictures),
+    { file: REPORT_FILE, text: reportPage(document, pictures, data) },
+  ];
+}
+
+function chartFiles(document: ReportDocument, pictures: Pictures): ReportFile[] {
+  const charts = chartsOf(document);
+  const specs = charts.map(({ name, spec }) => ({ file: `charts/${name}.vl.json`, text: `${JSON.stringify(spec, null, 2)}\n` }));
+  const svgs = charts.flatMap(({ name }) => {
+    const svg = pictures.get(name);
+    return svg === undefined ? [] : [{ file: `charts/${name}.svg`, text: svg }];
+  });
+  return [...specs, ...svgs];
 }
 
 function hasRequestsFile({ requests }: ReportInput): boolean {

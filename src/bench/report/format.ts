@@ -4,6 +4,7 @@ import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { BOUND_MARKS, withBound } from '../analysis/bound.ts';
 import { lagBound, type PeakLag } from '../analysis/lag.ts';
+import { type ReadResult } from '../analysis/result-schema.ts';
 import { staleBound } from '../analysis/staleness.ts';
 
 /** Formats a number with three significant digits and no unit. */
@@ -104,4 +105,13 @@ export function slug(text: string): string {
       .replaceAll(/[^a-z0-9]+/g, '-')
       .replaceAll(/^-|-$/g, '') || 'unnamed'
   );
+}
+
+/** Of the successful reads. A share that is rounded to 0 would deny a stale read. */
+export function staleShare({ stale, unjudged, successes }: Pick<ReadResult, 'stale' | 'unjudged' | 'successes'>): string | null {
+  if (stale === undefined) return null;
+  const bound = staleBound(unjudged);
+  const isTiny = stale > 0 && stale < successes / 1000;
+  if (isTiny) return bound === null ? '<0.1 %' : '>0 %';
+  return withBound(percent(stale / successes), bound);
 }

@@ -104,8 +104,11 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
     const rows = runs.map(({ lastRow }) => lastRow);
     return `${pick(...rows.map((row) => row.parity_at_last_ack.match))} of ${pick(...rows.map(followersOf))}`;
   };
-  const columns: readonly ColumnDefinition<readonly [name: string, own: readonly Load[]]>[] = [
-    { heading: 'row', value: ([name]) => name },
+  type Column = ColumnDefinition<readonly [name: string, own: readonly Load[]]>;
+  const quorum: Column = { heading: 'quorum', isNumber: true, value: ([, [first]]) => `${first?.lastRow.quorum}` };
+  const label: Column = results.every(({ sweeps }) => sweeps.length === 1) ? quorum : { heading: 'row', value: ([name]) => name };
+  const columns: readonly Column[] = [
+    label,
     { heading: 'fewest', isNumber: true, value: ([, runs]) => inSync(runs, Math.min) },
     { heading: 'most', isNumber: true, value: ([, runs]) => inSync(runs, Math.max) },
     {

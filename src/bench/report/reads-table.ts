@@ -1,13 +1,12 @@
 /** The reads of all loads of a run: a line for each row and node. */
 
-import { withBound } from '../analysis/bound.ts';
 import { lagBound, type PeakLag } from '../analysis/lag.ts';
 import type { BenchResult, QuorumResult, ReadResult, RunResult } from '../analysis/result-schema.ts';
 import { hasOnlyReads } from '../analysis/row-figures.ts';
 import { isThinPercentile, LATENCY_PERCENTILES } from '../analysis/row-reliability.ts';
 import { staleBound } from '../analysis/staleness.ts';
 import { AT_LEADER } from '../analysis/sweep-schema.ts';
-import { BOUND_NOTE, lagText, latencyCell, percent } from './format.ts';
+import { BOUND_NOTE, lagText, latencyCell, staleShare } from './format.ts';
 import { readNotes } from './read-notes.ts';
 import { sweptHeading } from './sweep.ts';
 import { type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
@@ -74,15 +73,6 @@ function percentileColumn(member: keyof typeof LATENCY_PERCENTILES): Column {
   const rank = LATENCY_PERCENTILES[member];
   const isThin = ({ successes }: Line): boolean => isThinPercentile(rank, successes);
   return { heading: `p${rank}`, isNumber: true, isThin, value: (line) => latencyCell(line[member]) };
-}
-
-/** Of the successful reads. A share that is rounded to 0 would deny a stale read. */
-function staleShare({ stale, unjudged, successes }: Line): string | null {
-  if (stale === undefined) return null;
-  const bound = staleBound(unjudged);
-  const isTiny = stale > 0 && stale < successes / 1000;
-  if (isTiny) return bound === null ? '<0.1 %' : '>0 %';
-  return withBound(percent(stale / successes), bound);
 }
 
 function spreadsReadsOnOneMachine({ workload, cluster }: BenchResult): boolean {

@@ -1,11 +1,9 @@
 /** Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has. */
 
-import { capitalised } from '../../lib/text.ts';
 import { type Run, withLoads } from '../analysis/loads.ts';
-import { describeUnrepeated } from '../analysis/repeatability.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 import { classify } from './classify.ts';
-import { type Headline, type ReportDocument, type Section, textBlocks, titledBlocks } from './document.ts';
+import { type Headline, type ReportDocument, type Section, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
 import { benchReport } from './kinds/bench.ts';
@@ -17,29 +15,17 @@ import type { ReportKind } from './kinds/kind.ts';
 import { programReport } from './kinds/program.ts';
 import { scenarioReport } from './kinds/scenario.ts';
 import { hasManyFollowers, parityTable } from './parity-table.ts';
+import { referenceSections, startText } from './reference.ts';
 import { withoutFailureCaveats } from './scenario/verdict.ts';
-import { uncheckedBlocks } from './verdict.ts';
+import { uncheckedBlocks, violationHeadline } from './verdict.ts';
 
 export function documentOf(input: ReportInput): ReportDocument {
-  const { environment, startedAt, command } = input;
   const result = modelOf(input.result);
   const { headline, body } = reportOf(result);
   const content = body({ ...input, result });
   const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = content;
   const byFollower = hasManyFollowers(result) ? titledBlocks(parityTable(result, true)).map((block) => ({ ...block, isWhole: true })) : [];
   const details: readonly Section[] = [...sections, { title: 'Parity of each follower', level: 'detail', blocks: byFollower }];
-  const common: readonly Section[] = [
-    { title: 'How it was measured', level: 'reference', blocks: [{ kind: 'terms', terms: method }] },
-    {
-      title: 'Environment',
-      level: 'reference',
-      blocks: [
-        { kind: 'terms', terms: environment },
-        { kind: 'command', label: 'Repeat this run with the same delays', command },
-        ...textBlocks(unrepeatedOf(result)),
-      ],
-    },
-  ];
   return {
     ...others,
     summary: [...others.summary, ...uncheckedBlocks(result)],
@@ -48,13 +34,9 @@ export function documentOf(input: ReportInput): ReportDocument {
     parts,
     advice,
     verdict,
-    circumstances: [...new Set(circumstances), startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC')],
-    sections: [...details.filter(({ blocks }) => blocks.length > 0), ...common],
+    circumstances: [...new Set(circumstances), startText(input.startedAt)],
+    sections: [...details.filter(({ blocks }) => blocks.length > 0), ...referenceSections(method, input, result)],
   };
-}
-
-function unrepeatedOf({ cluster_settings: settings, sweeps: [first] }: RunResult): string | null {
-  return settings === undefined || first === undefined || first.results.length === 0 ? null : describeUnrepeated(settings, first.cluster);
 }
 
 export function headlineOf(result: RunResult): Headline {
@@ -103,7 +85,7 @@ function reportOf(result: Run): ReportKind {
 function violationFirst({ verdict, reason }: RunResult, report: ReportKind): ReportKind {
   if (verdict !== 'violation') return report;
   return {
-    headline: { text: `${capitalised(verdict)}: ${reason}.`, reason: '', isBad: true },
+    headline: violationHeadline(reason),
     body: (input) => ({ ...report.body(input), headlineAt: 'verdict', advice: [] }),
   };
 }

@@ -5,11 +5,23 @@ import type { RunResult } from '../analysis/result-schema.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding } from '../analysis/verdict/finding.ts';
 import type { Block, Line } from './document.ts';
+import { type Headline } from './document.ts';
 
-const TONES = { ok: 'good', violation: 'bad', failed: 'bad', threshold: 'bad', inconclusive: 'doubtful', interrupted: 'doubtful' } as const;
+export const VERDICT_TONES = {
+  ok: 'good',
+  violation: 'bad',
+  failed: 'bad',
+  threshold: 'bad',
+  inconclusive: 'doubtful',
+  interrupted: 'doubtful',
+} as const;
 
 export function verdictLine(result: RunResult): Line {
-  return { text: `${result.verdict}: ${shownReason(result)}`, tone: TONES[result.verdict] };
+  return { text: `${result.verdict}: ${shownReason(result)}`, tone: VERDICT_TONES[result.verdict] };
+}
+
+export function violationHeadline(reason: string): Headline {
+  return { text: `Violation: ${reason}.`, reason: '', isBad: true };
 }
 
 /** Returns null for a run without any finding. */
@@ -69,7 +81,7 @@ function whatIsUnchecked({ kind, text, accepted_by: rule }: Finding): string | n
   return null;
 }
 
-export function uncheckedBlocks(result: RunResult): Block[] {
-  const lines = uncheckedLines(result).map((text): Line => ({ text, tone: 'doubtful' }));
+export function uncheckedBlocks(...results: readonly RunResult[]): Block[] {
+  const lines = [...new Set(results.flatMap(uncheckedLines))].map((text): Line => ({ text, tone: 'doubtful' }));
   return lines.length === 0 ? [] : [{ kind: 'list', title: 'Not checked', lines }];
 }

@@ -126,7 +126,7 @@ export async function readRun(dir: string): Promise<SavedRun> {
 }
 
 /** Reads a JSON file that every run has. */
-async function readDocument<T>(dir: string, file: string, schema: z.ZodType<T>): Promise<T> {
+export async function readDocument<T>(dir: string, file: string, schema: z.ZodType<T>): Promise<T> {
   const value = await readJson(dir, file);
   if (value === null) throw unreadableRunError(dir, `expected the directory of a run, got ${dir}, which has no ${file}`);
   return checkDocument(dir, file, value, schema);

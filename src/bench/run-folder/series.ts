@@ -1,8 +1,13 @@
-/** Reads the folder of `--runs N --out FOLDER`, which has the runs in the directories 1 to N. */
+/**
+ * Reads the folder of `--runs N`. With `--out`, it has the runs in the directories 1 to N. Otherwise the runs are beside it, and its
+ * series.json names them.
+ */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { z } from 'zod';
 import { RUN_FILES } from './layout.ts';
-import { readRun, type SavedRun } from './reader.ts';
+import { readDocument, readRun, type SavedRun } from './reader.ts';
 
 export interface Series {
   readonly dir: string;
@@ -13,14 +18,22 @@ export interface Series {
   readonly remarks: readonly string[];
 }
 
+export const SERIES_FILE = 'series.json';
+const seriesSchema = z.object({ runs: z.array(z.string().regex(/^[^/\\.][^/\\]*$/, 'expected the name of a directory')).min(1) });
+
+export function isSeries(dir: string): boolean {
+  return !isRun(dir) && (runNumbersIn(dir).length > 0 || existsSync(join(dir, SERIES_FILE)));
+}
+
 /** The folder of a single run is a series of one. */
 export async function readSeries(dir: string): Promise<Series> {
-  const numbers = isRun(dir) ? [] : runNumbersIn(dir);
-  if (numbers.length === 0) {
+  if (!isSeries(dir)) {
     const run = await readRun(dir);
     return { dir, runs: [run], plannedRuns: 1, remarks: run.remarks };
   }
-  const dirOf = (number: number): string => join(dir, `${number}`);
+  const folders = await runFoldersOf(dir);
+  const numbers = [...folders.keys()];
+  const dirOf = (number: number): string => folders.get(number) as string;
   // If no run has results, reading the first one says so.
   const [firstNumber = Math.min(...numbers), ...laterNumbers] = numbers.filter((number) => hasResults(dirOf(number)));
   const first = await readRun(dirOf(firstNumber));
@@ -38,6 +51,14 @@ export async function readSeries(dir: string): Promise<Series> {
 
 export function isComplete({ runs, plannedRuns }: Series): boolean {
   return runs.length === plannedRuns && runs.every(({ ending }) => ending === 'complete');
+}
+
+/** Returns the folders by the numbers of their runs. */
+async function runFoldersOf(dir: string): Promise<ReadonlyMap<number, string>> {
+  const numbers = runNumbersIn(dir);
+  if (numbers.length > 0) return new Map(numbers.map((number) => [number, join(dir, `${number}`)]));
+  const { runs } = await readDocument(dir, SERIES_FILE, seriesSchema);
+  return new Map(runs.map((name, index) => [index + 1, join(dir, '..', name)]));
 }
 
 /** Returns the numbers in ascending order; none if the directory cannot be listed. */

@@ -43,7 +43,7 @@ export async function writeReport(
   const input = { ...about, ...rawInput(about.result, samples) };
   const document = documentOf(input);
   const charts = chartsOf(document);
-  const { pictures, extension, failures } = await paint(run, charts);
+  const { pictures, extension, failures } = await paintCharts(run, charts);
   const pathOf = (name: string) => (pictures.has(name) ? join(run.dir, 'charts', `${name}.${extension}`) : null);
   const { sweeps, durability } = about.result;
   const result: RunResult = {
@@ -60,7 +60,7 @@ export function reportPath(folder: string): string {
 }
 
 /** Draws all charts. A chart that cannot be drawn does not end the run, because its figures are still useful. */
-async function paint(
+export async function paintCharts(
   run: RunDirectory,
   charts: readonly Chart[],
 ): Promise<{ readonly pictures: Pictures; readonly extension: 'png' | 'svg'; readonly failures: readonly string[] }> {

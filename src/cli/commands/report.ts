@@ -1,17 +1,22 @@
 /**
- * `kvctl report [RUN]`: draws the report of a run again from its folder, and prints the result. Figures and raw data do not change. With
+ * `kvctl report [RUN]`: draws the report of a run or a series again from its folder, and prints the result. Figures and raw data do not change. With
  * `--list` it says which runs there are.
  */
 import type { Command } from 'commander';
+import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { openRun, RunDirectory } from '../../bench/run-folder/layout.ts';
 import { mustTakeReport } from '../../bench/run-folder/overwrite-guard.ts';
-import { findRun, listRuns, RUNS, readRun } from '../../bench/run-folder/reader.ts';
+import { findRun, listRuns, RUNS, type SavedRun } from '../../bench/run-folder/reader.ts';
+import { isSeries, readSeries, type Series } from '../../bench/run-folder/series.ts';
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
+import { writeSeriesReport } from '../../bench/run-folder/write-series.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
 import { examples, path, usage } from '../options/parsers.ts';
+import { type CommandResult } from '../output/output.ts';
 import { showRun } from '../views/run.ts';
+import { showSeries } from '../views/series.ts';
 
 interface ReportOptions {
   readonly out?: string;
@@ -41,16 +46,31 @@ export async function run(context: Context, options: ReportOptions, named: strin
   const { out } = context;
   if (options.list) return printRuns(context, options, named);
   if (options.out !== undefined) mustTakeReport(options.out);
-  const kept = await readRun(await findRun(named));
+  const dir = await findRun(named);
+  const kept = await readSeries(dir);
   const target =
-    options.out === undefined
-      ? new RunDirectory(kept.dir, null)
-      : await openRun({ root: '', out: options.out, name: '', now: new Date(0) });
+    options.out === undefined ? new RunDirectory(dir, null) : await openRun({ root: '', out: options.out, name: '', now: new Date(0) });
   for (const remark of kept.remarks) out.warn(remark);
+  out.result(await (isSeries(dir) ? redrawSeries(context, kept, target) : redrawRun(context, kept.runs[0], target)));
+  if (options.open) await openPage(context, reportPath(target.dir));
+}
+
+async function redrawRun({ out }: Context, kept: SavedRun, target: RunDirectory): Promise<CommandResult> {
   const { result, plot, failures } = await writeReport(target, kept, kept.samples, out.isWide);
   for (const failure of failures) out.warn(failure);
-  out.result(showRun(out, { result, folder: target.dir, hasReport: true, plot }));
-  if (options.open) await openPage(context, reportPath(target.dir));
+  return showRun(out, { result, folder: target.dir, hasReport: true, plot });
+}
+
+async function redrawSeries({ out }: Context, { runs, plannedRuns }: Series, target: RunDirectory): Promise<CommandResult> {
+  const [{ startedAt, environment, command }] = runs;
+  const results = runs.map(({ result }) => result);
+  // This command ends with 0 whatever the verdict is.
+  const outcomes = results.map((result) => ({ result, exitCode: 0 }));
+  const { verdict, reason } = concludeSeries(outcomes, { isInterrupted: runs.length < plannedRuns, error: null });
+  const input = { results, plannedRuns, verdict, reason, startedAt, environment, command };
+  const { plot, failures } = await writeSeriesReport(target, input, out.isWide);
+  for (const failure of failures) out.warn(failure);
+  return showSeries(out, { input, runFolders: runs.map(({ dir }) => dir), report: { folder: target.dir, plot } });
 }
 
 async function printRuns({ out }: Context, options: ReportOptions, named: string | undefined): Promise<void> {

@@ -80,9 +80,14 @@ function jsonDocument(result: RunResult): object {
 function fileLines({ result, folder: absolute, hasReport, plot }: RunView): string[] {
   const folder = shortPath(absolute);
   const history = result.chaos === null ? [] : [`history  ${join(folder, RUN_FILES.history)}`];
-  if (hasReport) return [...history, ...(plot === null ? [] : [`plot     ${shortPath(plot)}`]), `report   ${reportPath(folder)}`];
+  if (hasReport) return [...history, ...reportLines(absolute, plot)];
   const advice = hasMeasurements(result) ? `: ${suggest(`report ${host.quoteForShell(folder)}`)} draws its report` : '';
   return [...history, `run      ${folder}${advice}`];
+}
+
+export function reportLines(folder: string, plot: string | null): string[] {
+  const report = `report   ${reportPath(shortPath(folder))}`;
+  return plot === null ? [report] : [`plot     ${shortPath(plot)}`, report];
 }
 
 /** Returns a path below the current directory as a relative one, so that it fits a line. */

@@ -92,7 +92,7 @@ test('a step that compares the replicas has a row, and a mismatch is listed with
 
 test('several runs are summarised by their fewest and most followers in sync', () => {
   const runs = [runWith([IN_SYNC, lacks(1)], [IN_SYNC, IN_SYNC]), runWith([lacks(1), lacks(1)], [IN_SYNC, lacks(1)])];
-  expect(repeatedParityTable(runs)?.table.rows).toEqual([['quorum=1', '0 of 2', '1 of 2', '1 of 2']]);
+  expect(repeatedParityTable(runs)?.table.rows).toEqual([['1', '0 of 2', '1 of 2', '1 of 2']]);
 });
 
 test.each([5, 31])('a terminal of 80 columns shows the cells of %d followers with long names', (followers) => {

@@ -1,7 +1,7 @@
 /** The chart of a run that measured the same quorums on different databases: a line for each, and what the delays alone take. */
 import { list } from '../../../lib/text.ts';
-import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { BenchResult } from '../../analysis/result-schema.ts';
+import { sweepsCaptionParts } from '../captions.ts';
 import { engineFinding } from '../explain/engine.ts';
 import { ms } from '../format.ts';
 import { factsOf } from '../sweep-analysis.ts';
@@ -23,11 +23,9 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
   const model = first.measured.flatMap(({ x, model_ms }) => (model_ms === null ? [] : [{ x, ms: model_ms }]));
   const all: Series[] = [{ label: 'delays alone', color: COLORS.model, style: 'dashed', points: model }, ...series];
   const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.ms)))}`).join('; ');
-  const versions = list(sweeps.map(({ name, cluster }) => cluster.engine?.version ?? name));
-  const shared = describeConditions(sharedConditions(sweeps.flatMap(({ results }) => results)));
   return chart('engines', {
     title: engineFinding(sweeps),
-    subtitle: [[...shared, versions].join(' · ')],
+    subtitle: [sweepsCaptionParts(sweeps).join(' · ')],
     alt: `Mean write latency against the write quorum. ${alt}.`,
     draw: (width, height) => {
       const values = all.flatMap(({ points }) => points.map((point) => point.ms));

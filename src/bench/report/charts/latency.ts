@@ -10,7 +10,7 @@ import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { fromZero, sweptAxis } from './axes.ts';
 import { type ChartSpec, COLORS, type Panel, TEXT } from './chart.ts';
-import { endLabels, errorBars, lines, pointLabels, type Series } from './series.ts';
+import { endLabels, errorBars, lines, type Point, pointLabels, type Series } from './series.ts';
 
 export function latencyPanel(facts: Facts): Panel {
   const caveat = facts.measured.some(({ verdict }) => verdict !== 'ok') ? ` · ${CAVEAT_MARK} not reliable` : '';
@@ -39,9 +39,7 @@ export function meanVsModel(facts: Facts): Panel | null {
 function drawLatency(facts: Facts, background: readonly Series[], width: number, height: number): ChartSpec {
   const mean: Series = { label: 'mean', color: COLORS.measured, style: 'strong', points: meansOf(facts.measured) };
   const series = [...background, ...modelsOf(facts.measured), mean];
-  const intervals = facts.measured.flatMap(({ x, ci95_ms }) =>
-    ci95_ms === null ? [] : [{ x, ms: Math.max(0, ci95_ms[0]), high: ci95_ms[1] }],
-  );
+  const intervals = intervalsOf(facts.measured);
   const y = fromZero(
     [...series.flatMap(({ points }) => points.map((point) => point.ms)), ...intervals.map((each) => each.high)],
     intervals.length === 0 ? 'latency of a write, ms' : 'latency of a write, ms (bars: 95 % interval of the mean)',
@@ -56,6 +54,10 @@ function drawLatency(facts: Facts, background: readonly Series[], width: number,
       failureMarks(facts),
     ],
   };
+}
+
+export function intervalsOf(measured: readonly MeasuredRow[]): (Point & { readonly high: number })[] {
+  return measured.flatMap(({ x, ci95_ms: interval }) => (interval === null ? [] : { x, ms: Math.max(0, interval[0]), high: interval[1] }));
 }
 
 function meansOf(measured: readonly MeasuredRow[]): Series['points'] {
@@ -77,7 +79,7 @@ function percentilesOf(rows: readonly MeasuredRow[]): Series[] {
   ];
 }
 
-function modelsOf(rows: readonly MeasuredRow[]): Series[] {
+export function modelsOf(rows: readonly MeasuredRow[]): Series[] {
   const withLocks = pointsOf(rows, (row) => (row.row_locks_ms === undefined ? null : (row.model_ms ?? 0) + row.row_locks_ms));
   return [
     { label: 'model', color: COLORS.model, style: 'dashed', points: pointsOf(rows, (row) => row.model_ms) },
@@ -89,7 +91,7 @@ function modelsOf(rows: readonly MeasuredRow[]): Series[] {
 const MAX_WORDED_FAILURES = 6;
 
 /** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. */
-function failureMarks({ rows }: Facts): ChartSpec {
+export function failureMarks({ rows }: Facts): ChartSpec {
   const textOf = ({ fails, requests }: (typeof rows)[number]): string => {
     if (rows.length > MAX_WORDED_FAILURES) return '×';
     return fails === requests ? '× all failed' : `× ${fails} failed`;

@@ -1,5 +1,5 @@
 /** Lines with their names and figures: the layers that the line charts share. */
-import { figure } from '../format.ts';
+import { BOUND_MARK, figure } from '../format.ts';
 import { spreadLabels } from './axes.ts';
 import { type ChartSpec, COLORS, TEXT } from './chart.ts';
 
@@ -7,7 +7,7 @@ export interface Point {
   /** Position on the horizontal axis. */
   readonly x: number | string;
   readonly ms: number;
-  /** True if the true value is higher, because the measurement ended too early. */
+  /** True if the value is a lower bound. */
   readonly isOpen?: boolean;
   /** Follows the figure in its label. */
   readonly mark?: string;
@@ -20,13 +20,14 @@ export interface Series {
   /** Points in the order of the axis. A series without points is not drawn. */
   readonly points: readonly Point[];
   /** `plain` is `thin` without points. */
-  readonly style: 'strong' | 'thin' | 'plain' | 'dashed' | 'rings';
+  readonly style: 'strong' | 'thin' | 'plain' | 'faint' | 'dashed' | 'rings';
 }
 
 const STROKE = {
   strong: { strokeWidth: 2.5 },
   thin: { strokeWidth: 1.25 },
   plain: { strokeWidth: 1.25 },
+  faint: { strokeWidth: 1, opacity: 0.3 },
   dashed: { strokeWidth: 1.75, strokeDash: [5, 4] },
 } as const;
 /** With more points than this, their figures would overlap. */
@@ -47,6 +48,7 @@ function marksOf({ points, color, style }: Series): ChartSpec[] {
   // A ring stays visible around the point of a strong line.
   if (style === 'rings') return [{ type: 'point', opacity: 1, color, size: 150, strokeWidth: 1.5 }];
   const line = { type: 'line', color, ...STROKE[style] };
+  if (style === 'faint') return [line, { type: 'point', filled: true, opacity: STROKE.faint.opacity, color, size: 16 }];
   if ((style === 'dashed' || style === 'plain') && points.length > 1) return [line];
   return [line, { type: 'point', filled: true, opacity: 1, color, size: style === 'strong' ? 64 : 22 }];
 }
@@ -61,12 +63,16 @@ export function intervalBars(values: readonly (Point & { readonly high: number }
 }
 
 /** Draws 95 % intervals as thin lines with a cap at `ms` and at `high`. */
-export function errorBars(values: readonly (Point & { readonly high: number })[]): ChartSpec[] {
+export function errorBars(values: readonly (Point & { readonly high: number })[], color: string = COLORS.measured): ChartSpec[] {
   const ends = values.flatMap(({ x, ms, high }) => [ms, high].map((end) => ({ x, ms: end })));
   return [
-    { data: { values }, mark: { type: 'rule', color: COLORS.measured }, encoding: { y2: { field: 'high' } } },
-    { data: { values: ends }, mark: { type: 'point', shape: 'stroke', color: COLORS.measured, opacity: 1, size: 80, strokeWidth: 1 } },
+    { data: { values }, mark: { type: 'rule', color }, encoding: { y2: { field: 'high' } } },
+    { data: { values: ends }, mark: { type: 'point', shape: 'stroke', color, opacity: 1, size: 80, strokeWidth: 1 } },
   ];
+}
+
+export function pointText(point: Point, format: (value: number) => string): string {
+  return `${point.isOpen ? BOUND_MARK : ''}${format(point.ms)}${point.mark ?? ''}`;
 }
 
 export interface Plot {
@@ -85,7 +91,7 @@ export interface Plot {
 export function endLabels(all: readonly Series[], { top, height, places, figureOf = figure, separator = ' ' }: Plot): ChartSpec[] {
   const ends = all.flatMap(({ points, label, ...line }) => {
     const end = points.at(-1);
-    return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${figureOf(end.ms)}${end.mark ?? ''}` }];
+    return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${pointText(end, figureOf)}`.trim() }];
   });
   const right = places.findLast((place) => ends.some((end) => end.x === place));
   return namesBeside(
@@ -137,7 +143,7 @@ export function pointLabels(points: readonly Point[], color: string, top: number
   const beside = labelled.map((point, i) => {
     const isFalling = (points[i + 1] as Point).ms < point.ms - top * FLAT;
     const besideLine = isFalling ? ABOVE : ABOVE_LEFT;
-    return { ...point, text: `${figure(point.ms)}${point.mark ?? ''}`, ...(point.ms < top * AT_FOOT ? AT_AXIS : besideLine) };
+    return { ...point, text: pointText(point, figure), ...(point.ms < top * AT_FOOT ? AT_AXIS : besideLine) };
   });
   return labelsBeside(beside, color, 'top');
 }

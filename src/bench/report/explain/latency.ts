@@ -6,13 +6,16 @@ import { latencyText, ms, msRange } from '../format.ts';
 import { type Facts, type MeasuredRow, NEARLY_EQUAL } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 
-/** Returns how the latency changes with the quorum, and then what limits that statement: failed writes and exceptions. */
-export function explainConclusion(facts: Facts): readonly [string, ...string[]] {
+/**
+ * Returns how the latency changes with the quorum, and then what limits that statement: failed writes and exceptions.
+ * @param sampleOption the setting that makes the means more precise
+ */
+export function explainConclusion(facts: Facts, sampleOption = '--writes'): readonly [string, ...string[]] {
   const { rows, measured, trend } = facts;
   const fails = totalOf(rows, 'fails');
   const failures = fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(totalOf(rows, 'requests'), 'write')} failed.`];
   // An unreliable row has its own advice.
-  const advice = trend === 'undecided' && rows.every(({ caveats }) => caveats.length === 0) ? ': increase --writes' : '';
+  const advice = trend === 'undecided' && rows.every(({ caveats }) => caveats.length === 0) ? `: increase ${sampleOption}` : '';
   return [`${describeTrend(facts)}${advice}.`, ...failures, ...exceptionText(facts)];
 }
 

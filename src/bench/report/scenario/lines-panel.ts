@@ -3,6 +3,7 @@ import { hasOnlyFailures } from '../../analysis/row-figures.ts';
 import { fromZero, sweptAxis } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import type { Figure } from '../charts/figures.ts';
+import { pointOf } from '../charts/figures.ts';
 import { lines, namesBeside, type Point, type Series } from '../charts/series.ts';
 import { short } from '../format.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
@@ -54,13 +55,6 @@ function linesOf(loads: readonly LabelledLoad[], figure: Figure): Line[] {
     const points = rows.flatMap((row) => pointOf(row, figure) ?? []);
     return { label: short(label, MAX_LABEL), color: lineColor(index), style: 'strong', rows, points };
   });
-}
-
-/** The layers of all line charts read the vertical position from `ms`, whatever its unit is. */
-function pointOf(row: SweptRow, { measure }: Figure): Point | null {
-  const measured = measure(row);
-  if (measured === null) return null;
-  return { x: row.x, ms: measured.value, isOpen: measured.isOpen === true, mark: measured.isUnreliable ? CAVEAT_MARK : '' };
 }
 
 /** Returns one row for each position on the horizontal axis, from left to right. */

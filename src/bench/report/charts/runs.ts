@@ -1,0 +1,87 @@
+/** Line charts of sweeps of one parameter, with a panel for each figure. A series has its single runs behind the pooled lines. */
+
+import { list } from '../../../lib/text.ts';
+import { type BenchResult } from '../../analysis/result-schema.ts';
+import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
+import { factsOf } from '../sweep-analysis.ts';
+import { CAVEAT_MARK } from '../table.ts';
+import { fromZero, sweptAxis } from './axes.ts';
+import { type Chart, COLORS, chart, lineColor, overviewOf, type Panel } from './chart.ts';
+import { FIGURES, type FigureName, pointOf } from './figures.ts';
+import { failureMarks, intervalsOf, modelsOf } from './latency.ts';
+import { endLabels, errorBars, lines, type Point, pointLabels, pointText, type Series } from './series.ts';
+
+export interface PlottedSweeps {
+  readonly sweeps: readonly [BenchResult, ...BenchResult[]];
+  /** The sweeps of the single runs; none unless `sweeps` are pooled. */
+  readonly runs: readonly BenchResult[];
+  readonly caption: string;
+}
+
+/** Returns the plot of a series. `finding` is the title of its latency. */
+export function seriesChart(plotted: PlottedSweeps, finding: string): Chart {
+  const name = 'latency-vs-quorum';
+  const rows = plotted.sweeps.flatMap(({ results }) => results);
+  if (rows.every(({ reads }) => reads === null)) return chart(name, { ...figurePanel(plotted, 'latency'), title: finding });
+  return panelsChart(name, 'Writes, reads and lag', plotted, ['latency', 'stale', 'readLatency', 'lag']);
+}
+
+/** Shows what the swept parameter costs the writes, and what it does for the reads. */
+export function tradeoffChart(prefix: string, plotted: PlottedSweeps): Chart {
+  return panelsChart(`${prefix}latency-and-stale-reads`, 'Latency of writes, and stale reads', plotted, ['latency', 'stale']);
+}
+
+/** A figure that no row has gets no panel. */
+function panelsChart(name: string, title: string, plotted: PlottedSweeps, figures: readonly FigureName[]): Chart {
+  const measured = figures.filter((figure) => plotted.sweeps.some((sweep) => pointsOf(sweep, figure).length > 0));
+  const panels = measured.map((figure) => figurePanel(plotted, figure));
+  const subtitle = [...new Set(panels.flatMap((panel) => panel.subtitle))].join(' · ');
+  // The caption is text of the page already.
+  const onPage = panels.flatMap((panel, index) => chart(`${name}-${index}`, { ...panel, subtitle: panel.subtitle.slice(1) }).onPage ?? []);
+  return { ...overviewOf(name, { title, subtitle }, panels), alt: panels.map(({ alt }) => alt).join(' '), onPage };
+}
+
+function figurePanel({ sweeps, runs, caption }: PlottedSweeps, name: FigureName): Panel {
+  const { title, axis, format } = FIGURES[name];
+  const facts = factsOf(sweeps[0]);
+  const lineOf = (sweep: BenchResult, style: Series['style']): Series => {
+    const color = lineColor(sweeps.findIndex((each) => each.name === sweep.name));
+    return { label: sweeps.length > 1 ? sweep.name : '', color, style, points: pointsOf(sweep, name) };
+  };
+  const strong = sweeps.map((sweep) => lineOf(sweep, 'strong'));
+  const faint = runs.map((run) => lineOf(run, 'faint'));
+  const models = name === 'latency' ? modelsOf(facts.measured) : [];
+  const intervals = name === 'latency' ? sweeps.map((sweep) => intervalsOf(factsOf(sweep).measured)) : [];
+  const values = [...faint, ...models, ...strong].flatMap(({ points }) => points.map((point) => point.ms));
+  const y = fromZero([...values, ...intervals.flat().map(({ high }) => high)], axis);
+  const legend: string[] = [];
+  if (runs.length > 0) legend.push('faint lines: the single runs');
+  if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
+  if (strong.some(({ points }) => points.some(({ mark }) => mark))) legend.push(`${CAVEAT_MARK} not reliable`);
+  const described = strong.map(({ label, points }) =>
+    `${label} ${list(points.map((point) => `${pointText(point, format)} at ${point.x}`))}`.trim(),
+  );
+  // The figures of several lines would overlap.
+  const figures = strong.length === 1 ? strong.map(({ points }) => pointLabels(points, COLORS.measured, y.top)) : [];
+  const failures = name === 'latency' && sweeps.length === 1 ? [failureMarks(facts)] : [];
+  const rows = sweeps.flatMap(rowsInAxisOrder);
+  return {
+    title: `${title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
+    subtitle: [caption, ...legend],
+    alt: `${title}: ${described.join('; ')}.`,
+    draw: (width, height) => ({
+      encoding: { x: sweptAxis({ ...facts, rows }, width), y: y.encoding },
+      layer: [
+        ...lines([...faint, ...models, ...strong]),
+        ...intervals.flatMap((own, index) => errorBars(own, lineColor(index))),
+        ...figures,
+        ...endLabels([...models, ...strong], { top: y.top, height, places: rows.map(({ x }) => x) }),
+        ...failures,
+      ],
+    }),
+  };
+}
+
+function pointsOf(sweep: BenchResult, name: FigureName): Point[] {
+  return rowsInAxisOrder(sweep).flatMap((row) => pointOf(row, FIGURES[name]) ?? []);
+}

@@ -1,0 +1,92 @@
+/** The report of `bench --runs`. It is made from the results of the runs, which keep their own reports. */
+
+import { count } from '../../../lib/text.ts';
+import { sharedConditions } from '../../analysis/conditions.ts';
+import { withLoads } from '../../analysis/loads.ts';
+import { poolSweeps } from '../../analysis/pool-runs.ts';
+import { type BenchResult, type RunResult } from '../../analysis/result-schema.ts';
+import { isUntimed } from '../../analysis/row-figures.ts';
+import { describeDifferences, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
+import { seriesChart } from '../charts/runs.ts';
+import { chartBlocks, type Headline, headlineFrom, type ReportDocument, type Terms, titledBlocks } from '../document.ts';
+import { engineFinding } from '../explain/engine.ts';
+import { explainConclusion } from '../explain/latency.ts';
+import { type ReportInput } from '../input.ts';
+import { repeatedParityTable } from '../parity-table.ts';
+import { referenceSections, startText } from '../reference.ts';
+import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
+import { labelledLoads } from '../scenario/labels.ts';
+import { estimateNotes, seriesTable } from '../series-table.ts';
+import { factsOf } from '../sweep-analysis.ts';
+import { uncheckedBlocks, VERDICT_TONES, violationHeadline } from '../verdict.ts';
+import { measuredSweeps } from './loads.ts';
+
+export interface SeriesInput extends Pick<ReportInput, 'environment' | 'startedAt' | 'command'>, Pick<RunResult, 'verdict' | 'reason'> {
+  readonly results: readonly RunResult[];
+  readonly plannedRuns: number;
+}
+
+const METHOD: Terms = {
+  Series: 'the same plan, run several times with successive seeds, so that each run draws other delays. Each run has its own report.',
+  Mean: 'the mean of the mean latencies of the runs. Failed and stale requests are added up, and the lag is the greatest of all runs.',
+  '95 % interval': 'how far this mean may be from that of very many runs. It is calculated from the means of the runs with Student’s t.',
+  Model: 'expected latency from the delays alone: the mean of the k-th smallest of N delays, one per follower.',
+};
+
+export function seriesDocument(input: SeriesInput): ReportDocument {
+  const { results, verdict, reason } = input;
+  const pooled = poolSweeps(results);
+  const runs = results.flatMap(measuredSweeps);
+  const findings = findingsOf(results, pooled);
+  const caption = captionOf(input, pooled);
+  const [first, ...others] = pooled;
+  const plot = first && seriesChart({ sweeps: [first, ...others], runs, caption: caption.join(' · ') }, findings.text.replace(/\.$/, ''));
+  const latencies = first === undefined ? null : seriesTable(results, pooled);
+  const isViolation = verdict === 'violation';
+  return {
+    title: titleWithCluster('What a write quorum costs', sharedConditions(pooled.flatMap((sweep) => sweep.results))),
+    headline: isViolation ? violationHeadline(reason) : findings,
+    headlineAt: isViolation ? 'verdict' : 'end',
+    parts: [],
+    summary: [...chartBlocks([plot ?? null]), ...titledBlocks(latencies, repeatedParityTable(results)), ...uncheckedBlocks(...results)],
+    advice: [],
+    verdict: verdict === 'ok' ? null : { text: `${verdict}: ${reason}`, tone: VERDICT_TONES[verdict] },
+    circumstances: [...caption, startText(input.startedAt)],
+    sections: referenceSections(METHOD, { ...input, command: `${input.command} --runs ${input.plannedRuns}` }, results[0]),
+  };
+}
+
+/** Names the number of runs, what they share, and what changed between them. */
+function captionOf({ results, plannedRuns }: SeriesInput, pooled: readonly BenchResult[]): string[] {
+  const measured = results.filter((result) => measuredSweeps(result).length > 0);
+  const planned = count(plannedRuns, 'run');
+  const runs = measured.length < plannedRuns ? `${measured.length} of ${planned}` : planned;
+  const rows = measured.flatMap(({ sweeps }) => sweeps.flatMap((sweep) => sweep.results));
+  const byName = [...Map.groupBy(rows, ({ row }) => row).values()];
+  const changes = new Set(byName.flatMap((own) => [...describeDifferences(own, () => ['seed']).keys()]));
+  const estimates = estimateNotes(results).map((note) => note.replace(/\.$/, ''));
+  return [
+    `${runs} from seed ${results[0]?.seed}`,
+    ...sweepsCaptionParts(pooled),
+    ...[...changes].map((text) => `${text} in some runs`),
+    ...estimates,
+  ];
+}
+
+function findingsOf(results: readonly RunResult[], pooled: readonly BenchResult[]): Headline {
+  const [sweep, otherSweep] = pooled;
+  if (sweep === undefined) return headlineFrom([]);
+  const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps: pooled }));
+  const ofWrites = otherSweep === undefined ? explainTrend(sweep, results) : [`${engineFinding(pooled)}.`];
+  return headlineFrom(explainOnlyReads(loads) ?? [...ofWrites, ...explainStaleReads(loads)]);
+}
+
+/** The interval of two or three runs is very wide. A trend that each run shows by itself holds nevertheless. */
+function explainTrend(pooled: BenchResult, results: readonly RunResult[]): readonly string[] {
+  if (pooled.results.every(isUntimed)) return ['The writes were not timed: the report of each run says why.'];
+  const facts = factsOf(pooled);
+  const complete = results.flatMap(measuredSweeps).filter((run) => run.results.length === pooled.results.length);
+  const [trend = facts.trend, otherTrend] = new Set(complete.map((run) => factsOf(run).trend));
+  const isShownByEach = facts.trend === 'undecided' && otherTrend === undefined;
+  return explainConclusion(isShownByEach ? { ...facts, trend } : facts, '--runs');
+}

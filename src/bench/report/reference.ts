@@ -1,0 +1,27 @@
+/** What every report says about its method, its machine, and how to repeat it. */
+
+import { describeUnrepeated } from '../analysis/repeatability.ts';
+import { type RunResult } from '../analysis/result-schema.ts';
+import { type Block, type Section, type Terms, textBlocks } from './document.ts';
+import { type ReportInput } from './input.ts';
+
+export function referenceSections(
+  method: Terms,
+  { environment, command }: Pick<ReportInput, 'environment' | 'command'>,
+  result?: RunResult,
+): Section[] {
+  const repetition: Block = { kind: 'command', label: 'Repeat this run with the same delays', command };
+  const remarks = result === undefined ? [] : textBlocks(unrepeatedOf(result));
+  return [
+    { title: 'How it was measured', level: 'reference', blocks: [{ kind: 'terms', terms: method }] },
+    { title: 'Environment', level: 'reference', blocks: [{ kind: 'terms', terms: environment }, repetition, ...remarks] },
+  ];
+}
+
+export function startText(startedAt: string): string {
+  return startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC');
+}
+
+function unrepeatedOf({ cluster_settings: settings, sweeps: [first] }: RunResult): string | null {
+  return settings === undefined || first === undefined || first.results.length === 0 ? null : describeUnrepeated(settings, first.cluster);
+}

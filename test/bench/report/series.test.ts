@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest';
+import { type QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import { chartsOf, type ReportDocument } from '../../../src/bench/report/document.ts';
+import { screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
+import { seriesDocument } from '../../../src/bench/report/kinds/series.ts';
+import type { Lab } from './bench-fixture.ts';
+import { makeBenchRun } from './run-fixture.ts';
+
+/** Each run has these means at quorums 1 and 5. */
+function seriesOf(means: readonly (readonly [number, number])[], labOfRun: (index: number) => Lab = () => ({})): ReportDocument {
+  const results = means.map(([low, high], index) => {
+    const override = ({ quorum }: QuorumResult): Partial<QuorumResult> => {
+      const mean = quorum === 1 ? low : high;
+      return { avg_latency_ms: mean, ci95_ms: [mean - 30, mean + 30] };
+    };
+    return makeBenchRun({ quorums: [1, 5], seed: index + 1, override, ...labOfRun(index) }).result;
+  });
+  return seriesDocument({ results, plannedRuns: 3, verdict: 'ok', reason: '', environment: {}, startedAt: '', command: 'kvctl bench' });
+}
+
+const MEANS = [
+  [100, 800],
+  [200, 810],
+  [300, 820],
+] as const;
+
+test('a series has the mean of its runs with the interval of Student’s t, in its table, its headline and its one plot', () => {
+  const document = seriesOf(MEANS);
+  // The standard deviation is 100, and t is 4.303 for two degrees of freedom: 4.303 * 100 / √3 = 248.
+  expect(screenMarkdown(document, false)).toContain('| 1 | 3 | 200 | 248 | 100 | 300 | 167 |');
+  expect(document.headline.text).toBe('The mean latency rises from 200 ms at quorum 1 to 810 ms at quorum 5.');
+  const [plot, ...others] = chartsOf(document);
+  expect(others).toEqual([]);
+  const layers = plot?.spec['layer'] as { mark?: { type: string }; data: { values: { ms: number; high?: number }[] } }[];
+  const firstValuesOf = (type: string) => layers.filter(({ mark }) => mark?.type === type).map(({ data }) => data.values[0]!);
+  expect(firstValuesOf('line').map(({ ms }) => Math.round(ms))).toEqual([100, 200, 300, 167, 200]);
+  expect(firstValuesOf('rule')[0]?.high).toBeCloseTo(448.4, 0);
+});
+
+test('a rise that each of two runs shows is the headline, although their interval is wide', () => {
+  expect(seriesOf(MEANS.slice(0, 2)).headline.text).toMatch(/^The mean latency rises/);
+});
+
+test('the caption of a series says that a run is missing, and that a follower was down in another', () => {
+  const { circumstances } = seriesOf(MEANS.slice(0, 2), (index) => ({ down: index === 0 ? [] : ['n6'] }));
+  expect(circumstances).toEqual(expect.arrayContaining(['2 of 3 runs from seed 1', 'n6 down in some runs']));
+});
