@@ -1,9 +1,12 @@
 /** The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare-runs.ts decides what counts as a change. */
 import { capitalised, count, list } from '../../lib/text.ts';
+import { withBound } from '../analysis/bound.ts';
 import type { LimitResult } from '../analysis/compare-limits.ts';
+import { OBSERVED_FIGURES, type Observed, type ObservedDifference } from '../analysis/compare-observations.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare-parity.ts';
 import { type Change, SHARE_FIGURES } from '../analysis/compare-runs.ts';
-import { decimalsFor, msRange, signed } from './format.ts';
+import { shareText } from './charts/stale-reads.ts';
+import { decimalsFor, ms, msRange, signed } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
@@ -101,6 +104,23 @@ function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: Change): string
   if (low === null) return 'there are too few writes or runs';
   if (run === null) return null;
   return run === 'both' ? 'both runs are unreliable' : `run ${run} is unreliable`;
+}
+
+/** Returns a sentence for each figure, about the row in which it differs most. */
+export function observationSentences(differences: readonly ObservedDifference[]): string[] {
+  const sizeOf = ({ a, b }: ObservedDifference): number => Math.abs((b?.value ?? 0) - (a?.value ?? 0));
+  return OBSERVED_FIGURES.flatMap(({ figure, noun, unit }) => {
+    const [largest, ...others] = differences.filter((each) => each.figure === figure).sort((x, y) => sizeOf(y) - sizeOf(x));
+    if (largest === undefined) return [];
+    const further = others.length === 0 ? '' : ` (the largest difference of ${others.length + 1} rows)`;
+    return `${capitalised(noun)} at ${largest.row}: ${observedText(largest.a, unit)} in a, ${observedText(largest.b, unit)} in b${further}.`;
+  });
+}
+
+function observedText(observed: Observed | null, unit: ObservedDifference['unit']): string {
+  if (observed === null) return 'not measured';
+  const format = { share: shareText, count: String, ms }[unit];
+  return withBound(format(observed.value), observed.bound && { side: observed.bound });
 }
 
 const PARITY_COLUMNS: readonly ColumnDefinition<ParityChange>[] = [

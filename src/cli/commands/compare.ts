@@ -4,6 +4,7 @@ import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts'
 import { compareConditions } from '../../bench/analysis/compare-conditions.ts';
 import { LATENCY_FIGURES } from '../../bench/analysis/compare-latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare-limits.ts';
+import { compareObservations } from '../../bench/analysis/compare-observations.ts';
 import { compareParity } from '../../bench/analysis/compare-parity.ts';
 import {
   type Change,
@@ -20,6 +21,7 @@ import {
   comparisonSentence,
   comparisonTable,
   limitWarning,
+  observationSentences,
   parityComparisonSentence,
   parityComparisonTable,
 } from '../../bench/report/comparison.ts';
@@ -57,12 +59,12 @@ export function describe(command: Command): void {
       )}
 
 Two programs are measured first, with the same delays and the same load: directories with a Compose file, or kvctl.
-Two folders of \`--runs N --out FOLDER\` are compared run by run.
+Two folders of \`--runs N\` are compared run by run.
 
 Figures: ${list(LATENCY_FIGURES.map(({ figure }) => figure))} of the write latency, and the share of \
 ${list(ROW_SHARES.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
 shares of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
-The followers that were in sync with the leader in the end are compared, too.
+The followers that were in sync with the leader in the end are compared, too. Differences in lost writes, failed reads, stale reads and lag are named without a verdict.
 Exit codes: 99 a limit is broken for certain, or one of --expect is undecided; 5 a run under a limit ended early; otherwise 0.`,
     );
 }
@@ -101,7 +103,9 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   const parity = compareParity(resultsOf(seriesA), resultsOf(seriesB));
   const tables = [comparisonTable(shown, settings), parityComparisonTable(parity)].filter((table) => table !== null);
   const conclusion = [comparisonSentence(changes), parityComparisonSentence(parity)].filter((text) => text !== null).join(' ');
-  const explanations = programsText(a.result, b.result);
+  const observations = compareObservations(measuredRows(seriesA), measuredRows(seriesB));
+  const observed = observationSentences(observations).join(' ');
+  const explanations = [observed, ...programsText(a.result, b.result)].filter((text) => text !== '');
   const runs = `a  ${describeFolder(seriesA)}\n   ${a.command}\nb  ${describeFolder(seriesB)}\n   ${b.command}`;
   out.result({
     table: () => [runs, ...tables.map((table) => out.reportTable(table)), out.paint('bold', conclusion), ...explanations].join('\n\n'),
@@ -114,6 +118,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
       changes,
       parity,
       limits: limits.map(({ limit, change, verdict, fails }) => ({ limit, row: change.row, verdict, fails })),
+      observations,
     },
     rows: changes,
     md: () => [...tables.map((table) => markdownTable(table, out.isWide)), ...[conclusion, ...explanations].map(markdownText)].join('\n\n'),
@@ -137,6 +142,10 @@ function requireSameUnit(a: Series, b: Series): void {
 
 function resultsOf({ runs }: Series): SavedRun['result'][] {
   return runs.map(({ result }) => result);
+}
+
+function measuredRows({ runs }: Series): QuorumResult[] {
+  return runs.flatMap(({ loads }) => loads).flatMap((load) => load.rows);
 }
 
 function describeFolder({ dir, runs, plannedRuns }: Series): string {
@@ -183,7 +192,7 @@ function comparabilityWarnings(
   const unmatched = own.filter(({ row }) => !others.some((other) => other.row === row));
   const missing = unmatched.length === 0 ? [] : [`not compared, because the other run lacks ${listRowNames(unmatched)}`];
   const early = isComplete(series) ? [] : ['a run is missing, was interrupted or ended with an error, so no limit counts as met'];
-  const rows = series.runs.flatMap(({ loads }) => loads).flatMap((load) => load.rows);
+  const rows = measuredRows(series);
   const ofRows = ROW_REMARKS.flatMap(([remark, applies]) =>
     rows.some(applies) ? [`${remark}: ${listRowNames(rows.filter(applies))}`] : [],
   );

@@ -1,0 +1,75 @@
+/**
+ * The figures that `compare` names without a verdict. Stale and failed reads come in bursts, and lost writes and the lag may be bounds,
+ * so no interval describes their change.
+ */
+
+import { type Bound } from './bound.ts';
+import { greatestLag } from './lag.ts';
+import { readMetric } from './metrics/row-metrics.ts';
+import { poolReads } from './pool-runs.ts';
+import type { QuorumResult } from './result-schema.ts';
+
+interface ObservedFigure {
+  /** The name of its metric. */
+  readonly figure: string;
+  readonly noun: string;
+  readonly unit: 'share' | 'count' | 'ms';
+  /** The requests of which a share is taken. */
+  readonly among?: 'requests' | 'successes';
+}
+
+export const OBSERVED_FIGURES: readonly ObservedFigure[] = [
+  { figure: 'lost', noun: 'lost writes', unit: 'count' },
+  { figure: 'reads_failed', noun: 'failed reads', unit: 'share', among: 'requests' },
+  { figure: 'reads_stale', noun: 'stale reads', unit: 'share', among: 'successes' },
+  { figure: 'lag_max', noun: 'the greatest lag', unit: 'ms' },
+];
+
+/** The greatest lags of two equal runs differ by the scheduling of their processes. Less than both of these is not named. */
+const MIN_LAG_RATIO = 1.5;
+const MIN_LAG_CHANGE_MS = 50;
+
+export interface Observed {
+  readonly value: number;
+  readonly bound: Bound['side'] | null;
+}
+
+export interface ObservedDifference extends Pick<ObservedFigure, 'figure' | 'unit'> {
+  readonly row: string;
+  /** Null if the run did not measure it. */
+  readonly a: Observed | null;
+  readonly b: Observed | null;
+}
+
+/** Takes the rows of all runs of each side. A series has the share of all its reads, and the greatest loss and lag of one run. */
+export function compareObservations(a: readonly QuorumResult[], b: readonly QuorumResult[]): ObservedDifference[] {
+  const rowsOfB = Map.groupBy(b, ({ row }) => row);
+  return OBSERVED_FIGURES.flatMap((observed) =>
+    [...Map.groupBy(a, ({ row }) => row)].flatMap(([row, before]) => {
+      const after = rowsOfB.get(row);
+      if (after === undefined) return [];
+      const difference = { row, figure: observed.figure, unit: observed.unit, a: observe(observed, before), b: observe(observed, after) };
+      return isNotable(difference, [...before, ...after]) ? [difference] : [];
+    }),
+  );
+}
+
+function observe({ figure, among }: ObservedFigure, rows: readonly QuorumResult[]): Observed | null {
+  const readings = rows.flatMap((row) => readMetric(figure, row) ?? []);
+  if (readings.length === 0) return null;
+  const bound = readings.find((reading) => reading.bound !== null)?.bound?.side ?? null;
+  const values = readings.map(({ value }) => value);
+  if (among === undefined) return { value: Math.max(...values), bound };
+  const reads = poolReads(rows)?.[among] ?? 0;
+  return reads === 0 ? null : { value: values.reduce((sum, value) => sum + value, 0) / reads, bound };
+}
+
+/** A harm in one run is named even if the other run did not measure it. Some lag is no harm. */
+function isNotable({ unit, a, b }: ObservedDifference, rows: readonly QuorumResult[]): boolean {
+  if (unit !== 'ms') return (a?.value ?? 0) !== (b?.value ?? 0);
+  if (a === null || b === null) return false;
+  const least = Math.min(a.value, b.value);
+  const most = Math.max(a.value, b.value);
+  const resolutionMs = Math.max(MIN_LAG_CHANGE_MS, ...rows.map((row) => greatestLag(row.lag)?.poll_ms ?? 0));
+  return most >= MIN_LAG_RATIO * least && most - least >= resolutionMs;
+}
