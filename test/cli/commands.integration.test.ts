@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { packageRoot } from '#entry';
 import { judgeRow } from '../../src/bench/analysis/row-reliability.ts';
 import { thisProcess } from '../../src/io/process.ts';
+import { withCluster } from '../bench/report/bench-fixture.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';
 import { writeRunFolder } from '../bench/run-folder/run-folder.ts';
 import { type Commands, command, flag, list, number, text } from '../support/datadriven/command.ts';
@@ -43,7 +44,7 @@ function fileCommands({ home }: CliFixture): Commands {
           ...(overhead !== undefined && { overheadMs: overhead }),
           ...(state === 'busy' && { busy: { generator: 0.95 } }),
         });
-        const unsynced = run.result.sweeps.map((sweep) => ({ ...sweep, cluster: { ...sweep.cluster, fsync: false as const } }));
+        const unsynced = run.result.sweeps.map((sweep) => withCluster(sweep, { fsync: false }));
         await writeRunFolder(join(home.path, name), {
           ...run,
           ...(state === 'no-fsync' && { result: { ...run.result, sweeps: unsynced } }),

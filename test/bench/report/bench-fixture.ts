@@ -173,6 +173,13 @@ function conditionsOf(lab: Lab, quorum: number): Conditions {
   };
 }
 
+/** Changes the cluster of a sweep, and with it the conditions of its rows. */
+export function withCluster(sweep: BenchResult, changes: Partial<BenchCluster>): BenchResult {
+  const cluster = { ...sweep.cluster, ...changes };
+  const changed = { store: undefined, ...clusterConditions(cluster) };
+  return { ...sweep, cluster, results: sweep.results.map((row) => ({ ...row, conditions: { ...row.conditions, ...changed } })) };
+}
+
 /** A load with `leaders` had actions. */
 export function loadFacts(name: string, leaders: readonly string[] = []): LoadFacts {
   return { name, has_actions: leaders.length > 0, has_new_leader: leaders.length > 1, ended_without_leader: false };

@@ -10,7 +10,7 @@ import { documentOf, headlineOf } from '../../../src/bench/report/report.ts';
 import { expectedKth } from '../../../src/bench/stats/order-statistic.ts';
 import type { Distribution } from '../../../src/lib/distribution.ts';
 import { expectSoundText } from '../../support/sound-text.ts';
-import { makeBench } from './bench-fixture.ts';
+import { makeBench, withCluster } from './bench-fixture.ts';
 import { NOTHING } from './run-fixture.ts';
 
 const DELAYS: readonly Distribution[] = Array.from({ length: 5 }, () => ({ kind: 'uniform', min: 0, max: 1_000 }));
@@ -37,7 +37,7 @@ function runOf(
 ): RunResult {
   const { result } = makeBench({ override: (row) => ({ ...meanOf(5 + msAt(row.quorum)), ...change(row) }) });
   const { answer: _, ...sweep } = result;
-  return { ...BENCH, sweeps: [{ ...sweep, cluster: { ...sweep.cluster, store: 'lab' } }], lab: { ...LAB, ...lab } };
+  return { ...BENCH, sweeps: [withCluster(sweep, { store: 'lab' })], lab: { ...LAB, ...lab } };
 }
 
 const LEADERS: Readonly<Record<string, (quorum: number) => number>> = {
