@@ -13,7 +13,7 @@ import { hasMeasurements, withLateInterrupt } from './analysis/run-verdict.ts';
 import { addTimelines } from './analysis/timeline.ts';
 import { type ExecuteOptions, type ExperimentEvent, executePlan, type PlanOutcome, type Testbed } from './execute/execute-plan.ts';
 import { requireHostSupport } from './execute/host-support.ts';
-import { clusterAfter, type ExperimentPlan } from './plan/plan.ts';
+import { clusterAfter, type ExperimentPlan, isOnCluster } from './plan/plan.ts';
 import { withHeadline } from './report/report.ts';
 import { RUN_FILES } from './run-folder/layout.ts';
 import { type WrittenReport, writeReport } from './run-folder/write-report.ts';
@@ -25,8 +25,10 @@ import { ClusterTestbed } from './testbeds/cluster/testbed.ts';
 export interface RunObserver {
   onStart(plan: ExperimentPlan): void;
   onEvent(event: ExperimentEvent): void;
-  /** Resolves when the observer has written its last output. */
+  /** `failed`: the testbed was not opened, or not left as it was found. Resolves when the observer has shown that. */
   onEnd(status: 'done' | 'failed'): Promise<void>;
+  /** `write` returns null if it fails. */
+  whileReporting<Report>(write: () => Promise<Report | null>): Promise<Report | null>;
 }
 
 /** A run gets these from the command that started it. */
@@ -94,9 +96,10 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
     await folder.fail(error, signal.aborted);
     throw error;
   }
-  await observer.onEnd('done');
-
   const { error, remarks, isInterrupted } = outcome;
+  // The remarks about a cluster name what was not restored or removed.
+  await observer.onEnd(isOnCluster(plan) && remarks.length > 0 ? 'failed' : 'done');
+
   for (const remark of remarks) out.warn(remark);
   const storeAndReport = async (concluded: RunResult): Promise<FinishedRun> => {
     const result = withHeadline(concluded);
@@ -104,7 +107,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
     // The result is stored before anything is drawn, because drawing may fail.
     await folder.finish(result, isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });
     const wantsReport = experiment.report !== false && hasMeasurements(result);
-    const report = wantsReport ? await tryWriteReport(context, folder, result, raw) : null;
+    const report = wantsReport ? await observer.whileReporting(() => tryWriteReport(context, folder, result, raw)) : null;
     return {
       about: folder,
       result: report?.result ?? result,

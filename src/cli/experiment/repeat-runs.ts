@@ -72,7 +72,7 @@ async function tryWriteReport(
 ): Promise<SeriesView['report']> {
   try {
     const folder = given === undefined ? await openSeriesFolder(plan.name, runFolders) : new RunDirectory(resolve(given), null);
-    const { plot, failures } = await writeSeriesReport(folder, input, out.isWide);
+    const { plot, failures } = await out.step('writing the report of the series', () => writeSeriesReport(folder, input, out.isWide));
     for (const failure of failures) out.warn(failure);
     return { folder: folder.dir, plot };
   } catch (error) {

@@ -7,6 +7,8 @@ export interface ShownStep {
   readonly title: string;
   /** Resolves to `'failed'` if the step is to be marked as failed, although the next ones run. */
   readonly run: (progress: ProgressText) => Promise<unknown>;
+  /** Asked when its turn comes. */
+  readonly isSkipped?: () => boolean;
 }
 
 export type ProgressMode = 'live' | 'plain' | 'silent';
@@ -28,6 +30,7 @@ export async function runSteps(steps: readonly ShownStep[], style: ProgressStyle
     return;
   }
   for (const step of steps) {
+    if (step.isSkipped?.()) continue;
     if (style.mode === 'plain') style.stderr.write(sanitize(`${step.title}\n`));
     await step.run({ detail() {}, title() {} });
   }
@@ -56,6 +59,7 @@ async function runLive(steps: readonly ShownStep[], { paint, stderr }: ProgressS
   const tasks = steps.map(
     (step): ListrTask => ({
       title: sanitize(step.title),
+      skip: () => (step.isSkipped?.() ? sanitize(`${step.title}: not run`) : false),
       exitOnError: () => !onlyMarked.has(step),
       task: async (_context, task) => {
         const detail = (text: string) => {

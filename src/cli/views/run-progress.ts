@@ -1,5 +1,5 @@
 /**
- * Shows the progress of a run: starting the cluster, each step of the plan, and removing the cluster.
+ * Shows the progress of a run: starting the cluster, each step of the plan, removing the cluster, and writing the report.
  *
  * The run does not depend on what is shown. The steps shown here only wait for its events, so that drawing can neither delay a measurement
  * nor prevent the cluster from being removed.
@@ -58,6 +58,8 @@ export class RunProgress implements RunObserver {
   readonly #finished = new Map<Phase, PromiseWithResolvers<Ending | null>>();
   #current: { name: Phase; progress: ProgressText } | null = null;
   #drawnMs = 0;
+  /** True once a step has ended with the run, so that the later ones never began. */
+  #isCut = false;
   /** The last warning, as a further line below the running step. */
   #warningLine = '';
   readonly #out: Output;
@@ -68,7 +70,11 @@ export class RunProgress implements RunObserver {
 
   onStart(plan: ExperimentPlan): void {
     const [setup, teardown] = setupAndTeardown(plan);
-    const lineFor = (phase: Phase, title: string): ShownStep => ({ title, run: (progress) => this.#follow(phase, progress) });
+    const lineFor = (phase: Phase, title: string): ShownStep => ({
+      title,
+      run: (progress) => this.#follow(phase, progress),
+      isSkipped: () => this.#isCut,
+    });
     // Existing databases and users' programs have no warm-up before the first step.
     const warmUps = isOnCluster(plan) ? warmUpTitles(plan) : [];
     const lines = [
@@ -86,14 +92,20 @@ export class RunProgress implements RunObserver {
     return this.#drawing;
   }
 
-  /** Waits until the step has finished. Throws if the run ends before that. */
+  whileReporting<Report>(write: () => Promise<Report | null>): Promise<Report | null> {
+    return this.#out.step('writing the report', write, (report) => report !== null);
+  }
+
+  /** Waits until the step or the run has ended. Throws if the testbed could not be opened, because then nothing is torn down. */
   async #follow(name: Phase, progress: ProgressText): Promise<Ending['status']> {
     this.#current = { name, progress };
-    const cut = this.#runEnded.promise.then(() => {
-      throw new Error('the experiment ended early');
-    });
     // Both may have happened already. A finished step must win, so it comes first.
-    const ending = await Promise.race([this.#ended(name).promise, cut]);
+    const ending = await Promise.race([this.#ended(name).promise, this.#runEnded.promise]);
+    if (name === OPENING && ending === 'failed') throw new Error('the testbed was not opened');
+    if (typeof ending === 'string') {
+      this.#isCut = true;
+      return 'failed';
+    }
     if (ending !== null) progress.title(ending.title);
     return ending?.status ?? 'done';
   }

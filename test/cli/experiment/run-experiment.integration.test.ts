@@ -68,7 +68,12 @@ test('after Ctrl-C between the last step and the end of the report, the exit cod
   const { context } = watchedContext(interrupt.signal);
   const words = `--followers 1 --writes 2 --delay 0 --initial-warmup 0 --port ${await freePorts(2)}`;
   const experiment = { ...(await benchWith(words.split(' '))(context)), out: join(home.path, 'run') };
-  const observer = { onStart() {}, onEvent() {}, onEnd: async () => interrupt.abort() };
+  const observer = {
+    onStart() {},
+    onEvent() {},
+    onEnd: async () => interrupt.abort(),
+    whileReporting: <Report>(write: () => Report) => write(),
+  };
   const { exitCode, folder } = await runExperiment(experiment, { ...context, observer, command: 'kvctl bench', isWide: false });
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
   expect(exitCode).toBe(105);
