@@ -3,6 +3,9 @@ name: flaky-network
 description: >-
   One record in five is lost. The leader sends it again 200 ms later, so no write is lost, and every replica catches up. Only the latency increases, and a low quorum
   limits the increase: one of five records nearly always arrives at once.
+shows: >-
+  Although messages are lost, no write fails, and every replica catches up. At quorum 1, half of the writes take less than 120 ms;
+  at quorum 5, a quarter take more than 200 ms.
 cluster:
   followers: 5
   quorum: 3

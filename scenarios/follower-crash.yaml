@@ -3,6 +3,8 @@ name: follower-crash
 description: >-
   A follower crashes under load and restarts. At quorum 3 of 5, no write waits for it and no write fails. Afterwards it gets the writes that it
   missed, even if there is no new write.
+shows: >-
+  At quorum 3, no write fails while one of five followers is down, and the follower catches up after its restart.
 cluster:
   followers: 5
   quorum: 3

@@ -4,6 +4,9 @@ description: >-
   Restarts and failures, without simulated delay. It covers 100 concurrent writes, latency at quorum 1, 3 and 5, concurrent reads and writes, a restart that
   keeps the data, and the lab's table of failures: at quorum 3, writes succeed with one of five followers down, and fail with three down. Without the leader,
   reads succeed and writes fail.
+shows: >-
+  A restart keeps the data. At quorum 3, writes succeed with one follower down, and fail with three down. Without the leader, a
+  follower serves a read, and a write fails.
 cluster:
   followers: 5
   quorum: 3

@@ -2,6 +2,8 @@
 name: quick
 description: >-
   Three quorums, and a follower that crashes. It catches up after its restart, and the replicas are compared.
+shows: >-
+  No write fails when a follower crashes, and it catches up after its restart.
 cluster:
   followers: 3
   store: memory

@@ -3,6 +3,8 @@ name: stale-reads
 description: >-
   How often does a read at a follower miss a write? The scenario measures this by the time since the acknowledgement at quorum 1, 3 and 5, and compares it with a
   prediction from the sampled delays. Immediately after the acknowledgement, (N - k)/N of the followers lack the write: 80 %, 40 %, none.
+shows: >-
+  Right after the acknowledgement, most reads at a follower miss the write at quorum 1, fewer at quorum 3, and none at quorum 5.
 cluster:
   followers: 5
   quorum: 1

@@ -31,6 +31,8 @@ export const runSchema = z.object({
   why: z.string(),
   /** What the scenario says that it has shown if all expectations are met. */
   shows: z.string().optional(),
+  /** Present if `--set` has changed the experiment that `shows` describes. */
+  is_changed: z.literal(true).optional(),
   /** True for `bench` with several engines, which has a sweep for each. */
   compares_engines: z.boolean().optional(),
   /**

@@ -255,6 +255,7 @@ export class Recorder {
       scenario: name,
       why,
       ...(shows === undefined ? {} : { shows }),
+      ...(this.#plan.isChanged && { is_changed: true as const }),
       ...(this.#plan.comparesEngines && { compares_engines: true }),
       target: testbed.kind === 'temporary' ? testbed.spec.target : 'running',
       ...(testbed.kind === 'running' && { cluster_settings: testbed.view.settings }),

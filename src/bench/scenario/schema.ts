@@ -304,7 +304,13 @@ export const scenarioSchema = z
     name: title,
     description: z.string().min(1).describe('The question that the scenario answers.').default(''),
     why: z.string().min(1).optional().describe('Another name for `description`.'),
-    shows: z.string().min(1).optional().describe('The headline of the report if the run passes. An unreliable mean does not prevent it.'),
+    shows: z
+      .string()
+      .min(1)
+      .optional()
+      .describe(
+        'The headline of the report if the run passes, unless `--set` has changed the experiment. An unreliable mean does not prevent it.',
+      ),
     target: z.enum(['local', 'compose']).default('local').describe('Where the nodes run (default local).'),
     seed: z.int().min(0).max(Number.MAX_SAFE_INTEGER).default(1).describe('The seed of keys, operations and delays (default 1).'),
     cluster: z

@@ -69,7 +69,7 @@ Exit codes: 0 ok, 99 a threshold failed, 104 invalid scenario, 3 data are wrong 
 export async function run(context: Context, options: RunOptions, nameOrPath: string): Promise<number> {
   const { out } = context;
   const file = await readScenario(nameOrPath, options.set, context.signal);
-  const plan = withInitialWarmUp(planOf(file, options), options.initialWarmup);
+  const plan = withInitialWarmUp(markChanged(planOf(file, options), options.set), options.initialWarmup);
   for (const warning of [...file.warnings, ...(plan.warnings ?? [])]) out.warn(inFile(file.file, warning));
   for (const warning of requestLimitWarnings(plan)) out.warn(warning);
   const { waitTimeout, out: folder, report, open } = options;
@@ -89,6 +89,13 @@ function planOf(file: ScenarioFile, { target, port, seed }: RunOptions): Cluster
   const plan = planScenario(file, { clusterName: temporaryName('run'), target: target ?? null, seed: seed ?? null });
   if (plan.ok) return port === undefined ? plan.value : atPort(plan.value, port);
   throw new KvctlError('invalid_scenario', inFile(file.file, plan.message), { file: file.file });
+}
+
+/** The `shows` of a file does not describe an experiment that `--set` has changed, unless it is set, too. */
+function markChanged(plan: ClusterExperiment, overrides: readonly string[]): ClusterExperiment {
+  const fields = overrides.map((override) => /\w+/.exec(override)?.[0] ?? '');
+  const isChanged = fields.some((field) => !['name', 'description', 'why', 'seed', 'target'].includes(field));
+  return plan.shows !== undefined && isChanged && !fields.includes('shows') ? { ...plan, isChanged } : plan;
 }
 
 /** Which ports are free is a matter of the machine and not of the scenario, so no file names them. Throws `usage`. */

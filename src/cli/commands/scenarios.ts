@@ -10,7 +10,7 @@ import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
 import { withInitialWarmUp } from '../options/warm-up.ts';
 
-const GROUPS = ['Begin with', 'Experiments of the lab assignment', 'Faults and anomalies'] as const;
+const GROUPS = ['Begin with', 'Experiments of five solutions of one lab assignment', 'Faults and anomalies'] as const;
 
 export function describe(command: Command): void {
   command.addHelpText('after', examples('kvctl scenarios', 'kvctl run lab-2', 'kvctl run lab-2 --dry-run'));
@@ -51,5 +51,5 @@ function estimateOf(ms: number | null): string {
 
 function groupOf(name: string): (typeof GROUPS)[number] {
   if (name === 'quick') return 'Begin with';
-  return name.startsWith('lab-') ? 'Experiments of the lab assignment' : 'Faults and anomalies';
+  return name.startsWith('lab-') ? 'Experiments of five solutions of one lab assignment' : 'Faults and anomalies';
 }

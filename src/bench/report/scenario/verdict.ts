@@ -26,7 +26,8 @@ export function scenarioVerdict(result: RunResult): Line | null {
 }
 
 /** Returns true if the scenario's `shows` may be the headline. Of all doubts about a run, only an unreliable mean permits that. */
-export function hasShownClaim({ verdict, findings }: RunResult): boolean {
+export function hasShownClaim({ verdict, findings, is_changed: isChanged }: RunResult): boolean {
+  if (isChanged) return false;
   // Older versions stored only the verdict.
   if (findings === undefined) return verdict === 'ok';
   // `accept_inconclusive` changes the exit code, but removes no doubt.
