@@ -43,8 +43,8 @@ const OF_RELIABLE_MEANS = /^(?:The mean latency rises|Recommended:)/;
 
 /** Returns the words of a text on one line, with `#` for each measured value. */
 function masked(text: string): string {
-  // A node that is killed late has a result before it is unreachable.
-  const settled = text.replace(/(?:\d{1,9}|✓)→(?=unreachable)/g, '');
+  // A node that is killed late has a result before it is down.
+  const settled = text.replace(/(?:\d{1,9}|✓)→(?=down)/g, '');
   const lines = settled.split('\n').map((line) => (/\S {2}/.test(line) ? line.replace(TABLE_CELL, '#') : line));
   return VARYING.reduce((words, varying) => words.replace(varying, '#'), lines.join(' ').replace(/\s+/g, ' ').trim());
 }

@@ -73,10 +73,12 @@ async function checkedRun(words: readonly string[], scenario?: object): Promise<
   const races = loads.map(raceOf).filter(({ messages }) => messages > 0);
   const sum = (figure: keyof (typeof races)[number]): string => races.reduce((all, race) => all + race[figure], 0).toLocaleString('en-US');
   for (const text of [stdout, markdown]) {
-    // A load with actions has a table of phases instead, which random-scenarios.test.ts checks.
-    if (!/^(## )?Phases/m.test(text)) {
+    // A load with actions has a table of its phases instead, which random-scenarios.test.ts checks.
+    if (!/^(## )?Loads/m.test(text)) {
       const latencies = printedRows(text, 'Latency in ms');
-      expect(Object.keys(latencies[0] ?? {}).join()).toMatch(/mean,median,p95,p99,writes\/s,copies,followers that may be down$/);
+      expect(Object.keys(latencies[0] ?? {}).join()).toMatch(
+        /mean,median,p95,(p99,)?writes\/s,copies,(followers that may be down|more followers that may fail)$/,
+      );
       expectCells(latencies, loads.map(latencyCells));
     }
     expectCells(printedRows(text, 'Parity: keys that were out of date at the last acknowledgement'), loads.map(parityCells));
@@ -144,7 +146,7 @@ test(`with two dead followers, the table, the CSV and the JSON subtract them fro
   expect(stdout).toContain('In the end the reachable followers matched: followers get every write, and ignore older versions.');
 });
 
-test(`a follower that is killed during the load is unreachable at the last acknowledgement, and not in the race (seed ${seed})`, async () => {
+test(`a follower that is killed during the load is down at the last acknowledgement, and not in the race (seed ${seed})`, async () => {
   const steps = [{ load: { duration: '1500ms', keys: 3 }, during: [{ at: '200ms', kill: 'n4' }] }];
   await checkedRun(['run'], { seed, cluster: { followers: 3, quorum: 2, delay: '0-150' }, steps });
 });
@@ -153,5 +155,5 @@ test(`a follower that is killed after the last acknowledgement was in sync at th
   const steps = [{ load: { duration: '2500ms', concurrency: 2 }, during: [{ at: '1500ms', kill: 'n4' }] }];
   const cluster = { followers: 3, quorum: 3, delay: '0-50' };
   const { stdout } = await checkedRun(['run'], { seed, cluster, steps });
-  expect(stdout).toMatch(/^ +3 +✓ +✓ +✓→unreachable +3 of 3 /m);
+  expect(stdout).toMatch(/^ +3 +✓ +✓ +✓→down +3 of 3 /m);
 });

@@ -26,7 +26,6 @@ test('a follower that is 1.5 s away makes a third of the reads stale, unless it 
   expect(three?.reads).toMatchObject({ stale: 0, fails: 0 });
   // The last load has no reads, and ends long before n4 has its writes.
   for (const row of [two, three, short]) expectLag(row, 'n4', 1_500);
-  expect(result.answer?.reason).toMatch(/^The number of stale reads ranges from 0 of \d+ at quorum 3 .* at quorum 2/);
   expect(expectationsText(result)).toMatch(/✗ lag_max<100 \(sweep quorum=2: got >?\d+ at n4\)/);
 });
 

@@ -77,7 +77,8 @@ function replay(load: Load): { readonly lacked: readonly number[]; readonly inSy
       return [...acknowledged].filter(([key, seq]) => data.get(key) !== seq).length;
     });
   const later = [lastAck, ...arrivals.map(({ at }) => at).filter((at) => at > lastAck)].sort((a, b) => a - b);
-  const inSyncAt = later.find((at) => lackedAt(at).every((keys) => keys === 0)) ?? Number.NaN;
+  const isKilled = followersOf(load).map((node) => load.kills.has(node));
+  const inSyncAt = later.find((at) => lackedAt(at).every((keys, index) => keys === 0 || isKilled[index])) ?? Number.NaN;
   return { lacked: lackedAt(lastAck), inSyncAfterMs: (inSyncAt - lastAck) / TICKS_PER_MS };
 }
 
@@ -105,7 +106,8 @@ export function latencyCells(load: Load): Cells {
     p99: percentile(99),
     'writes/s': (1000 * acknowledged.length) / lastResponse,
     copies: latencies.length === 0 ? '-' : `${quorum + 1}`,
-    'followers that may be down': `${Math.max(0, followersOf(load).length - deadAtLastAck(load).length - quorum)}`,
+    [load.kills.size === 0 ? 'followers that may be down' : 'more followers that may fail']:
+      `${Math.max(0, followersOf(load).length - deadAtLastAck(load).length - quorum)}`,
   };
 }
 
@@ -114,15 +116,14 @@ export function parityCells(load: Load): Cells {
   const hasAck = load.samples.some(({ ok }) => ok);
   const { lacked, inSyncAfterMs } = hasAck ? replay(load) : { lacked: [], inSyncAfterMs: Number.NaN };
   const cellOf = (node: string, keys: number | undefined): string => {
-    if (dead.includes(node)) return 'unreachable';
-    return `${keys === 0 ? '✓' : (keys ?? '-')}${load.kills.has(node) ? '→unreachable' : ''}`;
+    if (dead.includes(node)) return 'down';
+    return `${keys === 0 ? '✓' : (keys ?? '-')}${load.kills.has(node) ? '→down' : ''}`;
   };
-  const settled = load.kills.size > 0 ? 'unknown' : inSyncAfterMs;
   return {
     quorum: `${load.samples[0]?.quorum}`,
     ...Object.fromEntries(followers.map((node, index) => [node, cellOf(node, lacked[index])])),
     'in sync': hasAck ? `${lacked.filter((keys) => keys === 0).length} of ${followers.length}` : '-',
-    'all in sync after': hasAck ? settled : '-',
+    [load.kills.size === 0 ? 'all in sync after' : 'reachable in sync after']: hasAck ? inSyncAfterMs : '-',
   };
 }
 

@@ -60,6 +60,7 @@ interface RowInput {
   readonly parityMethod?: RowFigures['parity_method'];
   /** Time from the last answer until all replicas were equal; null if that took too long. */
   readonly settleMs: Ms | null;
+  readonly reachableSettleMs?: number | undefined;
   /** Share of the time in which the event loop of the load generator was busy, 0 to 1. */
   readonly generatorBusy: number;
   /** The same for the leader; null if it could not be asked. */
@@ -147,6 +148,7 @@ export function summarizeRow(run: RowInput): RowFigures {
     // The number of followers that may be down while writes still succeed.
     may_be_away: toleratedOutagesIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck, ...cutOff }),
     settle_ms: run.settleMs,
+    ...(run.reachableSettleMs !== undefined && { reachable_settle_ms: run.reachableSettleMs }),
     // The names of the percentiles that rest on too few samples to be reliable.
     thin: [
       ...thinFields(LATENCY_PERCENTILES, latency?.n),

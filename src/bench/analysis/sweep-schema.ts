@@ -140,6 +140,8 @@ const row = requests.extend({
   may_be_away: count.optional(),
   /** From the last response until all replicas were in sync; null if they were not in time. Without a trace it is an upper bound. */
   settle_ms: numberOrNull,
+  /** The same for the reachable followers, from the trace. Present only if others were unreachable. */
+  reachable_settle_ms: number.optional(),
   /** `inconclusive`: the mean cannot be trusted, and `reasons` say why. */
   verdict: z.enum(['ok', 'inconclusive']),
   reasons: z.array(z.string()),

@@ -25,6 +25,8 @@ export interface TraceParity {
   readonly lacked: ReadonlyMap<string, readonly LackedKey[]>;
   /** Time from the last acknowledgement until no follower lacked a key; null if one still did when the trace was read. */
   readonly inSyncAfterMs: Ms | null;
+  /** The same for each follower, with Infinity in place of null. */
+  readonly caughtUpAfterMs: ReadonlyMap<string, Ms>;
 }
 
 /** A write with absolute times on the leader's clock. */
@@ -58,12 +60,17 @@ export function parityFromTrace(samples: readonly Sample[], trace: readonly Writ
   const lastAckAt = histories.flat().reduce((last, { acknowledgedAt }) => Math.max(last, acknowledgedAt), Number.NEGATIVE_INFINITY);
   const newest = histories.map((writes) => writes.at(-1) as TimedWrite);
   const followers = [...(newest[0]?.storedAt.keys() ?? [])];
-  const inSyncAt = newest.reduce((last, { storedAt }) => Math.max(last, ...storedAt.values()), lastAckAt);
-  const inSyncAfterMs = inSyncAt - lastAckAt <= ROUNDING_MS ? 0 : inSyncAt - lastAckAt;
+  const catchUpOf = (id: string): Ms => {
+    const inSyncAt = newest.reduce((last, { storedAt }) => Math.max(last, storedAt.get(id) ?? last), lastAckAt);
+    return inSyncAt - lastAckAt <= ROUNDING_MS ? 0 : inSyncAt - lastAckAt;
+  };
+  const caughtUpAfterMs = new Map(followers.map((id) => [id, catchUpOf(id)]));
+  const inSyncAfterMs = Math.max(0, ...caughtUpAfterMs.values());
   return {
     keys: histories.length,
     lacked: new Map(followers.map((id) => [id, histories.flatMap((writes) => lackedKey(writes, id, lastAckAt) ?? [])])),
     inSyncAfterMs: Number.isFinite(inSyncAfterMs) ? inSyncAfterMs : null,
+    caughtUpAfterMs,
   };
 }
 

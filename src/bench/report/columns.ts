@@ -4,7 +4,7 @@ import { withBound } from '../analysis/bound.ts';
 import { greatestLag } from '../analysis/lag.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
-import { type ReadResult } from '../analysis/result-schema.ts';
+import { type QuorumResult, type ReadResult } from '../analysis/result-schema.ts';
 import { halfInterval, mayHaveStaleReads, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
 import { lagText, lagWithNode, latencyCell, percent, signed, staleShare } from './format.ts';
 import type { SweptRow } from './sweep.ts';
@@ -47,6 +47,14 @@ const MS = { isNumber: true, unit: 'ms' } as const;
 
 const OF_READS = { isNumber: true, wrapAt: 6, tables: ['latency', 'series'] } as const;
 
+const MAY_BE_DOWN: Omit<Column, 'heading'> = {
+  ...COUNT,
+  wrapAt: 14,
+  tables: ['latency', 'forecast'],
+  priority: 'low',
+  value: ({ row, tradeoff }) => (row === undefined ? tradeoff?.may_be_away : toleratedOutagesIn(row))?.toString() ?? null,
+};
+
 const COLUMNS: readonly Column[] = [
   { heading: 'ok', ...COUNT, tables: ['details'], priority: 'lowest', value: of(({ successes }) => `${successes}`) },
   {
@@ -77,7 +85,6 @@ const COLUMNS: readonly Column[] = [
     ...MS,
     wrapAt: 7,
     tables: ['latency'],
-    priority: 'high',
     isShown: ({ isDisturbed }) => isDisturbed,
     value: of(outageOf),
   },
@@ -93,7 +100,6 @@ const COLUMNS: readonly Column[] = [
     heading: 'lost',
     ...COUNT,
     tables: ['latency'],
-    priority: 'high',
     isShown: hasNewLeader,
     value: of(lostCell),
   },
@@ -208,15 +214,8 @@ const COLUMNS: readonly Column[] = [
     value: of(({ lag }) => lagWithNode(greatestLag(lag))),
   },
   { heading: 'copies', ...COUNT, tables: ['latency', 'forecast'], priority: 'low', isShown: hasProtectionColumns, value: copiesOf },
-  {
-    heading: 'followers that may be down',
-    ...COUNT,
-    wrapAt: 14,
-    tables: ['latency', 'forecast'],
-    priority: 'low',
-    isShown: hasProtectionColumns,
-    value: ({ row, tradeoff }) => (row === undefined ? tradeoff?.may_be_away : toleratedOutagesIn(row))?.toString() ?? null,
-  },
+  { heading: 'followers that may be down', ...MAY_BE_DOWN, isShown: (facts) => hasProtectionColumns(facts) && !lacksFollowers(facts) },
+  { heading: 'more followers that may fail', ...MAY_BE_DOWN, isShown: (facts) => hasProtectionColumns(facts) && lacksFollowers(facts) },
   {
     heading: 'nodes that may fail, with the leader',
     ...COUNT,
@@ -286,7 +285,11 @@ function hasKnownRules(facts: TableFacts): boolean {
   return facts.hasKnownRules;
 }
 
-export function hasProtectionColumns(facts: TableFacts): boolean {
+function lacksFollowers({ lines }: TableFacts): boolean {
+  return lines.some(({ row }) => row !== undefined && row.parity_at_last_ack.unreachable + (row.cut_off ?? 0) > 0);
+}
+
+function hasProtectionColumns(facts: TableFacts): boolean {
   return facts.showsProtection && !hasNewLeader(facts);
 }
 
@@ -294,7 +297,7 @@ function hasNewLeader({ lines }: TableFacts): boolean {
   return lines.some(({ row }) => row?.load.has_new_leader || (row?.lost ?? 0) > 0);
 }
 
-function lostCell(row: SweptRow): string | null {
+export function lostCell(row: QuorumResult): string | null {
   const lost = readMetric('lost', row);
   return lost === null ? null : withBound(`${lost.value}`, lost.bound);
 }

@@ -1,8 +1,9 @@
 /** The table of `bench` with several engines: the mean latency of each store, with one row per quorum. */
 import type { BenchResult } from '../analysis/result-schema.ts';
+import { mayHaveStaleReads } from '../analysis/row-figures.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
-import { latencyCell } from './format.ts';
+import { latencyCell, staleShare } from './format.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
@@ -27,10 +28,19 @@ export function enginesTable(sweeps: readonly BenchResult[]): TitledTable {
       priority: 'high',
       value: (quorum) => latencyCell(rows.find((row) => row.quorum === quorum && row.model_ms !== null)?.model_ms),
     },
+    ...sweeps.filter(({ results }) => results.some(mayHaveStaleReads)).map(staleColumn),
   ];
   const notes = all.flatMap((facts) => {
     const [locks, failures] = [explainRowLocks(facts), explainFailures(facts)];
     return [...(locks === null ? [] : [locks]), ...(failures === null ? [] : [`${facts.result.name}: ${failures}`])];
   });
   return { title: 'Latency in ms: mean of each store', table: tableOf(columns, quorums, [...explainCaveats(all), ...notes]) };
+}
+
+function staleColumn({ name, results }: BenchResult): ColumnDefinition<number> {
+  const value = (quorum: number): string | null => {
+    const reads = results.find((row) => row.quorum === quorum)?.reads;
+    return reads == null ? null : staleShare(reads);
+  };
+  return { heading: `stale reads on ${name}`, isNumber: true, wrapAt: 11, value };
 }

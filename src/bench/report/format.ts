@@ -115,3 +115,8 @@ export function staleShare({ stale, unjudged, successes }: Pick<ReadResult, 'sta
   if (isTiny) return bound === null ? '<0.1 %' : '>0 %';
   return withBound(percent(stale / successes), bound);
 }
+
+/** Formats a time in seconds with one decimal, and without its unit. */
+export function tenths(timeMs: number): string {
+  return (timeMs / 1000).toFixed(1);
+}

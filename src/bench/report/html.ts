@@ -110,11 +110,11 @@ const MAX_UNWRAPPED_LENGTH = 45;
 /** A phone breaks lines within a word only in cells that have such a long one, for example a key or a list of nodes. */
 const LONG_WORD = /\S{15}/;
 
-function classesOf(cell: string, { isNumber, isList, badRows }: TableColumn, row: number): string[] {
+function classesOf(cell: string, { isNumber, isWrapped, badRows }: TableColumn, row: number): string[] {
   return [
     ...(isNumber ? ['number'] : []),
     ...(badRows?.includes(row) ? ['bad'] : []),
-    ...(isList ? ['items'] : []),
+    ...(isWrapped ? ['items'] : []),
     ...(cell.length > MAX_UNWRAPPED_LENGTH ? ['long'] : []),
     ...(LONG_WORD.test(cell) ? ['unbroken'] : []),
   ];
@@ -200,6 +200,10 @@ dt { font-weight: 600; margin-top: .7rem; }
 dd { margin: 0; }
 code { font-size: .9em; overflow-wrap: anywhere; }
 @media screen and (min-width: 75rem) {
+  body:has(th:nth-child(9)) { max-width: 84rem; }
+  body:not(:has(.split)) .first table { width: auto; min-width: 55rem; }
+  td:not(.number) { white-space: normal; }
+  table:has(th:nth-child(14)) { font-size: .8rem; th, td { padding-inline: .25rem; font-size: inherit; } }
   body:has(.split) { max-width: 84rem; padding-top: 1.2rem; }
   body:has(.split) .finding { max-width: none; margin-bottom: .2rem; }
   .split, .halves { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); grid-auto-flow: dense; column-gap: 2rem; }

@@ -6,12 +6,11 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
-import { count } from '../../lib/text.ts';
 import { differingConditions } from '../analysis/conditions.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
 import { conditionColumn, titleWithWorkload } from './captions.ts';
-import { columnsOf, hasProtectionColumns, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
+import { columnsOf, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
@@ -25,6 +24,10 @@ export interface LatencyOptions {
   readonly marks?: readonly Mark[];
   /** False if another table shows what each setting protects. */
   readonly showsProtection?: boolean;
+  /** True if no other table of the first screen has the reads. */
+  readonly showsReads?: boolean;
+  /** True if a percentile that rests on too few writes is left to the details. */
+  readonly omitsThin?: boolean;
   /** True if the run has other sweeps, so that the title names this one. */
   readonly isNamed?: boolean;
   /** The first notes below the table. */
@@ -48,11 +51,11 @@ export function loadNotes(sweeps: readonly BenchResult[]): string[] {
 export function loadsTable(sweeps: readonly BenchResult[], options: LatencyOptions = {}): TitledTable {
   const name: ColumnDefinition<TableLine> = { heading: 'load', value: ({ row }) => row?.row ?? null };
   const notes = explainCaveats(sweeps.map(factsOf));
-  return { title: `Latency in ms: ${count(sweeps.length, 'load')}`, table: buildLatencyTable(sweeps, [name], options, notes) };
+  return { title: 'Latency of writes in ms', table: buildLatencyTable(sweeps, [name], options, notes) };
 }
 
 /** Returns the rows of the sweeps in one table, which begins with the columns `labels`. */
-export function buildLatencyTable(
+function buildLatencyTable(
   sweeps: readonly BenchResult[],
   labels: readonly ColumnDefinition<TableLine>[],
   options: LatencyOptions,
@@ -60,21 +63,15 @@ export function buildLatencyTable(
 ): Table {
   const facts = tableFacts(sweeps, options);
   const rows = sweeps.flatMap(({ results }) => results);
-  const notes = [...(options.legend ?? []), ...faultNotes(rows, facts), ...remarks, ...rampDownNotes(rows), ...smallSampleNote(rows)];
-  return tableOf([...labels, ...columnsOf('latency', facts).map(withoutMs)], facts.lines, notes);
+  const notes = [...(options.legend ?? []), ...outageNotes(rows, facts), ...remarks, ...rampDownNotes(rows), ...smallSampleNote(rows)];
+  const isOmitted = ({ isThin }: ColumnDefinition<TableLine>): boolean =>
+    options.omitsThin === true && facts.lines.some((line) => isThin?.(line));
+  const values = columnsOf('latency', facts).filter((column) => !isOmitted(column));
+  return tableOf([...labels, ...values.map(withoutMs)], facts.lines, [...notes, BOUND_NOTE]);
 }
 
-/** Explains the cells that a fault has changed. */
-function faultNotes(rows: readonly QuorumResult[], facts: TableFacts): string[] {
-  const { isDisturbed } = facts;
-  const showsProtection = hasProtectionColumns(facts);
-  const notes: string[] = [];
-  if (showsProtection && rows.some((row) => row.parity_at_last_ack.unreachable > 0))
-    notes.push('Unreachable followers are already subtracted from those that may be down.');
-  if (showsProtection && rows.some((row) => row.cut_off !== undefined))
-    notes.push('Partitioned followers are already subtracted from those that may be down.');
-  if (isDisturbed && rows.some(({ gap }) => gap?.is_over === false)) notes.push(`${OPEN_MARK} the row ended before a write succeeded`);
-  return notes;
+function outageNotes(rows: readonly QuorumResult[], { isDisturbed }: TableFacts): string[] {
+  return isDisturbed && rows.some(({ gap }) => gap?.is_over === false) ? [`${OPEN_MARK} the row ended before a write succeeded`] : [];
 }
 
 /** Returns the intervals of the means, and the parts of their distance from the model. */
@@ -87,7 +84,10 @@ export function detailsTable(sweep: BenchResult): Table {
   return tableOf(columns, facts.lines, [...notes, ...correlationNotes(sweep.results), ...smallSampleNote(sweep.results)]);
 }
 
-function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtection = true }: LatencyOptions): TableFacts {
+function tableFacts(
+  sweeps: readonly BenchResult[],
+  { marks = [], showsProtection = true, showsReads = false }: LatencyOptions,
+): TableFacts {
   const hasKnownRules = sweeps.every(({ cluster }) => traitsOf(cluster.store).hasKnownRules);
   const disturbances = marks.filter(({ kind, until_ms: until }) => until !== null || kind === 'promote' || kind === 'takeover');
   const isDisturbed = ({ gap, began_ms: began, ended_ms: ended }: QuorumResult): boolean =>
@@ -95,6 +95,7 @@ function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtectio
   return {
     lines: sweeps.flatMap(withTradeoffs),
     hasKnownRules,
+    showsReads,
     showsProtection: showsProtection && hasKnownRules,
     isDisturbed: sweeps.some(({ results }) => results.some(isDisturbed)),
   };

@@ -2,7 +2,7 @@
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
 import { count } from '../../lib/text.ts';
-import { isDisturbed, type Load } from '../analysis/loads.ts';
+import { isDisturbed, type Load, type Run } from '../analysis/loads.ts';
 import { followersOf } from '../analysis/row-figures.ts';
 import { ms } from './format.ts';
 import { raceOf } from './race.ts';
@@ -24,6 +24,10 @@ export function areInSync(rows: readonly ParityRow[]): boolean {
   return rows.length > 0 && rows.every(hasCaughtUp);
 }
 
+export function reachedIn(rows: readonly ParityRow[]): ParityRow[] {
+  return rows.filter(({ status }) => status !== 'unreachable');
+}
+
 /** `isByPosition` is true for an existing database, whose replicas are compared by their replication positions. */
 export function titleOf(loads: readonly Load[], isByPosition: boolean): string {
   if (isByPosition) return 'Parity: replicas that were in sync when the last write was acknowledged';
@@ -31,7 +35,7 @@ export function titleOf(loads: readonly Load[], isByPosition: boolean): string {
   const acknowledged = loads.filter(hasAck);
   if (acknowledged.length === 0) return `${what}; no write was acknowledged`;
   if (acknowledged.every(isExact)) return `${what} at the last acknowledgement (${IN_SYNC} = none)`;
-  if (acknowledged.some(isExact)) return `${what} at the last acknowledgement, or when they were read`;
+  if (acknowledged.some(isExact)) return `${what} at the last acknowledgement, or when read`;
   return `${what}, ${readDelayText(acknowledged)}`;
 }
 
@@ -79,7 +83,7 @@ function isSpreadByDelays(load: Load): boolean {
 export function outcomeNotes(loads: readonly Load[]): string[] {
   // A user's program may refuse the quorum of a load, which is then not sent.
   const sent = loads.filter(({ lastRow }) => lastRow.not_set === undefined);
-  const reachedByLoad = sent.map(({ settled }) => settled.filter(({ status }) => status !== 'unreachable'));
+  const reachedByLoad = sent.map(({ settled }) => reachedIn(settled));
   const reached = reachedByLoad.flat();
   const unread = [...new Set(reached.filter(isUnread).map(({ node }) => node))];
   if (unread.length > 0) return [`The data of ${unread.join(', ')} were not read, because only the leader reaches them.`];
@@ -91,6 +95,13 @@ export function outcomeNotes(loads: readonly Load[]): string[] {
   const race = raceOf(sent.map(({ lastRow }) => lastRow));
   if (race === null) return [`In the end ${who} matched the leader.`, ...limits];
   return [`In the end ${who} matched: followers get every write, and ignore older versions.`, ...limits];
+}
+
+/** Returns null unless a step after the last load found all followers in sync, although a load had not. */
+export function finalStepNotes({ parity, loads }: Run): string[] | null {
+  const last = parity.at(-1);
+  if (last?.moment !== 'looked' || !areInSync(last.rows) || loads.every(({ settled }) => areInSync(settled))) return null;
+  return [`Afterwards, at step "${last.step}", all followers matched the leader.`];
 }
 
 function matchingFollowers(loads: readonly Load[]): string {

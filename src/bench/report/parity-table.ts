@@ -5,18 +5,22 @@
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp } from '../../cluster/model/replica-diff.ts';
+import { list } from '../../lib/text.ts';
 import { type Load, type Run, withLoads } from '../analysis/loads.ts';
 import type { ParityColumn, RunResult } from '../analysis/result-schema.ts';
 import { followersOf, isCompared } from '../analysis/row-figures.ts';
+import { faultsAt } from '../analysis/timeline.ts';
 import { ms } from './format.ts';
 import {
   accuracyNotes,
   areInSync,
+  finalStepNotes,
   hasAck,
   IN_SYNC,
   isExact,
   legendNotes,
   outcomeNotes,
+  reachedIn,
   readDelayText,
   spreadNotes,
   titleOf,
@@ -28,6 +32,8 @@ import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 /** With more followers, a column for each does not fit a screen. */
 const MAX_FOLLOWER_COLUMNS = 10;
 const MAX_NAMED_FOLLOWERS = 3;
+const MAX_BRIEF_LINES = 8;
+const WORST_ROWS_NOTE = 'Of each sweep, the row with the fewest in sync is shown; --wide shows all.';
 
 export function hasManyFollowers({ loads }: Run): boolean {
   return loads.some(({ lastRow }) => followersOf(lastRow) > MAX_FOLLOWER_COLUMNS);
@@ -35,22 +41,49 @@ export function hasManyFollowers({ loads }: Run): boolean {
 
 /** Returns null if the run has no load, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
 export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(run)): TitledTable | null {
-  const { loads } = run;
+  const spread = run.database === undefined ? spreadNotes(run.loads, labelColumn(run.loads).value) : [];
+  return tableOfLoads(run, run.loads, { isByFollower, remarks: spread });
+}
+
+/**
+ * Returns the table for the first screen of a scenario. It leaves out loads that had nothing to compare, and in a long table most rows of
+ * each sweep. A load after which a follower still differed always has its line.
+ */
+export function briefParityTable(run: Run): TitledTable | null {
+  const compared = run.loads.filter((load) => hasAck(load) && !load.ended_without_leader);
+  const bySweep = [...Map.groupBy(compared, ({ sweep }) => sweep).values()];
+  const worst = bySweep.flatMap((own) => own.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b)).slice(0, 1));
+  const chosen = compared.length > MAX_BRIEF_LINES ? worst : compared;
+  const shown = run.loads.filter((load) => chosen.includes(load) || stayedDifferent(load));
+  const remarks = compared.every((load) => shown.includes(load)) ? [] : [WORST_ROWS_NOTE];
+  const leaderless = run.loads.filter((load) => load.ended_without_leader).map(({ name }) => name);
+  if (leaderless.length > 0) remarks.push(`Not compared, because the leader did not respond: ${list(leaderless)}.`);
+  return tableOfLoads(run, shown, { isByFollower: !hasManyFollowers(run), remarks });
+}
+
+interface ParityLayout {
+  readonly isByFollower: boolean;
+  readonly remarks: readonly string[];
+}
+
+function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks }: ParityLayout): TitledTable | null {
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
   // The replicas of an existing database are compared by their replication positions, not by their data.
   const isByPosition = run.database !== undefined;
   const acknowledged = loads.filter(hasAck);
   const hasMixedMethods = acknowledged.some(isExact) && !acknowledged.every(isExact) && !isByPosition;
   const compared = loads.flatMap(({ atLastAck, settled }) => [...atLastAck, ...settled]);
-  const label = labelColumn(loads);
-  const followers = isByFollower ? followerColumns(compared, loadCell, ({ settled }) => settled) : summaryColumns(loads);
+  const label = labelColumn(run.loads);
+  const cellOf = (load: Load, node: string): string | null => loadCell(load, node, absenceOf(node, load.name, run));
+  const followers = isByFollower ? followerColumns(compared, cellOf, ({ settled }) => settled) : summaryColumns(loads);
   const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText }];
   if (hasMixedMethods) columns.push({ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText });
-  columns.push({ heading: 'all in sync after', wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
+  const areAllReached = loads.every(({ settled }) => reachedIn(settled).length === settled.length || reachedIn(settled).length === 0);
+  const timeHeading = areAllReached ? 'all in sync after' : 'reachable in sync after';
+  columns.push({ heading: timeHeading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
   const table = tableOf(columns, loads);
-  const spread = isByPosition ? [] : spreadNotes(loads, label.value);
-  const outcome = outcomeNotes(loads);
-  const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...spread, ...outcome];
+  const outcome = finalStepNotes(run) ?? outcomeNotes(run.loads);
+  const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...remarks, ...outcome];
   return { title: titleOf(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
 }
 
@@ -63,15 +96,14 @@ function labelColumn(loads: readonly Load[]): ColumnDefinition<Load> {
 
 /** Explains the load with the fewest followers in sync; null unless some lagged at its last acknowledgement, and then caught up. */
 export function explainLag({ loads }: Run): string | null {
-  const inSync = ({ lastRow }: Load): number => lastRow.parity_at_last_ack.match;
   const lagging = loads.filter((load) => {
     const { lag, match } = load.lastRow.parity_at_last_ack;
     return hasAck(load) && lag > 0 && lag + match === followersOf(load.lastRow) && areInSync(load.settled);
   });
-  const [worst] = lagging.toSorted((a, b) => inSync(a) - inSync(b));
+  const [worst] = lagging.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b));
   if (worst?.lastRow.parity_method === undefined) return null;
-  const early = inSync(worst) === 0 ? 'no follower' : `only ${inSyncText(worst)}`;
-  const late = inSync(worst) === 0 ? 'all' : 'the rest';
+  const early = inSyncAtLastAck(worst) === 0 ? 'no follower' : `only ${inSyncText(worst)}`;
+  const late = inSyncAtLastAck(worst) === 0 ? 'all' : 'the rest';
   const when = isExact(worst) ? 'at' : 'shortly after';
   return (
     'The client waits only for the quorum, and the other followers get the write later. ' +
@@ -81,14 +113,18 @@ export function explainLag({ loads }: Run): string | null {
 }
 
 /** Returns one row for each step that only compares the replicas; null if there is no such step. */
-export function parityStepsTable({ parity }: RunResult): TitledTable | null {
-  const steps = parity.filter(({ moment }) => moment === 'looked');
+export function parityStepsTable(run: RunResult): TitledTable | null {
+  const steps = run.parity.filter(({ moment }) => moment === 'looked');
   if (steps.length === 0) return null;
   const columns: readonly ColumnDefinition<ParityColumn>[] = [
     { heading: 'step', value: ({ step }) => step },
     ...followerColumns<ParityColumn>(
       steps.flatMap(({ rows }) => rows),
-      ({ rows }, node) => stateText(rows.find((row) => row.node === node)),
+      ({ rows, step }, node) =>
+        stateText(
+          rows.find((row) => row.node === node),
+          absenceOf(node, step, run),
+        ),
       ({ rows }) => rows,
     ),
     { heading: 'keys compared', isNumber: true, isBrief: true, value: fewestComparedKeys },
@@ -104,6 +140,7 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
     const rows = runs.map(({ lastRow }) => lastRow);
     return `${pick(...rows.map((row) => row.parity_at_last_ack.match))} of ${pick(...rows.map(followersOf))}`;
   };
+  const areAllReached = loads.every(({ settled }) => reachedIn(settled).length === settled.length);
   type Column = ColumnDefinition<readonly [name: string, own: readonly Load[]]>;
   const quorum: Column = { heading: 'quorum', isNumber: true, value: ([, [first]]) => `${first?.lastRow.quorum}` };
   const label: Column = results.every(({ sweeps }) => sweeps.length === 1) ? quorum : { heading: 'row', value: ([name]) => name };
@@ -112,9 +149,9 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
     { heading: 'fewest', isNumber: true, value: ([, runs]) => inSync(runs, Math.min) },
     { heading: 'most', isNumber: true, value: ([, runs]) => inSync(runs, Math.max) },
     {
-      heading: 'runs that ended in sync',
+      heading: areAllReached ? 'runs that ended in sync' : 'runs in which the reachable ended in sync',
       isNumber: true,
-      value: ([, runs]) => `${runs.filter(({ settled }) => areInSync(settled)).length} of ${runs.length}`,
+      value: ([, runs]) => `${runs.filter(({ settled }) => areInSync(reachedIn(settled))).length} of ${runs.length}`,
     },
   ];
   const isByPosition = results.some(({ database }) => database !== undefined);
@@ -185,18 +222,34 @@ function keysOf({ missing, stale, extra, corrupt }: ParityRow): number {
 }
 
 /** Returns the state at the last acknowledgement, like `3`, and adds the final state if the follower did not catch up, like `3→1`. */
-function loadCell(load: Load, node: string): string | null {
+function loadCell(load: Load, node: string, absence: string): string | null {
   const atLastAck = load.atLastAck.find((row) => row.node === node);
   const settled = load.settled.find((row) => row.node === node);
-  const initialText = hasAck(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck) : null;
+  const initialText = hasAck(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck, absence) : null;
   const wasCatchingUp = load.isInterrupted && settled?.status === 'lag';
   if (settled === undefined || hasCaughtUp(settled) || wasCatchingUp) return initialText;
-  const settledText = stateText(settled);
+  const settledText = stateText(settled, absence);
   return !isCompared(settled) && initialText === settledText ? initialText : `${initialText ?? '-'}→${settledText}`;
 }
 
+/** Returns the word for a node that did not respond to a comparison of this step. `unreachable` is for one that may be running. */
+function absenceOf(node: string, step: string, { parity, marks, cluster_settings: found }: RunResult): string {
+  const faults = parity.filter((each) => each.step === step).flatMap((each) => faultsAt(marks, each.at_ms));
+  const kinds = faults.filter(({ nodes }) => nodes.includes(node)).map(({ kind }) => kind);
+  if (kinds.includes('kill') || found?.stopped?.includes(node)) return 'down';
+  return kinds.includes('pause') ? 'paused' : 'unreachable';
+}
+
+function inSyncAtLastAck({ lastRow }: Load): number {
+  return lastRow.parity_at_last_ack.match;
+}
+
+function stayedDifferent({ settled, isInterrupted }: Load): boolean {
+  return settled.some(({ status }) => status === 'mismatch' || (status === 'lag' && !isInterrupted));
+}
+
 /** Returns null for a node that was not compared, such as the leader. */
-function stateText(row: ParityRow | undefined): string | null {
+function stateText(row: ParityRow | undefined, absence: string): string | null {
   if (row === undefined) return null;
   const keys = keysOf(row);
   switch (row.status) {
@@ -205,7 +258,7 @@ function stateText(row: ParityRow | undefined): string | null {
     case 'unknown':
       return UNKNOWN;
     case 'unreachable':
-      return 'unreachable';
+      return absence;
     case 'lag':
       return keys === 0 ? 'behind' : `${keys}`;
     case 'mismatch':
@@ -229,15 +282,16 @@ function readAfterText(load: Load): string | null {
 
 /** The leader's trace gives the exact time. Otherwise, the first reading that found all followers in sync gives an upper bound. */
 function inSyncAfterText(load: Load): string | null {
-  const { lastRow, atLastAck, settled, isInterrupted } = load;
-  const { parity_method: method, settle_ms: settleMs } = lastRow;
+  const { lastRow, atLastAck, settled } = load;
+  const { parity_method: method, settle_ms: allMs, reachable_settle_ms: reachableMs = null } = lastRow;
+  const settleMs = allMs ?? reachableMs;
   const waited = method === undefined ? '' : ` (waited ${ms(method.waited_ms)})`;
-  const differs = settled.some(({ status }) => status === 'mismatch' || (status === 'lag' && !isInterrupted));
-  if (differs) return `never${waited}`;
+  if (stayedDifferent(load)) return `never${waited}`;
   if (!hasAck(load)) return null;
-  if (!areInSync(settled) || method === undefined) return 'unknown';
+  if (!areInSync(reachedIn(settled)) || method === undefined) return 'unknown';
   if (method.source === 'trace' && settleMs !== null && !method.is_settle_bound) return settleMs === 0 ? '0 ms' : ms(settleMs);
-  const boundMs = areInSync(atLastAck) ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
+  const wereInSync = reachedIn(settled).every(({ node }) => areInSync(atLastAck.filter((row) => row.node === node)));
+  const boundMs = wereInSync ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
   return boundMs === 0 ? '0 ms' : `≤ ${ms(boundMs)}`;
 }
 

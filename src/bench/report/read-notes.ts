@@ -17,12 +17,16 @@ interface ReadingRow {
   readonly option: (name: string) => string;
 }
 
-export function readNotes({ sweeps, kind, compares_engines: comparesEngines }: RunResult): string[] {
+export function readNotes(result: RunResult): string[] {
+  return [...distortionNotes(result), ...caveatsWithoutWrites(result.sweeps)];
+}
+
+export function distortionNotes({ sweeps, kind, compares_engines: comparesEngines }: RunResult): string[] {
   const isScenario = kind === 'run' && !comparesEngines;
   const option = (name: string): string => (isScenario ? `\`${name}\`` : `--${name}`);
   const rows = sweeps.flatMap(({ results, workload }) => results.map((row) => ({ row, workload, option })));
   const notes = [absentKeysNote, shortLoadNote, ownWritesNote].flatMap((noteOn) => rows.flatMap((row) => noteOn(row) ?? []));
-  return [...new Set(notes), ...caveatsWithoutWrites(sweeps)];
+  return [...new Set(notes)];
 }
 
 function absentKeysNote({ row: { reads }, option }: ReadingRow): string | null {

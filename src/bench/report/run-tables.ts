@@ -44,20 +44,32 @@ export function stepsTable({ steps }: RunResult): Table {
   return tableOf(columns, steps);
 }
 
-/** Beside loads, only these steps have a response that is a result. */
-const RESPONDING_KINDS: readonly string[] = ['put', 'get', 'del', 'wait', 'restart'];
+const REQUEST_KINDS: readonly string[] = ['put', 'get', 'del'];
 /** The table of all steps has the whole title. */
 const MAX_TITLE = 44;
 
-/** Returns the steps that began, with their responses; null if there is none. Unless `isComplete`, it has only requests and waits. */
-export function responsesTable({ steps }: RunResult, { isComplete }: { readonly isComplete: boolean }): TitledTable | null {
-  const shown = steps.filter(
-    ({ kind, status, detail }) => status !== 'skipped' && (isComplete || (RESPONDING_KINDS.includes(kind) && detail !== '')),
-  );
+/** Returns the responses that are results even beside a measurement: of a write that failed, and of a read whose value the file leaves open. */
+export function notableResponses({ steps, expectations }: RunResult): string[] {
+  const isPredicted = ({ step }: StepResult): boolean =>
+    expectations.some((each) => each.step === step && each.is_met && each.threshold !== 'answer==ok');
+  const requests = steps.filter(({ kind, status }) => REQUEST_KINDS.includes(kind) && status !== 'skipped');
+  const notable = requests.filter((step) => (step.kind === 'get' ? !isPredicted(step) : responseOf(step) !== 'ok'));
+  return notable.map((step) => `Step "${step.step}" (${short(step.title, MAX_TITLE)}): ${responseOf(step)}`);
+}
+
+/** Returns the steps that began, with their responses; null if there is none. */
+export function responsesTable({ steps }: RunResult): TitledTable | null {
+  const shown = steps.filter(({ status }) => status !== 'skipped');
   const columns: readonly ColumnDefinition<StepResult>[] = [
     { heading: 'step', value: ({ step }) => step },
     { heading: 'what', value: ({ title }) => short(title, MAX_TITLE) },
-    { heading: 'response', isBrief: true, value: (step) => responseOf(step) || null, isBad: ({ status }) => status === 'failed' },
+    {
+      heading: 'response',
+      isBrief: true,
+      isWrapped: true,
+      value: (step) => responseOf(step) || null,
+      isBad: ({ status }) => status === 'failed',
+    },
   ];
   return shown.length === 0 ? null : { title: 'Steps and their responses', table: tableOf(columns, shown) };
 }

@@ -34,8 +34,8 @@ export interface TableColumn {
   readonly isBrief: boolean;
   /** If the table is too wide, a terminal breaks the heading and its unit into lines of at most this many characters. */
   readonly wrapAt?: number;
-  /** True for a last column whose cells are lists with semicolons. If the table is too wide, a terminal gives each item a line. */
-  readonly isList?: boolean;
+  /** True for a last column with long texts. If the table is too wide, a terminal breaks them into lines. */
+  readonly isWrapped?: boolean;
   /** The indexes of the rows whose cell a page highlights as a bad result. */
   readonly badRows?: readonly number[];
 }
@@ -63,7 +63,7 @@ export interface ColumnDefinition<Row> extends Partial<TableColumn> {
 
 /** Returns a table with one row for each of `rows`. */
 export function tableOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[], notes: readonly string[] = []): Table {
-  return { columns: columns.map((column) => columnOf(column, rows)), rows: cellsOf(columns, rows), notes };
+  return selectColumns({ columns: columns.map((column) => columnOf(column, rows)), rows: cellsOf(columns, rows), notes });
 }
 
 /** Returns the heading with its unit, like `mean ms` or `writes/s`. */
@@ -73,9 +73,12 @@ export function headingOf({ heading, unit }: TableColumn): string {
 
 /** Returns the heading with its unit as a terminal shows it. A word is never broken. */
 export function headingLines(column: TableColumn): readonly string[] {
-  const { wrapAt = Number.POSITIVE_INFINITY } = column;
+  return wrapWords(headingOf(column), column.wrapAt ?? Number.POSITIVE_INFINITY);
+}
+
+function wrapWords(text: string, wrapAt: number): string[] {
   const lines: string[] = [];
-  for (const word of headingOf(column).split(' ')) {
+  for (const word of text.split(' ')) {
     const last = lines.at(-1);
     if (last !== undefined && last.length + 1 + word.length <= wrapAt) lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(word);
@@ -100,14 +103,18 @@ export function fitTable(table: Table, width: number, gap: number): Table {
     kept.splice(kept.indexOf(last), 1);
   }
   const narrowed = selectColumns(table, kept);
-  return total() > width && table.columns.at(-1)?.isList ? { ...narrowed, rows: narrowed.rows.flatMap(linePerItem) } : narrowed;
+  if (total() <= width || !table.columns.at(-1)?.isWrapped) return narrowed;
+  const room = Math.max(MIN_LIST_WIDTH, width - total() + (widths.at(-1) as number) - gap);
+  return { ...narrowed, rows: narrowed.rows.flatMap((row) => wrapLastCell(row, room)) };
 }
 
-function linePerItem(row: readonly string[]): string[][] {
+const MIN_LIST_WIDTH = 14;
+
+function wrapLastCell(row: readonly string[], room: number): string[][] {
   const cells = row.slice(0, -1);
   const blanks = cells.map(() => '');
-  const [first = '', ...others] = (row.at(-1) ?? '').split('; ');
-  return [[...cells, first], ...others.map((item) => [...blanks, item])];
+  const [first = '', ...others] = wrapWords(row.at(-1) ?? '', room);
+  return [[...cells, first], ...others.map((line) => [...blanks, line])];
 }
 
 /** Returns the table for a page, which has room for all columns but the details. */
@@ -167,9 +174,18 @@ function selectColumns(table: Table, kept: readonly number[] = [...table.columns
 }
 
 function columnOf<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {
-  const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isList, isBad } = column;
+  const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isWrapped, isBad } = column;
   const badRows = isBad && rows.flatMap((row, index) => (isBad(row) ? [index] : []));
-  return { heading, unit, isNumber, priority, isBrief, ...(wrapAt && { wrapAt }), ...(isList && { isList }), ...(badRows && { badRows }) };
+  return {
+    heading,
+    unit,
+    isNumber,
+    priority,
+    isBrief,
+    ...(wrapAt && { wrapAt }),
+    ...(isWrapped && { isWrapped }),
+    ...(badRows && { badRows }),
+  };
 }
 
 function cellsOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {

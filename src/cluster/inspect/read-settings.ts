@@ -20,6 +20,7 @@ export function settingsOf(status: ClusterStatus, network: NetworkResponse | nul
   );
   const leaderLast = [...variables, ...drifts].sort((a, b) => Number(a.node === leader) - Number(b.node === leader));
   const cuts = nodes.flatMap(({ node, cut_from: others }) => others?.map((other) => [node, other].sort().join('-')) ?? []);
+  const stopped = nodes.filter(({ state }) => state === 'stopped').map(({ node }) => node);
   return {
     quorum: status.effective_quorum ?? status.write_quorum,
     links: Object.fromEntries(Object.entries(network?.nodes ?? {}).map(([id, { delay, loss }]) => [id, { delay, loss }])),
@@ -27,6 +28,7 @@ export function settingsOf(status: ClusterStatus, network: NetworkResponse | nul
     slow_disks: Object.fromEntries(nodes.flatMap(({ node, disk_delay: delay }) => (delay === undefined ? [] : [[node, delay]]))),
     is_held: status.is_held === true,
     down: nodes.filter(({ state }) => !['running', 'unknown', 'elsewhere'].includes(state)).map(({ node }) => node),
+    ...(stopped.length > 0 && { stopped }),
     changed: {
       ...(failover !== null && { FAILOVER_MS: `${failover.timeout_ms}` }),
       ...Object.fromEntries(leaderLast.map(({ name, value }) => [name, value])),

@@ -35,7 +35,13 @@ function load(...writes: readonly Write[]): { samples: Sample[]; trace: WriteTra
 function parityOf(...writes: readonly Write[]) {
   const { samples, trace } = load(...writes);
   const found = parityFromTrace(samples, trace);
-  return found && { ...found, lacked: Object.fromEntries([...found.lacked].map(([id, keys]) => [id, keys.map(({ key }) => key)])) };
+  return (
+    found && {
+      keys: found.keys,
+      inSyncAfterMs: found.inSyncAfterMs,
+      lacked: Object.fromEntries([...found.lacked].map(([id, keys]) => [id, keys.map(({ key }) => key)])),
+    }
+  );
 }
 
 test('a follower lacks the keys whose newest write it acknowledges after the last acknowledgement of the load', () => {

@@ -81,10 +81,6 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
       loads.length === Number(rows) &&
       loads.every((load) => load.writes.length === Number(all) && successes(load).length === Number(all) - Number(failed)),
   ],
-  meanInEach: [
-    String.raw`The mean latency is (${TIME})(?: \(\?\))? in each of (\d+) measurements\.`,
-    ([mean, rows], { loads }) => loads.length === Number(rows) && loads.every((load) => isTime(mean, meanOf(load))),
-  ],
   replication: [
     String.raw`Replication to a follower took (${RANGE}) on average at every quorum\.`,
     ([times], { loads }) =>

@@ -40,7 +40,13 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ expectations: [{ ...met, got: 12, is_met: false }] }),
     run({ expectations: [met] }),
   ],
-  [/^The mean latency ranges from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
+  [/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
+  [/^It holds\.$/, { ...run({}), shows: 'It holds.' }, { ...run({}), shows: 'It holds.', is_changed: true }],
+  [
+    /^In "after", the number of failed writes is 10 of 10\.$/,
+    run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
+    run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10 })] }),
+  ],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
 

@@ -38,7 +38,19 @@ test.each<[string, RunResult, string]>([
     '1 | ✓ | 7→3 | 1 of 2 | never (waited 10.4 s)',
   ],
   ['one with wrong data', runWith([IN_SYNC], [lacks(1, 'mismatch')], { settle_ms: null }), '1 | ✓→1 | 1 of 1 | never (waited 10.4 s)'],
-  ['one that is unreachable', runWith([IN_SYNC, 'unreachable'], [IN_SYNC, 'unreachable']), '1 | ✓ | unreachable | 1 of 2 | unknown'],
+  [
+    'one that is unreachable',
+    runWith([IN_SYNC, 'unreachable'], [IN_SYNC, 'unreachable'], { settle_ms: null }),
+    '1 | ✓ | unreachable | 1 of 2 | ≤ 10.4 s',
+  ],
+  [
+    'one that was killed, beside one that caught up',
+    {
+      ...runWith([lacks(2), 'unreachable'], [IN_SYNC, 'unreachable'], { settle_ms: null, reachable_settle_ms: 124 }),
+      marks: [{ kind: 'kill', text: 'kill n3', nodes: ['n3'], at_ms: 0, until_ms: 2 }],
+    },
+    '1 | 2 | down | 0 of 2 | 124 ms',
+  ],
   ['one that became unreachable', runWith([lacks(2)], ['unreachable']), '1 | 2→unreachable | 0 of 1 | unknown'],
   ['one that could not be read', runWith([IN_SYNC, 'unknown'], [IN_SYNC, 'unknown']), '1 | ✓ | ? | ≥ 1 of 2 | unknown'],
   ['a reading that found all in sync', runWith([IN_SYNC], [IN_SYNC], { parity_method: READ }), '1 | ✓ | 1 of 1 | ≤ 48.0 ms'],

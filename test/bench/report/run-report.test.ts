@@ -164,7 +164,7 @@ test('a sweep with actions begins with its timelines, keeps its other chart file
   const [first, ...others] = chartsOf(documentOf(input)).map(({ name }) => name);
   expect(first).toBe('timeline');
   expect(others).toEqual(expect.arrayContaining(['time', 'latency-vs-rate', 'throughput']));
-  expect(/^## .*/m.exec(markdownOf(input))?.[0]).toBe('## Phases: 100 writes per row, on 10 keys, 50 % reads at the leader');
+  expect(/^## .*/m.exec(markdownOf(input))?.[0]).toBe('## Loads at quorum 3: 5 followers, delay 0-1000 ms');
 });
 
 test('the main plot has one line of subtitle, and the same digits as the table and the headline', () => {
@@ -192,7 +192,7 @@ test.each([
 test('the sweep of a scenario has that line too, with a flag that `run` takes', () => {
   const { input, result } = makeRun({ sweeps: [quorumSweep({ values: ['1', '2'] })] });
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => ({ ...row, floor_ms: 300 })) }));
-  const line = 'The load at quorum 1 drew long delays by chance: the model expects 167 ms. Try another --seed.';
+  const line = 'Quorum 1 drew long delays by chance: the model expects 167 ms. Try --seed N.';
   expect(markdownOf({ ...input, result: { ...result, sweeps } })).toContain(line);
 });
 
@@ -210,4 +210,29 @@ test('the column of a new metric follows those of reads, of later sweeps and of 
   const { result } = makeRun({ sweeps: [singleLoad('writes'), keys], staleReads: [makeStale().stale] });
   const [header] = toCsv(runRows(result)).split('\n');
   expect(header).toMatch(/,may_be_away,began_ms,ended_ms,keys,reads_requests,.*,model_share,unreplicated\b/);
+});
+
+test('a timeline draws at most ten loads, and says so', () => {
+  const values = Array.from({ length: 12 }, (_, index) => `${index + 1}`);
+  const sweeps = [quorumSweep({ parameter: 'keys', values, each: (keys) => ({ keys: Number(keys), writes: 10 }) })];
+  const { input } = makeRun({ sweeps, marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] });
+  const [timeline] = chartsOf(documentOf(input));
+  // Each strip has a second view for its heading.
+  expect(timeline?.spec['vconcat']).toHaveLength(20);
+  expect(JSON.stringify(timeline?.spec['title'])).toContain('Only the first 10 of 12 loads are drawn.');
+});
+
+test('a sweep with stale reads has their share beside the latency in its headline, its first table and its first chart', () => {
+  // Quorum 1 has fewer stale reads, but a greater share.
+  const countsAt = (quorum: number) => (quorum === 1 ? { successes: 20, stale: 10 } : { successes: 200, stale: 20 });
+  const { input } = makeBenchRun({
+    quorums: [1, 3],
+    readShare: 0.5,
+    override: (row) => ({ reads: { ...row.reads!, ...countsAt(row.quorum) } }),
+  });
+  const document = documentOf(input);
+  expect(document.headline.reason).toBe('The share of stale reads ranges from 10 % at quorum 3 to 50 % at quorum 1.');
+  expect(/^\| 1 \|.*/m.exec(markdownOf(input))?.[0]).toContain('| 50 % |');
+  expect(chartsOf(document)[0]?.alt).toMatch(/^Mean latency of a write: .* Stale reads: 50\.0 % at 1 and 10\.0 % at 3\.$/);
+  expect(chartsOf(document).map(({ name }) => name)).toContain('latency-vs-quorum');
 });

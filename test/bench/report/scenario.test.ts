@@ -90,12 +90,12 @@ const run = command({
     const conclusion = conclude(recorded, { isInterrupted: false, error: null }, { failures: true, inconclusive: false });
     const result: RunResult = addTimelines({ ...recorded, ...conclusion }, samples);
     const document = documentOf({ ...made.input, result, ...rawInput(result, samples) });
-    const blocks = mainBlocks(document);
+    const blocks = [...mainBlocks(document), ...document.sections.flatMap((section) => section.blocks)];
     const tables = blocks.flatMap((block) =>
-      block.kind === 'table' && !block.isWhole ? [markdownTable({ ...block.table, notes: [] }, true)] : [],
+      block.kind === 'table' && /^(Loads|Outages)/.test(block.title) ? [markdownTable({ ...block.table, notes: [] }, true)] : [],
     );
     const advice = blocks.flatMap((block) =>
-      block.kind === 'list' && block.title === undefined ? block.lines.map(({ text }) => text) : [],
+      block.kind === 'table' ? block.table.notes.filter((note) => /^(To expect|During)/.test(note)) : [],
     );
     const { headline, verdict } = document;
     const sentences = `${headline.text} ${headline.reason}`.trim().split(/(?<=\.) (?=[A-Z\d])/);

@@ -22,11 +22,11 @@ test('a table that is too wide first breaks its headings, then loses its least i
   expect(headingsAt(1)).toEqual(['quorum', 'mean']);
 });
 
-test('a list in the last column gets a line for each item only if the table is too wide', () => {
-  const events = { heading: 'events', isList: true, value: () => 'kill n1; restart n1' };
+test('a text in the last column is broken into lines only if the table is too wide', () => {
+  const events = { heading: 'events', isWrapped: true, value: () => 'kill n1; restart n1' };
   const table = tableOf([{ heading: 'quorum', value: String }, events], [1]);
   expect(fitTable(table, 29, 2).rows).toEqual([['1', 'kill n1; restart n1']]);
-  expect(fitTable(table, 28, 2).rows.map(String)).toEqual(['1,kill n1', ',restart n1']);
+  expect(fitTable(table, 28, 2).rows.map(String)).toEqual(['1,kill n1; restart', ',n1']);
 });
 
 test('how long no write succeeded is a column where something was broken meanwhile, and only there', () => {

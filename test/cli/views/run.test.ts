@@ -89,11 +89,12 @@ test('a name that would drive the terminal is shown instead of obeyed', () => {
     ).toEqual([]);
 });
 
-test('a threshold that is met is listed once for all its rows, and one that is missed once with its value', () => {
+test('a scenario lists a missed threshold once with its value, and a met one only with --wide', () => {
   const met = Array.from({ length: 9 }, (_, i) => ({ step: `quorum=${i}`, threshold: 'failed==0', got: 0, is_met: true }));
   const expectations = [...met, { step: 'quorum=3', threshold: 'p(95)<900', got: 1010.2, is_met: false }];
   const text = printed(concluded(makeRun({ sweeps, expectations }).result), 'table', 80);
-  expect(text).toContain('Expectations\n✓ failed==0 (9 rows)\n✗ p(95)<900 (quorum=3: got 1010.2)\n');
+  expect(printed(makeRun({ sweeps, expectations }).result, 'table', 80, { isWide: true })).toMatch(/^quorum=8 +failed==0 +0 +met$/m);
+  expect(text).toContain('Expectations\n✗ p(95)<900 (quorum=3: got 1010.2)\n');
   expect(text).toContain('\nExpectation not met: p(95)<900 at quorum=3, which got 1010.2.\n');
   expect(text).toContain('threshold: 1 of 10 expectations is not met\n');
 });
@@ -179,4 +180,11 @@ test.each(Object.keys(RESULTS))('-o md has the tables of the terminal, and summa
         !terminal.some((line) => line.split(' ').length >= row.split(' ').length && row.split(' ').every((word) => line.includes(word))),
     );
   if (name !== 'redis') expect(missing).toEqual([]);
+});
+
+test('the short parity table of a long scenario keeps a row whose follower had wrong data', () => {
+  const { result } = makeRun({ sweeps: [quorumSweep({ name: 'a', ...SMALL }), quorumSweep({ name: 'b', ...SMALL })] });
+  const parity = result.parity.with(-1, lookOf('b quorum=5', 'settled', 1, [{ status: 'mismatch', corrupt: 1 }]));
+  expect(printed(result, 'table', 80)).not.toContain('b quorum=5');
+  expect(printed({ ...result, parity }, 'table', 80)).toMatch(/^b quorum=5 +✓→1 .*^Mismatch: /ms);
 });

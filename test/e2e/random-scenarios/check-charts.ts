@@ -20,13 +20,14 @@ interface Drawn {
 }
 
 const FIGURES =
-  'Latency|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost acknowledged writes';
+  'Latency|Stale reads|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost acknowledged writes';
 const MEAN = String.raw`([\d.]+ ms) at quorum (\d)`;
 const PREDICTION = String.raw`(?:, although the delays predict a change of [\d.]+ m?s)?`;
 
 /** Titles that only name what is drawn. */
 const PLAIN = [
   FIGURES,
+  'Latency of writes, and stale reads',
   'Distribution of the write latency',
   'The mean, the model, and the delays that this run drew',
   'Latency of requests, by the time when they were due, and lag of followers, in ms',
@@ -90,7 +91,7 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
   return run.loads.some(hasPhases) && first !== 'timeline' ? [...problems, `the first chart is ${first}`] : problems;
 }
 
-function isTrue(title: string, drawn: Drawn): boolean {
+export function isTrue(title: string, drawn: Drawn): boolean {
   return CLAIMS.some(([pattern, check]) => {
     const found = new RegExp(`^(?:Unreliable: )?(?:${pattern})$`, 'i').exec(title.replaceAll(' (?)', ''));
     return found !== null && check(found.slice(1), drawn);
@@ -100,7 +101,7 @@ function isTrue(title: string, drawn: Drawn): boolean {
 /** Returns the subtitle without the legend that ends it. */
 function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
-  return text.replace(/(?: ·)? (?:[?×△]|rings:|A line of lag|After a change).*/, '').replace(/(?<=\d,) (?=n\d=)/, '');
+  return text.replace(/(?: ·)? (?:[?×△]|rings:|A line of lag|A read has no ring).*/, '').replace(/(?<=\d,) (?=n\d=)/, '');
 }
 
 /** Each plot has two views: one with its heading, and one whose first layer has its events. */

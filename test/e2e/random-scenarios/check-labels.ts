@@ -12,17 +12,26 @@ export function labelOf(load: RawLoad, { loads }: RawRun): { readonly steps: str
 
 /** Returns a problem for each setting in a title or subtitle that does not hold for all these loads. */
 export function unsharedParts(text: string, loads: readonly RawLoad[], run: RawRun): string[] {
-  const [ofSteps, delay = '', steps = ''] = /;? (delay [^ ]+ ms) in ((?:"[^"]+"(?:, | and )?)+)/.exec(text) ?? [];
-  if (ofSteps !== undefined) {
-    const named = loads.filter(({ step }) => steps.includes(`"${step}"`));
-    return [...unsharedParts(delay, named, run), ...unsharedParts(text.replace(ofSteps, ''), loads, run)];
-  }
-  const parts = text.replace(/^At the start: |\.$| per (?:quorum|row|load)/g, '').split(/, | · /);
+  const [shared = '', ...notes] = text.replace(/\.$/, '').split('; ');
+  const ofSteps = notes.flatMap((note) => {
+    const named = loads.filter(({ step }) => note.includes(`"${step}"`));
+    return named.length === 0 ? [`"${note}" names no step`] : unsharedParts(note.replace(/ in ".*/, ''), named, run);
+  });
+  // The rows of a split load differ by its actions, which checkExperiment checks.
+  const isOfSegment = (part: string): boolean => part.includes(' at time ');
+  const ofAll = shared.split(' · ').filter((part) => !isOfSegment(part));
+  const parts = ofAll
+    .join(', ')
+    .replace(/^At the start: | per (?:quorum|row|load)/g, '')
+    .split(', ');
   const unshared = parts.filter((part) => part !== '' && !loads.every((load) => settingsOf(load, run).includes(part)));
-  return unshared.map((part) => `"${part}" of "${text}" does not hold for ${loads.map(({ name }) => name)}`);
+  return [...ofSteps, ...unshared.map((part) => `"${part}" of "${text}" does not hold for ${loads.map(({ name }) => name)}`)];
 }
 
-function settingsOf({ during, duration, concurrency, quorum, delay, down, keys, readFrom }: RawLoad, { followers }: RawRun): string[] {
+function settingsOf(
+  { during, duration, concurrency, quorum, delay, down, keys, readFrom }: RawLoad,
+  { followers, file }: RawRun,
+): string[] {
   const seconds = Number.parseFloat(duration) / (duration.endsWith('ms') ? 1000 : 1);
   return [
     during.length === 0 ? '12 writes' : `${seconds} s`,
@@ -31,11 +40,13 @@ function settingsOf({ during, duration, concurrency, quorum, delay, down, keys, 
     concurrency === undefined ? '20 requests per second' : `${concurrency} at a time`,
     `quorum ${quorum}`,
     `delay ${delay} ms`,
-    `delay ${delay.replace('400,n2=10', 'n2=10,n3=400,n4=400,n5=400')} ms`,
+    '50 % reads',
+    `reads at ${placeOf(readFrom)}`,
     `${followers} followers`,
     `${down} down`,
     'leader n1',
-    'store sqlite',
+    'failover after 2 s',
+    `seed ${(file as { seed: number }).seed}`,
     'sqlite without fsync',
   ];
 }

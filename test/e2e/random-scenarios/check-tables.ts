@@ -29,9 +29,9 @@ export interface PrintedTable {
   readonly rows: readonly Row[];
 }
 
-/** Returns the tables of `-o md`, or of the beginning of summary.md. */
+/** Returns the first table below each heading of summary.md. */
 export function tablesOf(markdown: string): PrintedTable[] {
-  return markdown.split(/^## /m).flatMap((section) => {
+  return markdown.split(/^###? /m).flatMap((section) => {
     const cellsOf = (line: string): string[] => line.slice(2, -2).replaceAll('\\', '').split(' | ');
     const [headings = [], , ...rows] = (/(?:^\|.*\n)+/m.exec(section)?.[0] ?? '').trim().split('\n').map(cellsOf);
     const title = section.slice(0, section.indexOf('\n'));
@@ -83,12 +83,6 @@ export function hasPhases(load: RawLoad): boolean {
   return phasesOf(load).length > 1;
 }
 
-/** Returns the indexes of the phases that a cell like `kill n3 + quorum 1` can name. */
-function phaseNamed(load: RawLoad, cell: string): number[] {
-  const textsOf = ({ events }: RawPhase): string => `${[...new Set(events.map(({ text }) => text))].sort()}` || 'start';
-  return phasesOf(load).flatMap((phase, index) => (textsOf(phase) === `${cell.split(' + ').sort()}` ? [index] : []));
-}
-
 /** Returns the events that were not yet done when the newest write was due that succeeded before the silence. */
 function eventsIn(load: RawLoad, { fromMs, toMs }: Silence): string[] {
   const servedMs = Math.max(0, ...load.writes.filter(({ ok, endMs }) => ok && endMs <= fromMs).map(({ intendedMs }) => intendedMs));
@@ -119,7 +113,7 @@ function isOutage(load: RawLoad, silence: Silence): boolean {
 }
 
 /** Returns the longest outage that ended in each phase, and the outage that did not end. */
-function mustReport(load: RawLoad): Silence[] {
+export function mustReport(load: RawLoad): Silence[] {
   if (!hasPhases(load)) return [];
   const outages = longestFirst(load).filter((silence) => isOutage(load, silence));
   const byEnd = Map.groupBy(outages, ({ toMs, isOpen }) => isOpen || phasesOf(load).findLastIndex(({ fromMs }) => fromMs <= toMs));
@@ -134,7 +128,9 @@ function labelsOf({ step, quorum, delay, concurrency, down, keys, readFrom }: Ra
     quorum,
     'delay ms': delay,
     concurrency: concurrency ?? Number.NaN,
-    faults: down.length === 0 ? 'none' : `${down} down`,
+    'rate/s': concurrency === undefined ? 20 : Number.NaN,
+    'place of the reads': readFrom ?? 'leader',
+    'nodes down': down.join(' and ') || '-',
   };
 }
 
@@ -152,11 +148,11 @@ function isCell(cell: string | undefined, wanted: Cells[string] | undefined): bo
   return typeof wanted === 'number' ? isFigure(cell, wanted) : cell === wanted;
 }
 
-function latencyCells(load: RawLoad, { followers }: RawRun): Cells {
+function latencyCells(load: RawLoad, run: RawRun): Cells {
   const { writes, quorum, down, concurrency } = load;
   return {
     ...labelsOf(load),
-    failed: failuresIn(writes),
+    ...countedCells(load, load, run),
     mean: meanOf(writes),
     median: percentileOf(writes, 50),
     p95: percentileOf(writes, 95),
@@ -164,44 +160,88 @@ function latencyCells(load: RawLoad, { followers }: RawRun): Cells {
     // An open loop does not count the wait for the last responses.
     'writes/s': concurrency === undefined ? (cell) => Number(cell) >= throughputOf(load) - 0.1 && Number(cell) <= 20.5 : throughputOf(load),
     ...(load.events.length === 0 && { copies: Number.isNaN(meanOf(writes)) ? '-' : quorum + 1 }),
-    'followers that may be down': Math.max(0, followers - down.length - quorum),
+    [down.length === 0 ? 'followers that may be down' : 'more followers that may fail']: Math.max(0, run.followers - down.length - quorum),
   };
 }
 
-function phaseCells(load: RawLoad, index: number): Cells {
-  const phases = phasesOf(load);
-  const { fromMs = Number.NaN, writes = [], events = [] } = phases[index] ?? {};
-  const past = phases.slice(0, index + 1).flatMap(({ events }) => events);
+function eventsUntil(load: RawLoad, phase: number): Event[] {
+  const past = phasesOf(load).slice(0, phase + 1);
+  return past.flatMap(({ events }) => events);
+}
+
+function downIn(load: RawLoad, phase: number): string[] {
   const down = new Set(load.down);
-  for (const { kind, nodes } of past)
+  for (const { kind, nodes } of eventsUntil(load, phase))
     for (const node of nodes) {
       if (kind === 'kill' || kind === 'pause') down.add(node);
       if (kind === 'restart' || kind === 'resume') down.delete(node);
     }
-  const quorum = Number(past.findLast(({ kind }) => kind === 'quorum')?.text.split(' ')[1] ?? load.quorum);
+  return [...down].sort();
+}
+
+function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' | 'lag'>, load: RawLoad, run: RawRun): Cells {
+  const staleShare = (100 * staleAmong(reads, load, run)) / (reads.length - failuresIn(reads));
   return {
-    ...labelsOf(load),
-    'from s': fromMs / 1000,
-    after: (cell) => phaseNamed(load, cell).includes(index),
-    'done s': index === 0 ? '-' : Math.max(...events.map(({ doneMs }) => doneMs)) / 1000,
-    'quorum in force': quorum,
-    leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',
-    down: [...down].sort().join(' ') || '-',
     writes: writes.length,
     failed: failuresIn(writes),
     'mean ms': meanOf(writes),
     'p95 ms': percentileOf(writes, 95),
+    reads: reads.length,
+    'failed reads': failuresIn(reads),
+    'read mean': meanOf(reads),
+    'read mean ms': meanOf(reads),
+    'stale reads': (cell) => isFigure(cell.slice(staleMark(reads).length).replace(' %', ''), staleShare),
+    'most lag': (cell) => isPeak(cell, lag),
+    'lag of': (cell) => cell === '-' || peakOf(lag.filter(({ node }) => node === cell)) === peakOf(lag),
+    'write outage': (cell) =>
+      ['-', 'ongoing'].includes(cell) || cell.split(', ').every((length) => silencesOf(load).some((each) => isLength(length, each))),
   };
 }
 
-function followerCells(load: RawLoad, index: number, run: RawRun): Cells {
-  const { reads = [], lag = [] } = phasesOf(load)[index] ?? {};
-  return {
-    'most lag': (cell) => isPeak(cell, lag),
-    reads: reads.length,
-    'reads failed': failuresIn(reads),
-    stale: (cell) => isFigure(cell.slice(staleMark(reads).length), staleAmong(reads, load, run)),
-  };
+/** Accepts a text like `>2.9 s`. */
+export function isLength(text: string, { fromMs, toMs, isOpen }: Silence): boolean {
+  return text.startsWith('>') === isOpen && isFigure(text.replace('>', ''), toMs - fromMs);
+}
+
+function isLostCell(cell: string, load: RawLoad): boolean {
+  return Number(cell === '-' ? 0 : cell.replace(/at least |≥/, '')) >= provenLosses(load);
+}
+
+function wholeLoadCells(load: RawLoad, run: RawRun): Cells {
+  return { ...latencyCells(load, run), lost: (cell) => isLostCell(cell, load) };
+}
+
+function phaseCells(load: RawLoad, run: RawRun): Cells[] {
+  if (!hasPhases(load)) return [wholeLoadCells(load, run)];
+  return phasesOf(load).map((phase, index, phases): Cells => {
+    const past = eventsUntil(load, index);
+    const blanks = Object.fromEntries(Object.keys(labelsOf(load)).map((heading) => [heading, '']));
+    const labels = index === 0 ? labelsOf(load) : { ...blanks, load: (cell: string) => namesPhase(cell, phase) };
+    return {
+      ...labels,
+      ...countedCells(phase, load, run),
+      'done s': index === 0 ? '-' : Math.max(...phase.events.map(({ doneMs }) => doneMs)) / 1000,
+      quorum: Number(past.findLast(({ kind }) => kind === 'quorum')?.text.split(' ')[1] ?? load.quorum),
+      leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',
+      'nodes down': downIn(load, index).join(' and ') || '-',
+      lost: (cell) => (index === phases.length - 1 ? isLostCell(cell, load) : cell === ''),
+    };
+  });
+}
+
+/** Accepts a text like `+0.5 s kill n3 + quorum 1`, which may be cut. */
+function namesPhase(cell: string, { fromMs, events }: RawPhase): boolean {
+  const [, time = '', named = ''] = /^\+([\d.]+) s (.*)/.exec(cell) ?? [];
+  const text = [...new Set(events.map((event) => event.text))].join(' + ');
+  return isFigure(time, fromMs / 1000) && (named.endsWith('…') ? text.startsWith(named.slice(0, -1)) : named === text);
+}
+
+/** The first table has the loads in the order of the file. A sweep with more than nine phases has one line for each row. */
+function firstTableCells(run: RawRun): Cells[] {
+  return [...Map.groupBy(run.loads, ({ step }) => step).values()].flatMap((loads) => {
+    const phases = loads.flatMap((load) => phaseCells(load, run));
+    return loads.length > 1 && phases.length > 9 ? loads.map((load) => wholeLoadCells(load, run)) : phases;
+  });
 }
 
 /** The table has a line for each row and node that got reads, in their order. */
@@ -237,12 +277,12 @@ function checkReads(run: RawRun, rows: readonly Row[]): string[] {
 function outageCells(load: RawLoad, isFirst: boolean, row: Row): Cells {
   const silence = silenceOf(load, row[OUTAGE]);
   const earlier = phasesOf(load).filter(({ fromMs }) => silence !== undefined && fromMs <= silence.fromMs);
-  const downBefore = earlier.flatMap((_, index) => `${phaseCells(load, index)['down']}`.split(' '));
+  const downBefore = earlier.flatMap((_, index) => downIn(load, index));
   return {
     ...labelsOf(load),
     writes: isFirst ? load.writes.length : '',
     failed: isFirst ? failuresIn(load.writes) : '',
-    lost: (cell) => (isFirst ? Number(cell === '-' ? 0 : cell.replace('at least ', '')) >= provenLosses(load) : cell === ''),
+    lost: (cell) => (isFirst ? isLostCell(cell, load) : cell === ''),
     [OUTAGE]: (cell) => cell === '-' || silence !== undefined,
     'already down': (cell) => cell === '-' || cell.split(' ').every((id) => downBefore.includes(id)),
     events: (silence && eventsIn(load, silence).join('; ')) || '-',
@@ -255,40 +295,42 @@ function staleCells({ staleReads }: RawRun, quorum: number): Cells {
   return { quorum, reads: reads.length, stale, 'share %': (100 * stale) / reads.length, 'model %': (cell) => Number(cell) <= 100 };
 }
 
+export function firstTableOf(tables: readonly PrintedTable[]): PrintedTable {
+  return tables.find(({ title }) => /^(Loads|Latency in ms)/.test(title)) ?? { title: 'no table of loads', rows: [] };
+}
+
 /** Also checks that no load, phase, long outage or quorum of stale reads is missing. The parity tables have their own test. */
 export function checkTables(run: RawRun, tables: readonly PrintedTable[]): string[] {
-  const problems = checkReads(run, tables.find(({ title }) => title.startsWith('Reads by node'))?.rows ?? []);
-  const shown = new Set<RawLoad>();
-  const outages = new Set<string>();
-  for (const { title, rows } of tables.filter((table) => /^(Latency|Phases|Outages|Stale reads:)/.test(table.title))) {
-    const candidates = run.loads.filter((load) => hasPhases(load) !== title.startsWith('Latency'));
-    if (!title.startsWith('Stale')) problems.push(...unsharedParts(title.replace(/\)$/, '').split(': ')[1] ?? '', candidates, run));
-    const lines = new Map<RawLoad, number>();
-    for (const [index, row] of rows.entries()) {
-      const load = loadOf(row, candidates);
-      const line = load === undefined ? 0 : (lines.get(load) ?? 0);
-      const cellsOf = (): Cells => {
-        if (title.startsWith('Stale')) return staleCells(run, run.staleQuorums[index] ?? Number.NaN);
-        if (load === undefined) return {};
-        shown.add(load);
-        lines.set(load, line + 1);
-        if (row[OUTAGE] !== undefined) outages.add(`${load.name} ${silenceOf(load, row[OUTAGE])?.fromMs}`);
-        if (title.startsWith('Phases')) return { ...phaseCells(load, line), ...followerCells(load, line, run) };
-        return title.startsWith('Outages') ? outageCells(load, line === 0, row) : latencyCells(load, run);
-      };
-      const cells = cellsOf();
-      const wrong = Object.keys(row).filter((heading) => !isCell(row[heading], cells[heading]));
-      if (wrong.length > 0)
-        problems.push(`${title}: ${wrong.map((heading) => `${heading} (${cells[heading]})`)} of ${JSON.stringify(row)}`);
-    }
-    for (const [load, count] of title.startsWith('Phases') ? lines : [])
-      if (count !== phasesOf(load).length) problems.push(`${title} has ${count} phases of ${load.name}`);
-    if (title.startsWith('Stale') && rows.length !== run.staleQuorums.length) problems.push(`${title} has ${rows.length} rows`);
-  }
-  for (const load of run.loads) {
-    if (!shown.has(load)) problems.push(`no table has ${load.name}`);
-    for (const { fromMs } of mustReport(load))
-      if (!outages.has(`${load.name} ${fromMs}`)) problems.push(`no table has the outage of ${load.name} from ${fromMs} ms`);
-  }
-  return problems;
+  const titled = (start: string): PrintedTable => tables.find(({ title }) => title.startsWith(start)) ?? { title: start, rows: [] };
+  const first = firstTableOf(tables);
+  const phased = run.loads.filter(hasPhases);
+  const phases = phased.flatMap((load) => phaseCells(load, run));
+  const staleLines = run.staleQuorums.map((quorum) => staleCells(run, quorum));
+  return [
+    ...unsharedParts(first.title.split(': ')[1] ?? '', run.loads, run),
+    ...checkLines(first, firstTableCells(run)),
+    ...checkLines(titled('Phases'), phases),
+    ...checkLines(titled('Stale reads:'), staleLines),
+    ...checkOutages(titled('Outages'), phased),
+    ...checkReads(run, titled('Reads by node').rows),
+  ];
+}
+
+function checkLines({ title, rows }: PrintedTable, lines: readonly Cells[]): string[] {
+  if (rows.length !== lines.length) return [`${title} has ${rows.length} lines, and not ${lines.length}`];
+  return rows.flatMap((row, index) => {
+    const wrong = Object.keys(row).filter((heading) => !isCell(row[heading], lines[index]?.[heading]));
+    return wrong.map((heading) => `${title}: ${heading} (${lines[index]?.[heading]}) of ${JSON.stringify(row)}`);
+  });
+}
+
+function checkOutages(table: PrintedTable, phased: readonly RawLoad[]): string[] {
+  const rowsOf = (load: RawLoad): Row[] => table.rows.filter((row) => loadOf(row, phased) === load);
+  const lines = phased.flatMap((load) => rowsOf(load).map((row, index) => outageCells(load, index === 0, row)));
+  const missing = phased.flatMap((load) => {
+    const listed = rowsOf(load).map((row) => silenceOf(load, row[OUTAGE])?.fromMs);
+    const unlisted = mustReport(load).filter(({ fromMs }) => !listed.includes(fromMs));
+    return unlisted.map(({ fromMs }) => `no table has the outage of ${load.name} from ${fromMs} ms`);
+  });
+  return [...checkLines(table, lines), ...missing];
 }

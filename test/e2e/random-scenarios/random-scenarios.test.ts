@@ -13,27 +13,14 @@ import { checkCharts } from './check-charts.ts';
 import { checkFollowers } from './check-followers.ts';
 import { checkExperiment, checkRequestsCsv, checkSummaryCsv } from './check-run.ts';
 import { checkSentences } from './check-sentences.ts';
-import { checkTables, type PrintedTable, tablesOf } from './check-tables.ts';
+import { checkTables, firstTableOf, tablesOf } from './check-tables.ts';
+import { checkTerminal } from './check-terminal.ts';
 import { checkVerdict } from './check-verdict.ts';
 import { drawScenario } from './draw.ts';
 import { readRawRun } from './raw-run.ts';
 
 /** Among these are two parameters, the default delays, a forced promotion, stale reads, and a load that is cut 10 ms after a fault. */
 const SEEDS = selectedSeeds([12, 13, 18, 35]);
-
-/** The terminal may leave out columns, but no row, and it shows no other cell than the Markdown. */
-function checkTerminal(stdout: string, tables: readonly PrintedTable[]): string[] {
-  return tables.flatMap(({ title, rows }) => {
-    const lines = stdout.split(`${title}\n`)[1]?.split('\n\n')[0]?.split('\n') ?? [];
-    const isRow = (line: string, row: object): boolean =>
-      line
-        .trim()
-        .split(/ {2,}/)
-        .every((cell) => Object.values(row).includes(cell));
-    const missing = rows.filter((row) => !lines.some((line) => line !== '' && isRow(line, row)));
-    return missing.map((row) => `the terminal lacks ${JSON.stringify(row)} of "${title}"`);
-  });
-}
 
 test.for(SEEDS)('random scenario %d runs as written, and its report agrees with the raw data', { timeout: 300_000 }, async (seed) => {
   const home = homeOfTest();
@@ -46,8 +33,7 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
   const run = readRawRun(folder, scenario);
   const markdown = read('summary.md');
-  const tables = tablesOf(markdown.split(/^## (?:Parity: keys that were|The run over time)/m)[0] ?? '');
-  const phases = tablesOf(markdown.slice(markdown.search(/^## Phases of each load|$(?![\s\S])/m)).replace(/^### /gm, '## ')).slice(0, 1);
+  const tables = tablesOf(markdown);
   const conclusion = markdown.slice(2, markdown.indexOf('\nScenario ')).replaceAll('\\', '').replace(/\n+/g, ' ').trim();
   const problems = [
     ...checkExperiment(run),
@@ -57,8 +43,8 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
     // A missed threshold is the headline.
     ...(exitCode === 99 ? [] : checkSentences(run, conclusion, tables)),
     ...checkCharts(run, folder, markdown),
-    ...checkTables(run, [...tables, ...phases]),
-    ...checkTerminal(stdout, tables),
+    ...checkTables(run, tables),
+    ...checkTerminal(stdout, run, firstTableOf(tables), JSON.parse(read('summary.json'))),
     ...checkVerdict(run, JSON.parse(read('summary.json')), exitCode, [stdout, markdown, read('report.html')]),
   ];
   expect(problems, [...problems, account].join('\n')).toEqual([]);

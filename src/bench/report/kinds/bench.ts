@@ -15,12 +15,14 @@ import type { RunInput } from '../input.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { clusterMethod } from '../method.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
+import { distortionNotes } from '../read-notes.ts';
+import { readsTable } from '../reads-table.ts';
 import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { mainChart, measuredSweeps, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { mainChart, measuredSweeps, raceSection, readsSection, readsTradeoff, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
 import { settingBlocks } from './settings.ts';
 
@@ -50,25 +52,23 @@ function measurementsOf(
 ): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceAsked' | 'sections'> {
   const { result } = input;
   const { answer } = sweep;
-  const shown = mainChart(input, sweep);
+  const shown = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
   const comparesSettings = answer !== undefined && hasSettingsTable(answer);
   const sentences = explainDetails(sweep);
   const chances = factsOf(sweep).measured.flatMap((row) => explainChance(row, `Quorum ${row.quorum}`, '--runs 5'));
-  const legend = [...quorumLegend(sweep), ...chances.slice(0, 1)];
+  const legend = [...quorumLegend(sweep), ...chances.slice(0, 1), ...distortionNotes(result)];
   const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
-  const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, legend });
+  const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, showsReads: true, legend });
+  const hasWrites = !sweep.results.every(hasOnlyReads);
   return {
-    parts: sweepParts(result, sweep, [
-      ...chartBlocks([shown]),
-      ...titledBlocks(sweep.results.every(hasOnlyReads) ? null : writes),
-      ...readsBlocks(result),
-    ]),
+    parts: sweepParts(result, sweep, [...chartBlocks([shown]), ...titledBlocks(hasWrites ? writes : readsTable(result))]),
     summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
     advice: recommendationLines(sweep),
     isAdviceAsked: isRecommendationAsked(answer),
     sections: [
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
+      ...(hasWrites ? [readsSection(result)] : []),
       raceSection(result, { isExplained: true }),
       sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [shown] }),
       ...failover.map(({ title, table }): Section => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),

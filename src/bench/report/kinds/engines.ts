@@ -16,7 +16,7 @@ import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { measuredSweeps, parityBlocks, raceSection, readsBlocks, readsTradeoff, sweepSection } from './loads.ts';
 
 export function enginesReport(result: Run, names: readonly string[]): ReportKind {
   const loads = labelledLoads(result);
@@ -33,7 +33,7 @@ function bodyOf(input: RunInput, names: readonly string[]): ReportBody {
   return {
     title: `What a write quorum costs on ${list(names)}`,
     summary: [
-      ...chartBlocks([enginesChart(compared)]),
+      ...chartBlocks([readsTradeoff(result, compared), enginesChart(compared)]),
       ...(isOnlyReads ? [] : titledBlocks(...latencies)),
       ...readsBlocks(result),
       ...parityBlocks(result),

@@ -38,12 +38,12 @@ export function missedExpectations({ expectations, verdict }: RunResult): Expect
 }
 
 /** Returns one line for each threshold that is met, and one for each row that misses one. */
-export function expectationBlocks(run: Run): Block[] {
+export function expectationBlocks(run: Run, { listsMet = true } = {}): Block[] {
   const missed = missedExpectations(run);
   const lines: Line[] = [];
   for (const [threshold, own] of Map.groupBy(run.expectations, (each) => each.threshold)) {
     const met = own.filter(({ is_met: isMet }) => isMet);
-    if (met.length > 0) lines.push({ text: `✓ ${threshold} (${subjectsText(met, run)})`, tone: 'good' });
+    if (listsMet && met.length > 0) lines.push({ text: `✓ ${threshold} (${subjectsText(met, run)})`, tone: 'good' });
     for (const each of own.filter((expectation) => missed.includes(expectation))) {
       const node = worstNodeOf(each, run);
       const text = `${threshold} (${subjectsText([each], run)}${node === undefined ? '' : ` at ${node}`})`;

@@ -1,8 +1,12 @@
 /** The parts of a report that every run with loads has: its charts, the parity table, and the details of each sweep. */
 
+import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { mayHaveStaleReads } from '../../analysis/row-figures.ts';
+import { sweepsCaptionParts } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
+import { tradeoffChart } from '../charts/runs.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { type Block, chartBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
@@ -11,6 +15,7 @@ import { parityStepsTable, parityTable } from '../parity-table.ts';
 import { explainRace, explainWrongValues, raceChart, raceOf, raceTable } from '../race.ts';
 import { readsTable } from '../reads-table.ts';
 import { factsOf } from '../sweep-analysis.ts';
+import { type TitledTable } from '../table.ts';
 import { terminalChart } from '../terminal-chart.ts';
 
 export function measuredSweeps({ sweeps }: RunResult): readonly BenchResult[] {
@@ -39,9 +44,25 @@ export function readsBlocks(result: RunResult): Block[] {
   return titledBlocks(readsTable(result));
 }
 
+export function readsSection(result: RunResult): Section {
+  return { title: 'Reads', level: 'detail', blocks: readsBlocks(result) };
+}
+
+/** Returns the chart of latency and stale reads; null unless the sweeps have several rows with writes and with reads at followers. */
+export function readsTradeoff(result: RunResult, [first, ...others]: readonly BenchResult[]): Chart | null {
+  const rows = first?.results.filter((row) => row.successes > 0 && mayHaveStaleReads(row)) ?? [];
+  if (first === undefined || rows.length < 2) return null;
+  const sweeps = [first, ...others] as const;
+  const prefix = others.length === 0 ? chartPrefix(result, first) : '';
+  return tradeoffChart(prefix, { sweeps, runs: [], caption: sweepsCaptionParts(sweeps).join(' · ') });
+}
+
 /** A parity table has a column for each follower, and none of them may be left out. */
-export function parityBlocks(result: Run): Block[] {
-  return titledBlocks(parityTable(result), parityStepsTable(result)).map((block) => ({ ...block, isWhole: true }));
+export function parityBlocks(result: Run, ofLoads: TitledTable | null = parityTable(result)): Block[] {
+  const doAllStepsMatch = result.parity.every(({ moment, rows }) => moment !== 'looked' || rows.every(hasCaughtUp));
+  // A match is in the notes of the table of loads, or else among the responses of a scenario that measures nothing.
+  const isMatchShown = ofLoads !== null || result.loads.length + result.stale_reads.length === 0;
+  return titledBlocks(ofLoads, doAllStepsMatch && isMatchShown ? null : parityStepsTable(result)).map((block) => ({ ...block, isWhole: true }));
 }
 
 /** Explains the order of the messages with a table for each sweep. `isExplained`: a part of the report has their number. */

@@ -1,28 +1,33 @@
 /** Arranges the report of `run`. The directory scenario/ makes its headline, its verdict, and its first charts and tables. */
 
+import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { sweepCaption } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
 import { timeChart } from '../charts/time.ts';
-import { type Block, chartBlocks, chartsIn, type ReportDocument, type Section, tableBlock, titledBlocks } from '../document.ts';
+import { type Block, chartBlocks, chartsIn, listBlocks, type ReportDocument, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency } from '../explain/run.ts';
 import type { RunInput } from '../input.ts';
 import { loadsTable } from '../latency-tables.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
-import { mismatchTable } from '../parity-table.ts';
-import { marksBlocks, responsesTable, stepsTable } from '../run-tables.ts';
+import { briefParityTable, mismatchTable, parityStepsTable, parityTable } from '../parity-table.ts';
+import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../run-tables.ts';
 import { scenarioHeadline } from '../scenario/headline.ts';
 import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
-import { measurementsOf } from '../scenario/measurements.ts';
+import { phasesTable } from '../scenario/load-table.ts';
+import { measurementsOf, onlySteadySweep } from '../scenario/measurements.ts';
+import { outageTable } from '../scenario/outage-table.ts';
 import { fileCharts } from '../scenario/row-charts.ts';
 import { staleFileCharts, staleSections } from '../scenario/stale-reads.ts';
 import { timelineChart } from '../scenario/timeline-chart.ts';
 import { scenarioVerdict } from '../scenario/verdict.ts';
 import { PARAMETERS } from '../sweep.ts';
+import { type TitledTable } from '../table.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { measuredSweeps, parityBlocks, raceSection, sweepSection, unprefixedCharts } from './loads.ts';
+import { measuredSweeps, parityBlocks, raceSection, readsSection, sweepSection, unprefixedCharts } from './loads.ts';
 import { sweepParts } from './parts.ts';
 
 export function scenarioReport(run: Run): ReportKind {
@@ -33,31 +38,28 @@ export function scenarioReport(run: Run): ReportKind {
 function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
   const { result } = input;
   const { scenario, why, verdict } = result;
-  const { shown, details } = measurementsOf(input, loads);
+  const shown = measurementsOf(input, loads);
+  const phased = loads.filter(({ timeline }) => timeline !== undefined);
   const plain = plainSweep(result);
   const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
-  const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown);
-  const ofFiles = [
-    ...fileCharts(result, loads),
-    ...staleFileCharts(result),
-    ...unprefixedCharts(input),
-    firstLoadTimeline(input, loads),
-  ];
+  const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
+  const ofFiles = [...fileCharts(result, loads), ...staleFileCharts(result), ...unprefixedCharts(input), firstLoadTimeline(input, loads)];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts: layout.parts,
-    summary: [...layout.summary, ...expectationBlocks(result)],
+    summary: [...layout.summary, ...expectationBlocks(result, { listsMet: false })],
     advice: plain === undefined || verdict !== 'ok' ? [] : recommendationLines(plain),
     verdict: scenarioVerdict(result),
-    circumstances: clusterCircumstances(result),
+    circumstances: [...describeConditions(sharedConditions(loads)), ...clusterCircumstances(result)],
     sections: [
       timeSection(input),
-      { title: 'Phases of each load', level: 'detail', blocks: details },
-      percentilesSection(result),
+      { title: 'Phases of each load', level: 'detail', blocks: titledBlocks(phasesTable(loads), outageTable(phased)) },
+      percentilesSection(result, loads),
+      readsSection(result),
       ...layout.sections,
       ...staleSections(result),
       stepsSection(result),
-      expectationSection(result),
+      { ...expectationSection(result), level: 'detail' },
     ],
     fileCharts: ofFiles.filter((each) => each !== null),
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
@@ -85,20 +87,21 @@ function benchLayout(input: RunInput, sweep: BenchResult, measurements: readonly
   const { result } = input;
   return {
     parts: sweepParts(result, sweep, measurements),
-    summary: titledBlocks(responsesTable(result, { isComplete: false })),
-    sections: [raceSection(result, { isExplained: true }), detailsSection(input, sweep, measurements, [])],
+    summary: [],
+    sections: [paritySection(null, result), raceSection(result, { isExplained: true }), detailsSection(input, sweep, measurements, [])],
   };
 }
 
 /** Begins with charts and tables only, and leaves the explanations to the sections. */
-function generalLayout(input: RunInput, measurements: readonly Block[]): Layout {
+function generalLayout(input: RunInput, measurements: readonly Block[], isOneSweep: boolean): Layout {
   const { result } = input;
-  const responses = titledBlocks(responsesTable(result, { isComplete: measurements.length === 0 }));
+  const responses = result.loads.length === 0 ? responsesOf(result) : [];
+  const parity = isOneSweep ? parityTable(result) : briefParityTable(result);
   const sweeps = measuredSweeps(result).map((sweep) => detailsSection(input, sweep, measurements, explainLatency(sweep)));
   return {
     parts: [],
-    summary: [...measurements, ...responses, ...parityBlocks(result), ...titledBlocks(mismatchTable(result))],
-    sections: [raceSection(result), ...sweeps],
+    summary: [...measurements, ...responses, ...parityBlocks(result, parity), ...titledBlocks(mismatchTable(result))],
+    sections: [paritySection(isOneSweep ? null : parityTable(result), result), raceSection(result), ...sweeps],
   };
 }
 
@@ -115,10 +118,19 @@ function timeSection({ result, requests }: RunInput): Section {
   return { title: 'The run over time', level: 'reference', blocks };
 }
 
-/** The first tables have the percentiles of a load only if it has no timeline. */
-function percentilesSection(result: RunResult): Section {
-  const { timelines = [], marks } = result;
-  const table = timelines.length === 0 ? null : loadsTable(measuredSweeps(result), { marks, showsProtection: false });
+/** Without any measurement, the responses are the result. */
+function responsesOf(result: RunResult): Block[] {
+  return result.stale_reads.length === 0 ? titledBlocks(responsesTable(result)) : listBlocks(notableResponses(result));
+}
+
+function paritySection(ofLoads: TitledTable | null, result: RunResult): Section {
+  return { title: 'All comparisons of the replicas', level: 'detail', blocks: titledBlocks(ofLoads, parityStepsTable(result)) };
+}
+
+function percentilesSection(result: RunResult, loads: readonly LabelledLoad[]): Section {
+  const sweeps = measuredSweeps(result).filter(({ results }) => !results.every(hasOnlyReads));
+  const areInFirstTable = onlySteadySweep(loads)?.results.every(({ thin }) => !thin.includes('p99_latency_ms')) ?? false;
+  const table = sweeps.length === 0 || areInFirstTable ? null : loadsTable(sweeps, { marks: result.marks });
   return { title: 'Percentiles and throughput', level: 'detail', blocks: titledBlocks(table) };
 }
 

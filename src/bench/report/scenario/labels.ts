@@ -2,6 +2,7 @@
 
 import { list } from '../../../lib/text.ts';
 import {
+  CONDITIONS,
   type ConditionName,
   type Conditions,
   describeConditions,
@@ -13,6 +14,7 @@ import type { BenchResult, Parameter, Phase } from '../../analysis/result-schema
 import { AMOUNTS, conditionColumn, describeDifferences } from '../captions.ts';
 import { firstRowOf, isSwept, nameValues, type SweptRow } from '../sweep.ts';
 import type { ColumnDefinition } from '../table.ts';
+import { type TableColumn } from '../table.ts';
 
 export interface LabelledLoad extends Load {
   /** Its first row, with its place in the sweep. */
@@ -29,7 +31,9 @@ export interface LabelledLoad extends Load {
 export interface Reading {
   readonly value: number;
   readonly text: string;
-  /** Its label, as `whereOf` returns it. */
+  /** The name of its step; empty if it is the only one. */
+  readonly step: string;
+  /** Its place in this step, like ` at quorum 2`; may be empty. */
   readonly where: string;
 }
 
@@ -63,24 +67,35 @@ function valuesOf(swept: Conditions): string[] {
   return Object.entries(swept).map(([parameter, value]) => nameValues(parameter as Parameter, [`${value}`]));
 }
 
-/** Returns ` of crash` for the title of a table whose loads are all of this step, and otherwise nothing. */
-export function ofStep(loads: readonly LabelledLoad[]): string {
+/** Returns ` in "crash"` for the title of a table whose loads are all of this step, and otherwise nothing. */
+export function inStep(loads: readonly LabelledLoad[]): string {
   const [step, other] = new Set(loads.map((load) => load.step));
-  return step && other === undefined ? ` of ${step}` : '';
+  return step && other === undefined ? ` in "${step}"` : '';
 }
 
-/** Returns the first columns of a table of these loads: the step and the settings if they differ, and the swept values. */
-export function labelColumns<Row>(loads: readonly LabelledLoad[], loadOf: (row: Row) => LabelledLoad | undefined): ColumnDefinition<Row>[] {
+/** Returns the first columns of a table of these loads: the step and the conditions if they differ, and the swept values. */
+export function labelColumns<Row>(loads: readonly LabelledLoad[], loadOf: (row: Row) => LabelledLoad): ColumnDefinition<Row>[] {
+  const columns = labelledConditions(loads).map((name) => conditionColumn(name, (row: Row) => conditionIn(loadOf(row), name)));
+  if (new Set(loads.map(({ step }) => step)).size === 1) return columns;
+  return [{ heading: 'load', value: (row) => loadOf(row).step }, ...columns];
+}
+
+/** Returns the conditions that differ between the loads, with the swept ones last. */
+export function labelledConditions(loads: readonly LabelledLoad[]): ConditionName[] {
   const swept = new Set(loads.flatMap((load) => Object.keys(load.swept) as ConditionName[]));
   const others = differingConditions(loads).filter((name) => !swept.has(name) && !AMOUNTS.includes(name));
-  const columns = [...others, ...swept].map(
-    (name): ColumnDefinition<Row> => ({
-      ...conditionColumn(name, (row: Row) => loadOf(row)?.swept[name] ?? loadOf(row)?.conditions[name]),
-      priority: swept.has(name) ? 'essential' : 'medium',
-    }),
-  );
-  if (new Set(loads.map(({ step }) => step)).size === 1) return columns;
-  return [{ heading: 'load', value: (row) => loadOf(row)?.step ?? null }, ...columns];
+  return [...others, ...swept];
+}
+
+/** A swept value is shown as it was written. */
+export function conditionIn({ swept, conditions }: LabelledLoad, name: ConditionName): string | null | undefined {
+  return swept[name] ?? conditions[name];
+}
+
+/** A narrow terminal keeps what was swept. It leaves out the conditions of the load before those of the cluster. */
+export function priorityOf(name: ConditionName, loads: readonly LabelledLoad[]): TableColumn['priority'] {
+  if (loads.some(({ swept }) => name in swept)) return 'essential';
+  return CONDITIONS[name].of === 'cluster' ? 'high' : 'low';
 }
 
 type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'conditions'>;
@@ -114,6 +129,6 @@ export function lostText(lost: number): string {
 }
 
 /** Returns the simultaneous events that begin a phase. */
-export function eventsText({ events }: Phase): string {
+export function eventsText({ events }: Pick<Phase, 'events'>): string {
   return events.map(({ text }) => text).join(' + ');
 }

@@ -1,55 +1,72 @@
-/**
- * Chooses the charts and tables with which the report of a scenario begins. The loads during which something happened come first, then
- * stale reads, and then the other loads.
- */
+/** Chooses the table and the charts with which the report of a scenario begins. */
+
+import { capitalised } from '../../../lib/text.ts';
+import { type Run } from '../../analysis/loads.ts';
 import type { RunResult } from '../../analysis/result-schema.ts';
+import { type BenchResult } from '../../analysis/result-schema.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
-import { type Block, chartBlocks, listBlocks, titledBlocks } from '../document.ts';
-import type { ReportInput } from '../input.ts';
-import { readsBlocks } from '../kinds/loads.ts';
+import { type Block, chartBlocks, titledBlocks } from '../document.ts';
+import { explainChance } from '../explain/model.ts';
+import { type RunInput } from '../input.ts';
+import { readsTradeoff } from '../kinds/loads.ts';
+import { latencyTable } from '../latency-tables.ts';
+import { quorumLegend } from '../quorum-tables.ts';
+import { distortionNotes } from '../read-notes.ts';
+import { notableResponses } from '../run-tables.ts';
+import { isSwept } from '../sweep.ts';
+import { factsOf } from '../sweep-analysis.ts';
+import { type TitledTable } from '../table.ts';
 import { type LabelledLoad, sweepsOf } from './labels.ts';
+import { loadTable } from './load-table.ts';
 import { latencyCharts } from './row-charts.ts';
 import { staleBlocks } from './stale-reads.ts';
-import { outageTable, phasesTable, steadyTable, withLoadNotes } from './tables.ts';
 import { timelineChart } from './timeline-chart.ts';
 import { lossAdvice } from './verdict.ts';
 
-/** Below a table of outages, the phases are a detail if their table has more lines. */
-const MAX_SHOWN_PHASES = 12;
-
-interface Measurements {
-  readonly shown: readonly Block[];
-  /** The table of phases, if it is too long for the beginning of the report. */
-  readonly details: readonly Block[];
-}
-
-export function measurementsOf({ result, requests, lag }: ReportInput, loads: readonly LabelledLoad[]): Measurements {
+export function measurementsOf({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[]): Block[] {
   const timed = timedLoads(result, loads);
   const compared = loads.filter((load) => !timed.includes(load));
-  const steady = loads.filter(({ timeline, rows }) => timeline === undefined && !rows.every(hasOnlyReads));
-  const tables = eventTables(loads);
-  const shown = [
-    ...chartBlocks([timelineChart(timed, requests, lag)]),
-    ...tables.shown,
-    ...staleBlocks(result),
-    ...latencyCharts(result, compared).flatMap((chart) => chartBlocks([chart])),
-    ...titledBlocks(steadyTable(steady)),
-    ...listBlocks([...inheritedQuorumNotes(result), ...lossAdvice(result)]),
-    ...readsBlocks(result),
-  ];
-  return { shown, details: tables.details };
+  const tradeoffs = sweepsOf(compared).map((sweep) => readsTradeoff(result, [sweep]));
+  const latencies = tradeoffs.every((chart) => chart !== null) ? [] : latencyCharts(result, compared);
+  const charts = [timelineChart(timed, requests, lag), ...tradeoffs, ...latencies];
+  // The table comes first, because a timeline can be higher than the screen.
+  const ofLoads = [...titledBlocks(firstTable(result, loads)), ...charts.flatMap((chart) => chartBlocks([chart]))];
+  const firstMeasurement = result.steps.find(({ kind }) => kind === 'measure' || kind === 'stale-reads');
+  return firstMeasurement?.kind === 'measure' ? [...ofLoads, ...staleBlocks(result)] : [...staleBlocks(result), ...ofLoads];
 }
 
-/** Returns the tables of the loads with events. */
-function eventTables(loads: readonly LabelledLoad[]): Measurements {
-  const phased = loads.filter(({ timeline }) => timeline !== undefined);
-  const phases = phasesTable(phased);
-  if (phases === null) return { shown: [], details: [] };
-  const outages = outageTable(phased);
-  if (outages === null) return { shown: titledBlocks(withLoadNotes(phases, phased)), details: [] };
-  const first = withLoadNotes(outages, phased);
-  if (phases.table.rows.length > MAX_SHOWN_PHASES) return { shown: titledBlocks(first), details: titledBlocks(phases) };
-  return { shown: titledBlocks(first, phases), details: [] };
+/** Returns the sweep if all loads are its rows, wrote, and had no events. */
+export function onlySteadySweep(loads: readonly LabelledLoad[]): BenchResult | undefined {
+  const [sweep, other] = sweepsOf(loads);
+  const areSteady = loads.every(({ timeline, rows }) => timeline === undefined && !rows.some(hasOnlyReads));
+  return areSteady && other === undefined ? sweep : undefined;
+}
+
+function firstTable(result: Run, loads: readonly LabelledLoad[]): TitledTable | null {
+  if (loads.length === 0) return null;
+  const sweep = onlySteadySweep(loads);
+  const { title, table } = sweep === undefined ? loadTable(loads) : sweepTable(sweep);
+  const notes = [
+    ...table.notes,
+    ...distortionNotes(result),
+    ...inheritedQuorumNotes(result),
+    ...notableResponses(result),
+    ...lossAdvice(result),
+  ];
+  return { title, table: { ...table, notes } };
+}
+
+/** Returns the table of `bench`. */
+function sweepTable(sweep: BenchResult): TitledTable {
+  const { isQuorumSweep, measured, name } = factsOf(sweep);
+  const chances = isSwept(sweep) ? measured.flatMap((row) => explainChance(row, capitalised(name([row])), '--seed N')) : [];
+  const legend = isQuorumSweep ? quorumLegend(sweep) : [];
+  return latencyTable(sweep, {
+    legend: [...legend, ...chances.slice(0, 1)],
+    showsProtection: isQuorumSweep,
+    showsReads: true,
+    omitsThin: true,
+  });
 }
 
 /** Returns the loads that are drawn over time. */

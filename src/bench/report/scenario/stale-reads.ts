@@ -34,15 +34,18 @@ function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
   });
 }
 
-/** Returns the shares that the headline compares: each row at its earliest time, or the only row at all its times. */
+/** Returns the shares that the headline compares: each row at its earliest time, or the only row of a step at all its times. */
 export function staleShares(result: RunResult): Reading[] {
   const rows = rowsOf(result);
   return rows.flatMap((row) => {
     const points = row.reads.points.toSorted((a, b) => a.after_ms - b.after_ms);
     const readings = points.flatMap(({ share, after_ms: afterMs }) =>
-      share === null ? [] : { value: share, text: shareText(share), where: ` after ${afterMs} ms${whereOf(row)}` },
+      share === null
+        ? []
+        : { value: share, text: shareText(share), step: row.step, where: ` after ${afterMs} ms${whereOf({ ...row, step: '' })}` },
     );
-    return rows.length === 1 ? readings : readings.slice(0, 1);
+    const isOnlyRowOfStep = rows.filter(({ step }) => step === row.step).length === 1;
+    return isOnlyRowOfStep ? readings : readings.slice(0, 1);
   });
 }
 

@@ -22,6 +22,8 @@ const LINE_HEIGHT = 15;
 const HEADING_HEIGHT = 42;
 const FONT_SIZE = 11.5;
 const MAX_LANES = 8;
+/** A load has up to four strips. Browsers and viewers do not show a much higher picture. */
+const MAX_LOADS = 10;
 const MAX_LABEL_LENGTH = 50;
 /** The timelines share `MAX_POINTS` until each is down to `MIN_POINTS`. */
 const MAX_POINTS = 2_500;
@@ -55,7 +57,8 @@ interface Strip extends Plot {
 }
 
 /** Returns null without requests. */
-export function timelineChart(loads: readonly LabelledLoad[], requests: readonly RawRequest[], lag?: LagSamples): Chart | null {
+export function timelineChart(timed: readonly LabelledLoad[], requests: readonly RawRequest[], lag?: LagSamples): Chart | null {
+  const loads = timed.slice(0, MAX_LOADS);
   const byRow = Map.groupBy(requests, ({ row }) => row);
   const recordings = loads.map((load) => recordingOf(load, byRow, lag?.get(load.name) ?? []));
   const all = recordings.flatMap(({ writes, reads }) => [...writes, ...reads]);
@@ -77,6 +80,8 @@ export function timelineChart(loads: readonly LabelledLoad[], requests: readonly
   const title = lagSamples.length === 0 ? TITLE : TITLE_WITH_LAG;
   const alt = `${title}. ${strips.map(({ heading }) => heading).join('; ')}.`;
   const notes: string[] = [];
+  if (loads.length < timed.length)
+    notes.push(`Only the first ${loads.length} of ${timed.length} loads are drawn. The tables of the report have all.`);
   if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
   if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
   if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);

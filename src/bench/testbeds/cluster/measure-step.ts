@@ -318,6 +318,7 @@ class RowMeasurement {
       cutOff: parity.atLastAck.filter(({ node, status }) => status !== 'unreachable' && after.partitioned.includes(node)).length,
       parityMethod: parity.method,
       settleMs: parity.settleMs,
+      reachableSettleMs: parity.reachableSettleMs,
       isBeyondModel: this.#isBeyondModel,
       generatorBusy: load.busy,
       hasNewLeader,

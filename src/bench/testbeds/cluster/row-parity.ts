@@ -7,7 +7,7 @@
  */
 
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
-import { namedKeys, parityTotals } from '../../../cluster/model/replica-diff.ts';
+import { hasCaughtUp, namedKeys, parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -42,6 +42,7 @@ export interface RowParity {
   readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
   readonly totals: ParityTotals;
   readonly settleMs: Ms | null;
+  readonly reachableSettleMs: Ms | undefined;
   readonly method: NonNullable<QuorumResult['parity_method']>;
 }
 
@@ -95,6 +96,7 @@ export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext
     // If the leader did not respond, there is only its row, and all followers count as unreachable.
     totals: { ...totals, unreachable: cluster.followers.length - totals.match - totals.lag - totals.mismatch - (totals.unknown ?? 0) },
     settleMs: observedMs === null ? null : (traced?.inSyncAfterMs ?? observedMs),
+    reachableSettleMs: catchUpOfReachable(final.rows, traced),
     method: {
       source: traced === null ? 'read' : 'trace',
       read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
@@ -102,6 +104,14 @@ export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext
       ...(isSettleBound && { is_settle_bound: true }),
     },
   };
+}
+
+/** Returns undefined unless some followers were unreachable, and the trace shows when all others had caught up. */
+function catchUpOfReachable(rows: readonly ParityRow[], traced: TraceParity | null): Ms | undefined {
+  const reached = rows.filter(({ status }) => status !== 'unreachable');
+  if (reached.length === rows.length || !reached.every(hasCaughtUp)) return undefined;
+  const slowestMs = Math.max(...reached.map(({ node }) => traced?.caughtUpAfterMs.get(node) ?? Number.POSITIVE_INFINITY));
+  return Number.isFinite(slowestMs) ? slowestMs : undefined;
 }
 
 /** Returns true if the node was up at this time of the run, and was killed or paused later. */

@@ -1,0 +1,83 @@
+/** The lines of a scenario's table. A line is a phase of a load, or a whole load with the figures of a phase. */
+
+import { partAt } from '../../analysis/boundary.ts';
+import { greatestLag } from '../../analysis/lag.ts';
+import { type Outage, type Phase } from '../../analysis/result-schema.ts';
+import { downCondition } from '../../analysis/row-conditions.ts';
+import type { LabelledLoad } from './labels.ts';
+
+export interface LoadLine extends Omit<Phase, 'down' | 'leader'> {
+  readonly load: LabelledLoad;
+  /** The index of its phase; null for a whole load. */
+  readonly phase: number | null;
+  readonly leader: string;
+  readonly down: string | null | undefined;
+  /** The outages that began in it. */
+  readonly outages: readonly Outage[];
+  readonly isMeanUnreliable: boolean;
+}
+
+/** The phases of a longer sweep would hide how its rows differ. */
+const MAX_PHASES_OF_SWEEP = 9;
+
+/** Returns the lines in the order in which they happened. */
+export function loadLines(loads: readonly LabelledLoad[]): LoadLine[] {
+  return [...Map.groupBy(loads, ({ sweep }) => sweep.step).values()].flatMap((ofStep) => {
+    const phases = ofStep.flatMap(phaseLines);
+    const isLongSweep = ofStep.length > 1 && phases.length > MAX_PHASES_OF_SWEEP;
+    return isLongSweep ? ofStep.flatMap(wholeLines) : phases;
+  });
+}
+
+export function phaseLines(load: LabelledLoad): LoadLine[] {
+  const { timeline } = load;
+  if (timeline === undefined) return wholeLines(load);
+  return timeline.phases.map((phase, index) => ({
+    ...phase,
+    load,
+    phase: index,
+    down: downCondition(phase.down),
+    outages: timeline.outages.filter((outage) => outage.began_in === index),
+    isMeanUnreliable: phase.is_unreliable === true || !isRowReliable(load, phase.from_ms),
+  }));
+}
+
+/** Returns one line, unless the load is split and its timeline is missing. */
+function wholeLines(load: LabelledLoad): LoadLine[] {
+  return load.rows.map((row) => ({
+    load,
+    phase: null,
+    from_ms: 0,
+    done_ms: 0,
+    events: [],
+    quorum: row.quorum,
+    leader: load.firstLeader,
+    down: row.conditions.down,
+    writes: row.requests,
+    failed: row.fails,
+    unreplicated: row.unreplicated,
+    mean_ms: row.avg_latency_ms,
+    p95_ms: row.p95_latency_ms,
+    reads: row.reads?.requests ?? 0,
+    reads_failed: row.reads?.fails ?? 0,
+    reads_stale: row.reads?.stale,
+    reads_unjudged: row.reads?.unjudged,
+    lag: greatestLag(row.lag),
+    outages: load.timeline?.outages ?? [],
+    isMeanUnreliable: row.verdict !== 'ok',
+  }));
+}
+
+/** Judges the row that has this time of the load. */
+export function isRowReliable({ row: first, rows }: LabelledLoad, atMs: number): boolean {
+  const startsMs = rows.map((row) => row.began_ms - first.began_ms);
+  return rows[partAt(startsMs, atMs)]?.verdict === 'ok';
+}
+
+export function beginsLoad({ phase }: LoadLine): boolean {
+  return phase === null || phase === 0;
+}
+
+export function endsLoad({ phase, load }: LoadLine): boolean {
+  return phase === null || phase + 1 === load.timeline?.phases.length;
+}

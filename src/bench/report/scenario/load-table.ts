@@ -1,0 +1,216 @@
+/**
+ * The table of what happened in a scenario. A column appears only if a line has something to say in it. Columns of harm are essential,
+ * so a narrow terminal never leaves them out.
+ */
+
+import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
+import { lostIn } from '../../analysis/loads.ts';
+import { type Outage } from '../../analysis/result-schema.ts';
+import { mayHaveStaleReads } from '../../analysis/row-figures.ts';
+import { isThinPercentile } from '../../analysis/row-reliability.ts';
+import { conditionColumn, titleWithCluster } from '../captions.ts';
+import { lostCell, OPEN_MARK } from '../columns.ts';
+import { BOUND_NOTE, figure, lagText, latencyCell, short, staleShare, tenths } from '../format.ts';
+import { loadNotes } from '../latency-tables.ts';
+import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../table.ts';
+import { conditionIn, eventsText, type LabelledLoad, labelledConditions, priorityOf, startNote, sweepsOf } from './labels.ts';
+import { beginsLoad, endsLoad, isRowReliable, type LoadLine, loadLines, phaseLines } from './load-lines.ts';
+
+type Column = ColumnDefinition<LoadLine>;
+
+interface OptionalColumn extends Column {
+  readonly isShown: (lines: readonly LoadLine[]) => boolean;
+  /** True if only the table of all phases has it. */
+  readonly isDetail?: true;
+}
+
+/** The table of all phases says when actions finished if one took at least this long. */
+const SLOW_ACTION_MS = 500;
+/** The table of all phases has the whole text of longer events. */
+const MAX_EVENTS_LENGTH = 28;
+
+const DUE_NOTE = 'A write counts in the line in which it was due, even if a later event hit it.';
+const OPEN_NOTE = `${OPEN_MARK} The outage of writes lasted until the load ended.`;
+const UNFINISHED_NOTE = 'A load ended before an action was done: use a longer load.';
+const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a sixth of this mean: use longer delays.`;
+
+const NUMBER = { isNumber: true, wrapAt: 6 } as const;
+const HARM = { ...NUMBER, isBrief: true } as const;
+
+const COLUMNS: readonly OptionalColumn[] = [
+  {
+    heading: 'done',
+    unit: 's',
+    ...NUMBER,
+    isDetail: true,
+    isShown: inAnyLine((line) => line.done_ms - line.from_ms >= SLOW_ACTION_MS),
+    value: (line) => (beginsLoad(line) ? null : tenths(line.done_ms)),
+  },
+  { heading: 'leader', isDetail: true, isShown: varies(({ leader }) => leader), value: ({ leader }) => leader },
+  { heading: 'writes', ...NUMBER, isShown: inAnyLine(({ writes }) => writes), value: ({ writes }) => `${writes}` },
+  {
+    heading: 'failed',
+    ...HARM,
+    isShown: inAnyLine(({ failed }) => failed),
+    isBad: ({ failed }) => failed > 0,
+    value: ({ failed }) => `${failed}`,
+  },
+  {
+    heading: 'unreplicated',
+    ...HARM,
+    isShown: inAnyLine(({ unreplicated }) => unreplicated),
+    value: ({ unreplicated = 0 }) => `${unreplicated}`,
+  },
+  {
+    heading: 'lost',
+    ...HARM,
+    isShown: inAnyLine(({ load }) => load.has_new_leader || lostIn(load)),
+    isBad: (line) => endsLoad(line) && Boolean(lostIn(line.load)),
+    value: (line) => (endsLoad(line) ? lostCell(line.load.lastRow) : ''),
+  },
+  { heading: 'write outage', ...HARM, isShown: inAnyLine(({ outages }) => outages.length), value: outagesCell },
+  {
+    heading: 'mean',
+    unit: 'ms',
+    ...NUMBER,
+    isBrief: true,
+    isShown: inAnyLine(({ writes }) => writes),
+    isUnreliable: ({ isMeanUnreliable }) => isMeanUnreliable,
+    value: (line) => latencyCell(line.mean_ms),
+  },
+  {
+    heading: 'p95',
+    unit: 'ms',
+    ...NUMBER,
+    isDetail: true,
+    isShown: inAnyLine(({ writes }) => writes),
+    isThin: ({ writes, failed }) => isThinPercentile(95, writes - failed),
+    value: (line) => latencyCell(line.p95_ms),
+  },
+  {
+    heading: 'writes',
+    unit: '/s',
+    ...NUMBER,
+    priority: 'medium',
+    isShown: (lines) => areSteady(lines) && varies(({ load }) => load.conditions.concurrency ?? load.conditions.rate)(lines),
+    value: ({ load }) => figure(load.row.writes_per_s),
+  },
+  { heading: 'reads', ...NUMBER, priority: 'high', isShown: inAnyLine(({ reads }) => reads), value: ({ reads }) => `${reads}` },
+  {
+    heading: 'failed reads',
+    ...HARM,
+    isShown: inAnyLine((line) => line.reads_failed),
+    isBad: (line) => line.reads_failed > 0,
+    value: (line) => `${line.reads_failed}`,
+  },
+  {
+    heading: 'read mean',
+    unit: 'ms',
+    ...NUMBER,
+    wrapAt: 7,
+    priority: 'high',
+    isShown: (lines) => areSteady(lines) && lines.some(({ reads }) => reads > 0),
+    isUnreliable: ({ writes, isMeanUnreliable }) => writes === 0 && isMeanUnreliable,
+    value: ({ load }) => latencyCell(load.row.reads?.avg_latency_ms),
+  },
+  { heading: 'stale reads', ...HARM, isShown: inAnyLine(({ load }) => load.rows.some(mayHaveStaleReads)), value: staleCell },
+  {
+    heading: 'most lag',
+    ...NUMBER,
+    priority: 'medium',
+    isShown: inAnyLine(({ lag, phase, load }) => lag && (phase !== null || load.rows.some(mayHaveStaleReads))),
+    value: ({ lag }) => (lag === undefined ? null : lagText(lag)),
+  },
+  { heading: 'lag of', isDetail: true, isShown: inAnyLine(({ lag }) => lag?.max_ms), value: ({ lag }) => (lag?.max_ms ? lag.node : null) },
+];
+
+export function loadTable(loads: readonly LabelledLoad[]): TitledTable {
+  const lines = loadLines(loads);
+  const values = COLUMNS.filter(({ isDetail, isShown }) => !isDetail && isShown(lines));
+  const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
+  const notes = [...actionNotes(lines), ...markNotes(lines), ...loadNotes(sweepsOf(loads))];
+  const atStart = sharedConditions(loads);
+  const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
+  const title = titleWithCluster(hasQuorumColumn ? 'Loads' : `Loads at quorum ${atStart.quorum}`, atStart);
+  return { title, table: tableOf(columns, lines, notes) };
+}
+
+/** Returns the same table with every phase and every column; null if no load has phases. */
+export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
+  const loads = all.filter(({ timeline }) => timeline !== undefined);
+  if (loads.length === 0) return null;
+  const lines = loads.flatMap(phaseLines);
+  const columns = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(lines), ...COLUMNS.filter(({ isShown }) => isShown(lines))];
+  return { title: 'Phases', table: tableOf(columns, lines, [startNote(loads), ...markNotes(lines), THIN_NOTE]) };
+}
+
+/** The first line of a load has the name of its step, and each further one the events that began it. */
+function nameColumn(maxEventsLength: number): Column {
+  const eventsCell = (line: LoadLine): string => `+${tenths(line.from_ms)} s ${short(eventsText(line), maxEventsLength)}`;
+  return { heading: 'load', value: (line) => (beginsLoad(line) ? line.load.sweep.step : eventsCell(line)) };
+}
+
+/** Events change the quorum and the nodes that are down. Any other condition stands only in the first line of its load. */
+function conditionColumns(lines: readonly LoadLine[]): Column[] {
+  const loads = lines.map(({ load }) => load);
+  const names = new Set(labelledConditions(loads));
+  if (varies(({ quorum }) => quorum)(lines)) names.add('quorum');
+  const cellOf = (name: ConditionName, line: LoadLine): string | null | undefined => {
+    if (name === 'quorum') return `${line.quorum}`;
+    if (name === 'down') return line.down;
+    return beginsLoad(line) ? conditionIn(line.load, name) : '';
+  };
+  return [...names].map((name) => ({
+    ...conditionColumn(name, (line: LoadLine) => cellOf(name, line)),
+    priority: priorityOf(name, loads),
+  }));
+}
+
+/** An outage has its length in the line in which it began. */
+function outagesCell({ outages, phase, load }: LoadLine): string | null {
+  const lengths = outages.map((outage) => {
+    const length = outage.ms < 1000 ? `${Math.round(outage.ms)} ms` : `${tenths(outage.ms)} s`;
+    return outage.ended_in === null ? OPEN_MARK + length : length;
+  });
+  if (lengths.length > 0) return lengths.join(', ');
+  const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
+    phase !== null && first < phase && (last === null || last > phase);
+  return load.timeline?.outages.some(coversPhase) ? 'ongoing' : null;
+}
+
+function staleCell(line: LoadLine): string | null {
+  return staleShare({ stale: line.reads_stale, unjudged: line.reads_unjudged, successes: line.reads - line.reads_failed });
+}
+
+/** Names the actions that have no lines of their own. A failover is no action, and its time differs between the rows. */
+function actionNotes(lines: readonly LoadLine[]): string[] {
+  const loads = lines.filter(({ phase, load }) => phase === null && load.timeline !== undefined).map(({ load }) => load);
+  return [...Map.groupBy(loads, ({ sweep }) => sweep.step)].flatMap(([step, own]) => {
+    const phases = own.flatMap(({ timeline }) => timeline?.phases ?? []);
+    const planned = phases.filter(({ events }) => events.some(({ kind }) => kind !== 'takeover'));
+    const actions = new Set(planned.map((phase) => `${eventsText(phase)} at ${tenths(phase.from_ms)} s`));
+    return actions.size === 0 ? [] : [`During the rows of "${step}": ${[...actions].join('; ')}.`];
+  });
+}
+
+function markNotes(lines: readonly LoadLine[]): string[] {
+  const notes = [BOUND_NOTE];
+  if (lines.some(({ outages }) => outages.some((outage) => outage.ended_in === null))) notes.push(OPEN_NOTE);
+  if (lines.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes)) notes.push(DUE_NOTE);
+  if (lines.some((line) => line.is_unreliable && isRowReliable(line.load, line.from_ms))) notes.push(OVERHEAD_NOTE);
+  const timelines = lines.flatMap(({ load }) => load.timeline ?? []);
+  if (timelines.some((timeline) => timeline.phases.some((phase) => phase.done_ms > timeline.ended_ms))) notes.push(UNFINISHED_NOTE);
+  return notes;
+}
+
+function inAnyLine(has: (line: LoadLine) => unknown): OptionalColumn['isShown'] {
+  return (lines) => lines.some(has);
+}
+
+function varies(valueIn: (line: LoadLine) => unknown): OptionalColumn['isShown'] {
+  return (lines) => new Set(lines.map(valueIn)).size > 1;
+}
+
+function areSteady(lines: readonly LoadLine[]): boolean {
+  return lines.every(({ load }) => load.timeline === undefined);
+}

@@ -1,0 +1,75 @@
+/** The outages of a scenario's loads, with their times and events. */
+
+import { lostIn, totalOf } from '../../analysis/loads.ts';
+import type { Outage } from '../../analysis/result-schema.ts';
+import { tenths } from '../format.ts';
+import { type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
+import { inStep, type LabelledLoad, labelColumns, lostText } from './labels.ts';
+
+const EVENTS_NOTE = 'An outage lists the events since the last acknowledged write was due.';
+const LONGEST_NOTE = 'Of several outages between the same two events, only the longest is shown.';
+const UNCOUNTED_NOTE =
+  "Lost writes are counted only on kvctl's own store. Without a leader at the end, kvctl can prove some losses, but cannot rule them out.";
+
+interface OutageLine {
+  readonly load: LabelledLoad;
+  readonly outage: Outage | undefined;
+  /** False for a further outage of the same load. */
+  readonly isFirst: boolean;
+}
+
+/** Has a line for each outage, and one for a load without any. Returns null if no load has an outage or a lost write. */
+export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null {
+  const lines = loads.flatMap((load): OutageLine[] => {
+    const [first, ...others] = load.timeline?.outages ?? [];
+    return [{ load, outage: first, isFirst: true }, ...others.map((outage) => ({ load, outage, isFirst: false }))];
+  });
+  if (lines.every(({ load, outage }) => outage === undefined && !lostIn(load))) return null;
+  const counted = (heading: string, textOf: (load: LabelledLoad) => string | null): ColumnDefinition<OutageLine> => ({
+    heading,
+    isNumber: true,
+    value: ({ load, isFirst }) => (isFirst ? textOf(load) : ''),
+  });
+  const down: ColumnDefinition<OutageLine> = { heading: 'already down', wrapAt: 7, priority: 'lowest', value: alreadyDown };
+  const hasUnreplicated = loads.some(({ rows }) => totalOf(rows, 'unreplicated') > 0);
+  const unreplicated = counted('unreplicated', ({ rows }) => `${totalOf(rows, 'unreplicated')}`);
+  const columns: readonly ColumnDefinition<OutageLine>[] = [
+    ...labelColumns(loads, (line: OutageLine) => line.load),
+    { ...counted('writes', ({ rows }) => `${totalOf(rows, 'requests')}`), priority: 'low' },
+    { ...counted('failed', ({ rows }) => `${totalOf(rows, 'fails')}`), isBrief: true },
+    ...(hasUnreplicated ? [unreplicated] : []),
+    { ...counted('lost', lostCell), isBrief: true, isBad: ({ load, isFirst }) => isFirst && (lostIn(load) ?? 0) > 0 },
+    { heading: 'no write acknowledged', wrapAt: 12, isBrief: true, value: outageTimes },
+    ...(lines.some(alreadyDown) ? [down] : []),
+    { heading: 'events', isWrapped: true, value: outageEvents },
+  ];
+  const isUncounted = loads.some((load) => lostIn(load) === undefined);
+  const notes = [EVENTS_NOTE, LONGEST_NOTE];
+  if (isUncounted) notes.push(UNCOUNTED_NOTE);
+  return { title: `Outages of writes${inStep(loads)}`, table: tableOf(columns, lines, notes) };
+}
+
+function lostCell(load: LabelledLoad): string | null {
+  const lost = lostIn(load);
+  return lost === undefined ? null : lostText(lost);
+}
+
+/** Returns the nodes that were down both in the first phase of the outage and before it. */
+function alreadyDown({ load, outage }: OutageLine): string | null {
+  if (outage === undefined) return null;
+  const before = load.timeline?.phases[Math.max(0, outage.began_in - 1)];
+  const first = load.timeline?.phases[outage.began_in];
+  return before?.down.filter((id) => first?.down.includes(id)).join(' ') || null;
+}
+
+function outageTimes({ outage }: OutageLine): string | null {
+  if (outage === undefined) return null;
+  const from = tenths(outage.from_ms);
+  return outage.ended_in === null ? `${from} s to the end` : `${from} to ${tenths(outage.from_ms + outage.ms)} s`;
+}
+
+function outageEvents({ outage }: OutageLine): string | null {
+  if (outage === undefined) return null;
+  if (outage.events === undefined) return 'not stored';
+  return outage.events.map(({ text }) => text).join('; ') || null;
+}
