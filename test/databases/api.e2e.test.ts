@@ -2,6 +2,7 @@
 import { describe } from 'vitest';
 import { command } from '../support/datadriven/command.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
+import type { Fixture } from '../support/datadriven/run.ts';
 import { gatewayFixture } from './gateway-fixture.ts';
 
 describe('the gateway of Redis', () => {
