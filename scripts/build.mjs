@@ -51,6 +51,10 @@ const ASSETS = ['dejavu-fonts-ttf/ttf/DejaVuSansCondensed.ttf', 'dejavu-fonts-tt
 /** `#entry` is bin/entry.mjs itself. resvg has a binary for each system. The others are optional parts of packages, which do without them. */
 const NOT_BUNDLED = ['#entry', '@resvg/resvg-js', 'canvas', 'pg-native'];
 
+/** Koa's packages install four copies of this table of media types, 0.2 MB each. A program gets only the one that npm has put at the top. */
+const MEDIA_TYPES = join(root, 'node_modules', 'mime-db');
+const ALIASES = existsSync(MEDIA_TYPES) ? { 'mime-db': MEDIA_TYPES } : {};
+
 /** Decide about a build, besides the sources. npm writes the last one whenever it changes a package. */
 const RECIPE = ['package.json', 'tsconfig.json', 'scripts/build.mjs', 'bin/programs.mjs', 'node_modules/.package-lock.json'];
 
@@ -155,6 +159,7 @@ async function bundle(directory, program) {
     input: { [nameOf(program)]: sourceOf(program) },
     platform: 'node',
     external: NOT_BUNDLED,
+    resolve: { alias: ALIASES },
     preserveEntrySignatures: 'allow-extension',
     plugins: [
       {
