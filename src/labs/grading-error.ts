@@ -24,6 +24,8 @@ const OF_SUBMISSION: readonly RegExp[] = [
   // The Dockerfile is missing or malformed.
   /dockerfile parse error|unknown instruction|failed to read dockerfile: open |cannot locate specified dockerfile|dockerfile.{0,40} cannot be empty/i,
   /no build stage|file with no instructions|target stage .{1,200} could not be found|failed to reach build target|failed to process "|invalid containerPort/i,
+  /parsing main Dockerfile: |reading multiple stages: |no stages to build|" in HEALTHCHECK/,
+  /building at STEP ".{1,500}": [A-Z]{3,11} requires /,
   // A file or an image that it names does not exist.
   /": not found|(COPY|ADD) failed: (file not found|stat |no source|forbidden)|copier: stat|lstat \S{1,200}buildkit-mount/,
   /unable to prepare context: (path|.{0,60}Dockerfile path)|build path .{1,500} does not exist|mkdir.{1,500} not a directory/,
