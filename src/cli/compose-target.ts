@@ -1,7 +1,13 @@
 /** Finds the containers of the Compose file for a command, and says on stderr whether it uses them, or why Docker does not list them. */
 
 import type { RemoteCluster } from '../cluster/inspect/cluster-ref.ts';
-import { type ComposeQuery, findComposeCluster, findComposeProjects, runningIn } from '../cluster/inspect/compose-cluster.ts';
+import {
+  type ComposeQuery,
+  composeFileOfKvctl,
+  findComposeCluster,
+  findComposeProjects,
+  runningIn,
+} from '../cluster/inspect/compose-cluster.ts';
 import { workingDirectory } from '../io/working-directory.ts';
 import type { KvctlError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
@@ -41,6 +47,23 @@ export async function noteUnusedContainers(context: Context, lead = 'not using')
     const ways = `\`${project.command}\` controls them, and \`--leader ${first.url}\` selects them`;
     context.out.once('note', `${lead} the running containers of Compose project "${project.name}": ${ways}`);
   }
+}
+
+/** Warns if the user has probably meant containers that have failed, or that the engine does not list. */
+export async function warnOfMissedContainers(context: Context): Promise<void> {
+  const file = context.isClusterNamed ? null : composeFileOfKvctl(workingDirectory());
+  if (file === null) return;
+  const [project] = await composeProjectsOf(context);
+  if (project !== undefined && runningIn(project).length > 0) return;
+  const { explainFailure, findUnlistedNode } = await import('../cluster/inspect/compose-trouble.ts');
+  const url = await findUnlistedNode(file, context.signal);
+  if (url !== null) {
+    const finding = `a node responds at ${url}, but kvctl finds no running container of this Compose file`;
+    context.out.once('warn', `${finding}. Another engine or user may have started it.\nTo measure it, add \`--leader ${url}\`.`);
+    return;
+  }
+  const failure = project === undefined ? null : await explainFailure(project);
+  if (failure !== null) context.out.once('warn', failure);
 }
 
 function warnOfRefusal({ out }: Context, { finding }: KvctlError): void {

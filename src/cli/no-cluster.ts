@@ -1,6 +1,7 @@
 /** Says what to type if kvctl has not started the cluster: the command of Compose for its containers, or else --leader. */
 import type { Command } from 'commander';
 import { findComposeCluster } from '../cluster/inspect/compose-cluster.ts';
+import { explainFailure } from '../cluster/inspect/compose-trouble.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
@@ -37,7 +38,10 @@ export async function composeAdvice(
   const finding = findingOf(project.name);
   const cluster = await findComposeCluster(process.cwd(), { signal: context.signal });
   if (cluster === null) {
-    const start = line(idsIn('paused').length > 0 ? 'unpause' : 'start');
+    const isPaused = idsIn('paused').length > 0;
+    const failure = isPaused ? null : await explainFailure(project);
+    if (failure !== null) return failure;
+    const start = line(isPaused ? 'unpause' : 'start');
     return `${finding}, but no node runs: see ${suggest('logs')}, or continue with ${start}`;
   }
   if (command === 'token') return `${finding}: use ${line('exec', cluster.entry, 'printenv CLUSTER_TOKEN')}`;

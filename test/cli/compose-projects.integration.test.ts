@@ -1,6 +1,6 @@
 /** Projects of the Compose file that kvctl cannot use, or only in part. A script reports them in place of Docker. */
 
-import { cpSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -12,6 +12,33 @@ import { TOKEN } from '../support/real-node.ts';
 import { writeProgram } from '../support/windows.ts';
 import { runHere } from './here.ts';
 import { Home } from './kvctl.ts';
+
+interface Reported {
+  readonly State: object;
+  readonly Config: { readonly Env: readonly string[]; readonly Labels: object };
+  readonly NetworkSettings: object;
+}
+
+/** Copies the Compose file, with a port of the test for n1, and writes a `docker`. Returns the variables with which kvctl finds it. */
+function install(home: Home, port: number, script: string): { env: { PATH: string } } {
+  const text = readFileSync(join(packageRoot, 'docker-compose.yml'), 'utf8');
+  writeFileSync(join(home.path, 'compose.yaml'), text.replaceAll('800}0', `800}${port % 10}`));
+  writeFileSync(join(home.path, '.env'), `PORT_PREFIX=${Math.floor(port / 10)}\r\n`);
+  writeProgram(join(home.path, 'docker'), script);
+  return { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } };
+}
+
+/** Returns the script of a `docker` that has these containers of the Compose file. */
+function reporting(home: Home, containers: readonly Reported[], lastLogLine = ''): string {
+  const ofFile = { 'com.docker.compose.project.working_dir': home.path, 'com.docker.compose.project.config_files': 'compose.yaml' };
+  const inspected = containers.map(({ Config, ...rest }) => ({
+    Id: 'id',
+    ...rest,
+    Config: { ...Config, Labels: { ...Config.Labels, ...ofFile } },
+  }));
+  const outputs = { ps: 'id\n'.repeat(containers.length), inspect: JSON.stringify(inspected), logs: `2020-01-01T00:00:00Z ${lastLogLine}` };
+  return `console.log(${JSON.stringify(outputs)}[process.argv[2]])`;
+}
 
 test.each([
   ['two projects', ['one', 'two'], 'choose one with --leader'],
@@ -30,10 +57,8 @@ test.each([
       },
       NetworkSettings: { Ports: { '8000/tcp': [published] } },
     }));
-    const outputs = { ps: `id\t${home.path}\tcompose.yaml`, inspect: JSON.stringify(containers) };
-    writeProgram(join(home.path, 'docker'), `console.log(${JSON.stringify(outputs)}[process.argv[2]])`);
-    cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
-    const kvctl = (line: string) => runHere(home, line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
+    const options = install(home, Number(published.HostPort), reporting(home, containers));
+    const kvctl = (line: string) => runHere(home, line.split(' '), options);
 
     const { exitCode, stdout } = await kvctl('down');
     expect([exitCode, stdout.match(/(?<=compose -p )\w+(?= down)/g)]).toEqual([0, names]);
@@ -48,10 +73,9 @@ test.each([
   ['do not warn', 'Cannot connect to the Docker daemon at unix:///var/run/docker.sock', 0],
 ])('commands %s if Docker responds with "%s"', { timeout: 180_000 }, async (_, refusal, warnings) => {
   using home = new Home();
-  writeProgram(join(home.path, 'docker'), `console.error('${refusal}'); process.exitCode = 1`);
-  cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
+  const options = install(home, await freePorts(1), `console.error('${refusal}'); process.exitCode = 1`);
   for (const line of ['put a 1', 'bench --dry-run', 'down']) {
-    const { stderr } = await runHere(home, line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
+    const { stderr } = await runHere(home, line.split(' '), options);
     expect(stderr.match(/^warning: .*Docker/gm) ?? [], line).toHaveLength(warnings);
   }
 });
@@ -71,10 +95,8 @@ test('a new container that is silent delays no command that does not need it, an
     },
     NetworkSettings: { Ports: { '8000/tcp': [{ HostIp: '127.0.0.1', HostPort: `${port}` }] } },
   }));
-  const outputs = { ps: `id\t${home.path}\tcompose.yaml`, inspect: JSON.stringify(containers) };
-  writeProgram(join(home.path, 'docker'), `console.log(${JSON.stringify(outputs)}[process.argv[2]])`);
-  cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
-  const kvctl = (line: string) => home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
+  const options = install(home, nodes.cluster.leader.port, reporting(home, containers));
+  const kvctl = (line: string) => home.kvctl(line.split(' '), options);
   for (const line of ['put a 1', 'get a --node n2', 'quorum 2', 'get a', 'status']) {
     const { exitCode, stderr } = await kvctl(line);
     expect(stderr, line).not.toContain('waiting');
@@ -83,3 +105,30 @@ test('a new container that is silent delays no command that does not need it, an
   const { stderr } = await kvctl(`up --followers 0 --port ${await freePorts(1)}`);
   expect(stderr).toContain('commands now use cluster "default", and not the running containers');
 }, 110_000);
+
+test.each([
+  [2, {}, /n1 .* has failed: WRITE_QUORUM: too high\s+Correct the setting, and run `docker compose -p one up -d`/],
+  [2, { 'io.podman.compose.version': '1.3.0' }, /podman-compose 1.3.0 is too old/],
+  [137, {}, /continue with `docker compose -p one start`/],
+])('the advice for a container that has ended with %i and the labels %j helps', async (exitCode, labels, advice) => {
+  const home = homeOfTest();
+  const container = {
+    State: { Status: 'exited', ExitCode: exitCode },
+    Config: { Env: ['NODE_ID=n1'], Labels: { 'com.docker.compose.project': 'one', 'com.docker.compose.service': 'n1', ...labels } },
+    NetworkSettings: {},
+  };
+  const options = install(home, await freePorts(1), reporting(home, [container], 'kvctl node: WRITE_QUORUM: too high'));
+  expect(await runHere(home, ['put', 'a', '1'], options)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(advice) });
+});
+
+test('bench warns of a node that the engine does not list, and still plans a temporary cluster', async () => {
+  const home = homeOfTest();
+  const nodes = await NodesHere.plan({ followers: 0 });
+  const { port, url } = nodes.cluster.leader;
+  const options = install(home, port, reporting(home, []));
+  expect((await runHere(home, ['bench', '--dry-run'], options)).stderr).not.toContain('warning');
+  await nodes.startAll();
+  const { stdout, stderr } = await runHere(home, ['bench', '--dry-run'], options);
+  expect(stdout).toContain('temporary');
+  expect(stderr).toContain(`add \`--leader ${url}\``);
+});

@@ -1,4 +1,4 @@
-/** README's steps for containers, and `--target compose`, on rootless Podman. */
+/** README's steps for containers, and `--target compose`, on Podman, as root or rootless. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { execa } from 'execa';
@@ -66,7 +66,7 @@ const LOCAL_TIME = { TZ: 'Asia/Kolkata' };
 
 beforeEach((context) => {
   const isInstalled = ['podman', 'podman-compose', 'docker'].every((program) => findInPath(program) !== null);
-  requireOrSkip(context, 'podman', isInstalled && process.getuid?.() !== 0, "podman-compose, Docker's client, and a user other than root");
+  requireOrSkip(context, 'podman', isInstalled, "podman-compose and Docker's client");
 });
 
 describe.each([
@@ -104,10 +104,10 @@ describe.each([
     expect((await kvctl('get greeting')).stderr).toContain('no cluster "default" is known');
   });
 
-  test('kvctl starts, kills, restarts and removes containers, and reads their logs', async () => {
+  test('kvctl starts, kills, pauses, restarts and removes containers, and reads their logs', async () => {
     onTestFinished(async () => void (await kvctl('down --purge')));
     await type(`kvctl up --target compose --followers 2 --quorum 1 --delay 0 --port ${claimPorts(3)}`);
-    for (const line of ['kill n2', 'put greeting hello', 'restart n2']) await type(`kvctl ${line}`);
+    for (const line of ['kill n2', 'put greeting hello', 'restart n2', 'pause n3', 'restart n3', 'pause n3']) await type(`kvctl ${line}`);
     await expect.poll(async () => (await kvctl('get greeting --node n2')).stdout, { timeout: 60_000 }).toBe('hello\n');
     expect((await type('kvctl logs n2 --lines 100')).match(/listening/g)).toHaveLength(2);
     expect(await type('kvctl down --purge')).toContain('its data is deleted');

@@ -18,7 +18,7 @@ import { readState } from '../../cluster/state/state-file.ts';
 import type { DelayPlan } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
-import { composeClusterOf, noteUnusedContainers } from '../compose-target.ts';
+import { composeClusterOf, noteUnusedContainers, warnOfMissedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { clusterOf, interactiveQuery, warnOfMemberChange } from '../target.ts';
 
@@ -112,6 +112,7 @@ async function runningCluster(context: Context, options: ClusterChoiceOptions): 
   const fits = (shape: ComposeShape): boolean => differencesOf({ ...shape, target: 'remote' }, options).length === 0;
   const containers = local === null ? await composeClusterOf(context, { fits, needs: 'all' }) : null;
   if (containers === null) await noteUnusedContainers(context);
+  if (local === null && containers === null) await warnOfMissedContainers(context);
   return local ?? containers;
 }
 

@@ -14,7 +14,9 @@ import { bringBack, type DiagnosisText } from '../../cluster/model/diagnosis.ts'
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { delayInForce, describeTuning, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { DEFAULT_DELAY } from '../../cluster/spec/spec.ts';
+import { ON_OTHER_ENGINE } from '../../cluster/state/observe.ts';
 import { quorumCaveat } from '../../databases/traits.ts';
+import { thisMachine } from '../../io/process.ts';
 import { sleep } from '../../io/wait.ts';
 import { decodePlans, encodePlans } from '../../lib/next-step.ts';
 import { commandsOf, formatAdvice, formatPlans, listPlans } from '../../lib/next-step-text.ts';
@@ -303,6 +305,8 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
     return [...waiting, ...(diagnosis === null ? down.map((step) => formatPlans([[step]], commands)) : []), ...unreachedLines(status)];
   }
   const elsewhere = nodesInState('elsewhere').join(',');
+  const isOnOtherEngine = elsewhere !== '' && target === 'compose' && host === thisMachine().host;
+  if (isOnOtherEngine) return [`elsewhere: the cluster ${ON_OTHER_ENGINE}`];
   if (elsewhere !== '')
     return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, ${suggest('restart')} goes on here`];
   if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, `stopped: ${suggest('up')} starts it again`];

@@ -8,7 +8,7 @@ import type { NodeStatus } from '../../store/api/api.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { holderOf } from '../state/lock.ts';
-import type { ObservedNode } from '../state/observe.ts';
+import { type ObservedNode, ON_OTHER_ENGINE } from '../state/observe.ts';
 import { findLeader } from './leader.ts';
 
 /**
@@ -20,12 +20,17 @@ export async function observeForChange(state: ClusterState): Promise<ObservedNod
   const observed = await observeNodes(state);
   return observed.map((item) => {
     if (item.state !== 'stopped' && item.state !== 'elsewhere') return item;
+    if (item.state === 'elsewhere' && isThisMachine(state.machine)) throw runsOnOtherEngine(state);
     // A database does not lock its data as kvctl's own nodes do.
     const isLockable = state.target === 'local' && item.node.data_dir !== null && !traitsOf(state.spec.store).hasGateway;
     const holder = isLockable ? holderOf(item.node.data_dir as string) : null;
     if (holder !== null || (item.state === 'elsewhere' && !isLockable)) throw runsElsewhere(state, item.node, holder);
     return { ...item, state: 'stopped' };
   });
+}
+
+function runsOnOtherEngine({ name }: ClusterState): KvctlError {
+  return new KvctlError('node_failed', `cluster "${name}" ${ON_OTHER_ENGINE}`, { name });
 }
 
 function runsElsewhere({ name, machine }: ClusterState, { id, log }: NodeState, holder: number | null): KvctlError {

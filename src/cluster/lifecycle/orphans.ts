@@ -70,17 +70,17 @@ function describeProcesses(pids: readonly number[], home: string): Orphans[] {
 /** Returns null if that is unknown. An engine that is missing or stopped runs no container. */
 async function findContainers(home: string): Promise<Orphans[] | null> {
   if (!hasFeature('compose') || containerProgram() === null) return [];
-  const { docker, isEngineDown } = await import('../drivers/compose/docker.ts');
-  const { PROJECT_LABEL } = await import('../drivers/compose/containers.ts');
-  const listing = ['ps', '--filter', `label=${PROJECT_LABEL}`, '--format', `{{.ID}}\t{{.Label "${PROJECT_LABEL}"}}`];
-  const listed = await docker(listing, { timeoutMs: DOCKER_TIMEOUT_MS }).catch((error: KvctlError) => (isEngineDown(error) ? '' : null));
+  const { isEngineDown } = await import('../drivers/compose/docker.ts');
+  const { STATES } = await import('../drivers/compose/containers.ts');
+  const { listContainers } = await import('../drivers/compose/list-containers.ts');
+  const listed = await listContainers({ timeoutMs: DOCKER_TIMEOUT_MS }).catch((error: KvctlError) => (isEngineDown(error) ? [] : null));
   if (listed === null) return null;
-  const containers = listed.split('\n').map((line) => line.split('\t'));
-  return [...Map.groupBy(containers, ([, project = '']) => project)].flatMap(([project, members]) => {
+  const alive = listed.filter(({ state }) => state in STATES);
+  return [...Map.groupBy(alive, ({ project }) => project)].flatMap(([project, members]) => {
     const name = project.split('-').slice(1, -1).join('-');
     const paths = clusterPaths(name, home);
     if (paths.project !== project || hasState(paths)) return [];
     const finding = `cluster "${name}" still runs in ${count(members.length, 'container')}, although its state was deleted`;
-    return [{ finding, advice: `\`${containerProgram()} stop ${members.map(([id]) => id).join(' ')}\` ends it` }];
+    return [{ finding, advice: `\`${containerProgram()} stop ${members.map(({ id }) => id).join(' ')}\` ends it` }];
   });
 }

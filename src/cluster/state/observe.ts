@@ -3,8 +3,12 @@ import type { ProcessIdentity } from '../../io/host/types.ts';
 import { findProcesses, isThisMachine, sameProcess } from '../../io/process.ts';
 import type { ClusterState, NodeState } from './cluster-state.ts';
 
-/** elsewhere: not found here, but started by another machine, where it may still run. */
+/** elsewhere: not found here, but started by another machine, where it may still run, or by another container engine. */
 export type ProcessState = 'running' | 'paused' | 'stopped' | 'elsewhere';
+
+/** Follows the name of a cluster of this machine whose nodes are `elsewhere`. */
+export const ON_OTHER_ENGINE =
+  'responds, but this container engine does not list it: use the DOCKER_HOST, the Docker context and the user that started it';
 
 /** A node of the state file, with the state of its process or container. */
 export interface ObservedNode {

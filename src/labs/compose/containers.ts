@@ -7,8 +7,8 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PROJECT_LABEL } from '../../cluster/drivers/compose/containers.ts';
 import { type CommandOptions, docker, engineResources, composeText as runCompose } from '../../cluster/drivers/compose/docker.ts';
+import { listContainers, PROJECT_LABEL, type ServiceContainer } from '../../cluster/drivers/compose/list-containers.ts';
 import { projectNameOf, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -19,13 +19,6 @@ import type { SubmissionOptions, SubmissionPlan, Tester } from '../submission/pl
 import { type Limits, LOGGING, limited, limitsFor, limitsReached, type Usage } from './limits.ts';
 import { asMapping, type Copy, type YamlMapping } from './sandbox.ts';
 import { formatComposeFile } from './text.ts';
-
-interface Container {
-  readonly id: string;
-  readonly service: string;
-  /** What Docker calls it: running, restarting, exited, … */
-  readonly state: string;
-}
 
 /** Time limit of a build, in ms, enough to download a base image and a few packages over a slow line. */
 const BUILD_TIMEOUT_MS = 15 * 60_000;
@@ -178,7 +171,7 @@ export class Containers {
 
   /** Starts the containers of these services again. Compose waits for what the file has a service depend on. */
   async startAgain(services: Iterable<string>): Promise<void> {
-    await this.#recordOutOfMemory(await this.list());
+    this.#recordOutOfMemory(await this.list());
     await this.#runCompose(['start', ...services]);
   }
 
@@ -195,22 +188,16 @@ export class Containers {
   async #runDockerOn(command: readonly string[], services: readonly string[], states?: readonly string[]): Promise<void> {
     const containers = (await this.list()).filter(({ service, state }) => services.includes(service) && states?.includes(state) !== false);
     if (containers.length === 0) return;
-    await this.#recordOutOfMemory(containers);
+    this.#recordOutOfMemory(containers);
     await docker([...command, ...containers.map(({ id }) => id)], { timeoutMs: UP_TIMEOUT_MS });
   }
 
-  async list(): Promise<readonly Container[]> {
-    const format = '{{.ID}} {{.Label "com.docker.compose.service"}} {{.State}}';
-    const filter = ['--filter', `label=${PROJECT_LABEL}=${this.#project}`, '--format', format];
-    const lines = await docker(['ps', '--all', ...filter], { timeoutMs: QUERY_TIMEOUT_MS });
-    return lines.split('\n').flatMap((line) => {
-      const [id = '', service = '', state = ''] = line.split(' ');
-      return service === '' ? [] : [{ id, service, state }];
-    });
+  list(): Promise<readonly ServiceContainer[]> {
+    return listContainers({ project: this.#project, timeoutMs: QUERY_TIMEOUT_MS });
   }
 
   /** Returns the container of this service; one without an id and a state if there is none. */
-  async find(name: string): Promise<Container> {
+  async find(name: string): Promise<Pick<ServiceContainer, 'id' | 'service' | 'state'>> {
     return (await this.list()).find(({ service }) => service === name) ?? { id: '', service: name, state: '' };
   }
 
@@ -269,7 +256,7 @@ export class Containers {
             this.#recordUsage(service, { processes: Number(processes), processors: Number.parseFloat(percent) / 100 });
         }
       }
-      await this.#recordOutOfMemory(containers);
+      this.#recordOutOfMemory(containers);
       // Called only for its side effect: `readOutput` records the limits that the output of an ended container mentions.
       for (const container of containers) if (!up.includes(container)) await this.readOutput(container.service);
     } catch (error) {
@@ -285,12 +272,8 @@ export class Containers {
   }
 
   /** Records which containers ran out of memory. Docker resets that flag when it restarts them. */
-  async #recordOutOfMemory(containers: readonly Container[]): Promise<void> {
-    if (containers.length === 0) return;
-    const command = ['inspect', '--format', '{{.State.OOMKilled}}', ...containers.map(({ id }) => id)];
-    const states = await docker(command, { timeoutMs: QUERY_TIMEOUT_MS }).catch(() => '');
-    for (const [index, state] of states.split('\n').entries())
-      this.#recordUsage(`${containers[index]?.service}`, { isOutOfMemory: state === 'true' });
+  #recordOutOfMemory(containers: readonly ServiceContainer[]): void {
+    for (const { service, isOutOfMemory } of containers) this.#recordUsage(service, { isOutOfMemory });
   }
 
   #recordUsage(service: string, usage: Usage): void {
@@ -311,7 +294,7 @@ export class Containers {
 
   /** Removes the containers and volumes between two starts, so that the next is like the first. Unlike `removeAll`, it tries once. */
   async reset(): Promise<void> {
-    await this.#recordOutOfMemory(await this.list());
+    this.#recordOutOfMemory(await this.list());
     await removeProject(this.#project);
   }
 

@@ -46,6 +46,16 @@ const named = (items: ReadonlyMap<string, Labels>): Listed[] =>
   [...items].map(([name, labels]) => ({ name, labels, fields: { '.Name': name } }));
 const labelsOf = (pairs: readonly string[] = []): Labels => Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/, 2)));
 
+function inspected({ id, state, exitCode, program, labels, networks }: Container): object {
+  return {
+    Id: id,
+    Name: `/${id}`,
+    State: { Status: state, ExitCode: exitCode, OOMKilled: program?.isOutOfMemory ?? false },
+    Config: { Labels: labels },
+    NetworkSettings: { Networks: Object.fromEntries([...networks].map((name) => [name, {}])) },
+  };
+}
+
 /** Acts on each container, also if another one fails, and prints their ids. */
 async function onEach(engine: Engine, ids: readonly string[], act: (container: Container) => unknown): Promise<readonly string[]> {
   const results = await Promise.allSettled(ids.map(async (id) => act(engine.container(id))));
@@ -109,8 +119,9 @@ export const DOCKER_COMMANDS: Readonly<Record<string, Handler<Engine>>> = {
       values,
     );
   }),
-  inspect: read({ format: VALUE }, (engine, { format }, ids) =>
-    ids.map((id) => {
+  inspect: read({ format: VALUE }, (engine, { format }, ids) => {
+    if (format === undefined) return JSON.stringify(ids.map((id) => inspected(engine.container(id))));
+    return ids.map((id) => {
       const { state, exitCode, program } = engine.container(id);
       return fill(format, {
         'json .State': JSON.stringify({ Status: state }),
@@ -118,8 +129,8 @@ export const DOCKER_COMMANDS: Readonly<Record<string, Handler<Engine>>> = {
         '.State.ExitCode': exitCode,
         '.State.OOMKilled': program?.isOutOfMemory ?? false,
       });
-    }),
-  ),
+    });
+  }),
   stats: read({ 'no-stream': FLAG, format: VALUE }, (engine, { format }, ids) =>
     ids.map((id) => {
       const { processes = 1, cpuPercent = 0 } = engine.container(id).program?.usage ?? {};

@@ -7,33 +7,24 @@ import { openForAppending } from '../../../io/private-files.ts';
 import type { ClusterState, NodeState } from '../../state/cluster-state.ts';
 import type { ObservedNode, ProcessState } from '../../state/observe.ts';
 import { docker } from './docker.ts';
+import { ASK_MS, listContainers, PROJECT_LABEL } from './list-containers.ts';
 
-/** Time limit of listing and inspecting, in ms, which is slow while Docker is busy. */
-export const ASK_MS = 15_000;
 /** Time limit of a call that changes a group of containers, in ms. */
 export const CHANGE_MS = 60_000;
 const LOGS_MS = 60_000;
 
-export const PROJECT_LABEL = 'com.docker.compose.project';
 export const VOLUME_LABEL = 'com.docker.compose.volume';
-export const SERVICE_LABEL = 'com.docker.compose.service';
-/** Leaves out containers that were made by `compose run`. The label `oneoff` would be more direct, but podman-compose does not set it. */
-export const OF_SERVICE = 'com.docker.compose.container-number';
 
 /** Maps Docker's states to ours. All others mean that the container has ended or not begun. */
 export const STATES: Readonly<Record<string, ProcessState>> = { running: 'running', restarting: 'running', paused: 'paused' };
 
-/** Returns the state of each node, by one call for all containers of the project. */
 export async function observeContainers(state: ClusterState): Promise<ObservedNode[]> {
-  const labels = [`${PROJECT_LABEL}=${projectOf(state)}`, OF_SERVICE];
-  const filters = labels.flatMap((label) => ['--filter', `label=${label}`]);
-  const format = `{{.Label "${SERVICE_LABEL}"}}\t{{.ID}}\t{{.State}}\t{{.Networks}}`;
-  const text = await docker(['ps', '--all', '--no-trunc', ...filters, '--format', format], { timeoutMs: ASK_MS });
-  const found = new Map(text.split('\n').map((line) => [line.split('\t')[0], line.split('\t')]));
+  const containers = await listContainers({ project: projectOf(state) });
   return state.nodes.map((node) => {
-    const [, id, word = '', networks = ''] = found.get(node.id) ?? [];
-    const container = id === undefined ? null : { id, isConnected: networks !== '' };
-    return { node, state: STATES[word] ?? 'stopped', identity: null, container };
+    const found = containers.find(({ service }) => service === node.id);
+    if (found === undefined) return { node, state: 'stopped', identity: null, container: null };
+    const { id, isConnected } = found;
+    return { node, state: STATES[found.state] ?? 'stopped', identity: null, container: { id, isConnected } };
   });
 }
 
@@ -42,16 +33,16 @@ export async function hasVolumes(state: ClusterState): Promise<boolean> {
 }
 
 export function volumesOf(state: ClusterState): Promise<string[]> {
-  return listOf(['volume', 'ls'], projectOf(state));
+  return listVolumes(projectOf(state));
 }
 
 export async function isProjectKnown(project: string): Promise<boolean> {
-  const found = await Promise.all([listOf(['ps', '--all'], project), listOf(['volume', 'ls'], project)]);
+  const found = await Promise.all([listContainers({ project }), listVolumes(project)]);
   return found.flat().length > 0;
 }
 
-async function listOf(command: readonly string[], project: string): Promise<string[]> {
-  const names = await docker([...command, '--quiet', '--filter', `label=${PROJECT_LABEL}=${project}`], { timeoutMs: ASK_MS });
+async function listVolumes(project: string): Promise<string[]> {
+  const names = await docker(['volume', 'ls', '--quiet', '--filter', `label=${PROJECT_LABEL}=${project}`], { timeoutMs: ASK_MS });
   return names.split('\n').filter(Boolean);
 }
 

@@ -27,7 +27,6 @@ import {
   hasVolumes,
   keepLog,
   observeContainers,
-  PROJECT_LABEL,
   projectOf,
   setConnected,
   VOLUME_LABEL,
@@ -35,7 +34,9 @@ import {
 } from './containers.ts';
 import { adviseLocalTarget, composeText, docker, dockerVersion, engineResources, findCompose } from './docker.ts';
 import { ensureImage, imageName, pullImage } from './image.ts';
+import { PROJECT_LABEL } from './list-containers.ts';
 import { viewLogs } from './logs.ts';
+import { hasRespondingNode } from './other-engine.ts';
 
 /** Time limit of creating or removing all containers, in ms, enough for 32 on a slow machine. */
 const UP_MS = 5 * 60_000;
@@ -55,7 +56,8 @@ export const composeDriver: Driver = {
   start,
   stop: async (alive, graceMs) => {
     if (alive.length === 0) return;
-    // Docker resumes a paused container when it sends SIGTERM.
+    // Podman refuses to stop a paused container.
+    await composeDriver.setPaused(alive, false);
     const seconds = Math.ceil(graceMs / 1000);
     await docker(['stop', '-t', `${seconds}`, ...containerIds(alive)], { timeoutMs: graceMs + CHANGE_MS });
   },
@@ -73,14 +75,14 @@ export const composeDriver: Driver = {
   logs: viewLogs,
 };
 
-/**
- * Returns the state of each node. Each machine has its own Docker: if neither containers
- * nor volumes are found here, the nodes are elsewhere.
- */
+/** Returns the state of each node. If this engine has no container of the cluster, another machine or another engine may have them. */
 async function observe(state: ClusterState): Promise<ObservedNode[]> {
   const observed = await observeContainers(state);
-  const isHere = isThisMachine(state.machine) || state.spec.store === 'memory' || observed.some(({ container }) => container !== null);
-  return isHere || (await hasVolumes(state)) ? observed : observed.map((item) => ({ ...item, state: 'elsewhere' }));
+  if (containerIds(observed).length > 0) return observed;
+  const elsewhere = observed.map((item): ObservedNode => ({ ...item, state: 'elsewhere' }));
+  const isOfThisMachine = isThisMachine(state.machine) || state.spec.store === 'memory' || (await hasVolumes(state));
+  if (!isOfThisMachine) return elsewhere;
+  return (await hasRespondingNode(state)) ? elsewhere : observed;
 }
 
 async function start({ state, paths, nodes, signal, onStep }: StartOptions): Promise<StartedNode[]> {

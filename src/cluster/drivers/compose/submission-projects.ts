@@ -14,8 +14,8 @@ import { findProcess, thisMachine } from '../../../io/process.ts';
 import { readText } from '../../../io/read-text.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { realPath, stateHome } from '../../state/paths.ts';
-import { PROJECT_LABEL } from './containers.ts';
 import { docker } from './docker.ts';
+import { listContainers, PROJECT_LABEL } from './list-containers.ts';
 
 const NAME = /^kvctl-check-[0-9a-f]{8}-([0-9a-f]{8})-(\d+)-([0-9a-f]{8})$/;
 const LIST_MS = 60_000;
@@ -46,8 +46,10 @@ export async function abandonedProjects(home = stateHome()): Promise<readonly st
   // No submission was ever graded with this state directory.
   if (secret === '') return [];
   const format = ['--filter', `label=${PROJECT_LABEL}`, '--format', `{{.Label "${PROJECT_LABEL}"}}`];
-  const lists = await Promise.all(KINDS.map(({ list }) => docker([...list, ...format], { timeoutMs: LIST_MS })));
-  return [...new Set(lists.flatMap((text) => text.split('\n')))].filter((name) => {
+  const lists = await Promise.all(['network', 'volume'].map((kind) => docker([kind, 'ls', ...format], { timeoutMs: LIST_MS })));
+  const containers = await listContainers({ timeoutMs: LIST_MS });
+  const projects = [...containers.map(({ project }) => project), ...lists.flatMap((text) => text.split('\n'))];
+  return [...new Set(projects)].filter((name) => {
     const [, owner, pid, start] = NAME.exec(name) ?? [];
     return owner === ownerDigest(secret) && startDigest(Number(pid)) !== start;
   });

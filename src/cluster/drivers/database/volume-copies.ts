@@ -8,9 +8,10 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
-import { ASK_MS, CHANGE_MS, observeContainers, projectOf, volumesOf } from '../compose/containers.ts';
+import { CHANGE_MS, observeContainers, projectOf, volumesOf } from '../compose/containers.ts';
 import { docker } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
+import { ASK_MS } from '../compose/list-containers.ts';
 
 const COPY_MS = 10 * 60_000;
 

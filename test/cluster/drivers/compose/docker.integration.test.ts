@@ -15,6 +15,7 @@ import {
   docker as runDocker,
 } from '../../../../src/cluster/drivers/compose/docker.ts';
 import { imageName } from '../../../../src/cluster/drivers/compose/image.ts';
+import { listContainers } from '../../../../src/cluster/drivers/compose/list-containers.ts';
 import { imageNameOf, removeProject } from '../../../../src/cluster/drivers/compose/submission-projects.ts';
 import { freeProject } from '../../../../src/cluster/lifecycle/prepare.ts';
 import { clusterPaths } from '../../../../src/cluster/state/paths.ts';
@@ -26,6 +27,8 @@ import { type Commands, command, flag, text } from '../../../support/datadriven/
 import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 import { PROJECT_LABEL, type Runtime } from '../../../support/docker-stand-in/engine.ts';
 import { DockerStandIn } from '../../../support/docker-stand-in.ts';
+import { NodesHere } from '../../../support/nodes-here.ts';
+import { TOKEN } from '../../../support/real-node.ts';
 import { freePorts, makeHome } from '../../sandbox.ts';
 
 /** Writes a shell script into the directory, and returns the directory. */
@@ -149,6 +152,36 @@ test('Docker and Compose are told no path, because they may see other files than
   expect(docker.calls.flatMap(({ words }) => words).filter((word) => word.startsWith('/'))).toEqual([]);
   expect(docker.calls.find((call) => call.command.startsWith('compose up'))?.stdin).toContain('"image": "kvctl-node:');
 }, 120_000);
+
+test('down keeps a cluster that the engine does not list only if a node proves that it belongs to this cluster', async () => {
+  using home = new Home();
+  await startDocker();
+  const nodes = await NodesHere.plan({ followers: 2 });
+  await nodes.startAll();
+  writeRunning(home.path, nodes.cluster.leader.port);
+  const { stateFile } = clusterPaths('default', home.path);
+
+  changeClusterState(home.path, () => ({ token: TOKEN }));
+  expect(await runHere(home, ['down', '--purge'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('DOCKER_HOST') });
+  expect(existsSync(stateFile)).toBe(true);
+
+  changeClusterState(home.path, () => ({ token: `not-${TOKEN}` }));
+  expect(await runHere(home, ['down', '--purge'])).toMatchObject({ exitCode: 0 });
+  expect(existsSync(stateFile)).toBe(false);
+});
+
+test('the list of containers leaves out those of `compose run`, and one that is removed before it is inspected', async () => {
+  using home = new Home();
+  const docker = await startDocker();
+  await makeCluster(home.path, docker, await freePorts(3));
+  const { launch, labels } = docker.engine.container('container1');
+  docker.engine.create(launch, { ...labels, 'com.docker.compose.oneoff': 'True' });
+  docker.intercept = ({ words }) => {
+    if (words[0] === 'inspect') docker.engine.containers.delete('container2');
+    return undefined;
+  };
+  expect((await listContainers()).map(({ id }) => id).sort()).toEqual(['container1', 'container3']);
+});
 
 test.each([
   [

@@ -1,0 +1,107 @@
+/**
+ * Lists the containers of Compose services. They are found by the labels that every Compose sets, because their names differ.
+ *
+ * It asks `ps` only for ids, and reads the rest from `inspect`, because the templates of `ps` differ between Docker and the versions of
+ * Podman. The list is that of one engine and one user: containers may run although it is empty.
+ */
+import { docker } from './docker.ts';
+
+/** Time limit of listing and inspecting, in ms, which is slow while Docker is busy. */
+export const ASK_MS = 15_000;
+
+export const PROJECT_LABEL = 'com.docker.compose.project';
+export const PODMAN_COMPOSE_LABEL = 'io.podman.compose.version';
+const SERVICE_LABEL = 'com.docker.compose.service';
+/** Unlike the project and the service, this label is not inherited from an image that Compose has built. */
+const NUMBER_LABEL = 'com.docker.compose.container-number';
+const ONE_OFF_LABEL = 'com.docker.compose.oneoff';
+const SHORT_ID_LENGTH = 12;
+
+export type Labels = Readonly<Record<string, string>>;
+/** The published addresses of each port, such as `8000/tcp`. */
+type Ports = Readonly<Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>>;
+
+export interface ServiceContainer {
+  /** As short as `ps` and `stats` print it. */
+  readonly id: string;
+  readonly project: string;
+  readonly service: string;
+  /** The engine's word: running, paused, exited, … */
+  readonly state: string;
+  readonly exitCode: number;
+  readonly isOutOfMemory: boolean;
+  /** In ms since 1970. */
+  readonly startedAt: number;
+  readonly isConnected: boolean;
+  readonly hostname: string;
+  readonly labels: Labels;
+  readonly environment: ReadonlyMap<string, string>;
+  readonly ports: Ports;
+}
+
+/** The members of `inspect` that are read. */
+interface Inspected {
+  readonly Id: string;
+  readonly Name: string;
+  readonly State: { readonly Status: string; readonly ExitCode: number; readonly OOMKilled: boolean; readonly StartedAt: string };
+  readonly Config: { readonly Hostname: string; readonly Env: readonly string[] | null; readonly Labels: Labels };
+  readonly NetworkSettings: { readonly Ports: Ports | null; readonly Networks?: object | null };
+}
+
+interface ContainerQuery {
+  /** By default, all projects. */
+  readonly project?: string;
+  readonly timeoutMs?: number;
+}
+
+/** Returns the containers, running or not, except those of `compose run`. Throws what `docker` throws. */
+export async function listContainers({ project, timeoutMs = ASK_MS }: ContainerQuery = {}): Promise<ServiceContainer[]> {
+  const ofProject = project === undefined ? PROJECT_LABEL : `${PROJECT_LABEL}=${project}`;
+  const filters = [ofProject, NUMBER_LABEL].flatMap((label) => ['--filter', `label=${label}`]);
+  const listIds = async (): Promise<string[]> => {
+    const text = await docker(['ps', '--all', '--quiet', ...filters], { timeoutMs });
+    return text.split('\n').filter(Boolean);
+  };
+  let ids = await listIds();
+  while (ids.length > 0) {
+    try {
+      const inspected: readonly Inspected[] = JSON.parse(await docker(['inspect', ...ids], { timeoutMs }));
+      return inspected.filter((each) => !isOfComposeRun(each)).map(containerOf);
+    } catch (error) {
+      const present = await listIds();
+      const remaining = ids.filter((id) => present.includes(id));
+      const wasAnyRemovedMeanwhile = remaining.length < ids.length;
+      if (!wasAnyRemovedMeanwhile) throw error;
+      ids = remaining;
+    }
+  }
+  return [];
+}
+
+/** podman-compose marks such a container only by its default name. */
+function isOfComposeRun({ Name, Config: { Labels } }: Inspected): boolean {
+  if (Labels[ONE_OFF_LABEL] === 'True') return true;
+  return PODMAN_COMPOSE_LABEL in Labels && /[_-]tmp\d{1,5}$/.test(Name);
+}
+
+function containerOf({ Id, State, Config, NetworkSettings }: Inspected): ServiceContainer {
+  return {
+    id: Id.slice(0, SHORT_ID_LENGTH),
+    project: Config.Labels[PROJECT_LABEL] ?? '',
+    service: Config.Labels[SERVICE_LABEL] ?? '',
+    state: State.Status,
+    exitCode: State.ExitCode,
+    isOutOfMemory: State.OOMKilled,
+    startedAt: Date.parse(State.StartedAt),
+    isConnected: Object.keys(NetworkSettings.Networks ?? {}).length > 0,
+    hostname: Config.Hostname,
+    labels: Config.Labels,
+    environment: new Map(Config.Env?.map(splitVariable)),
+    ports: NetworkSettings.Ports ?? {},
+  };
+}
+
+function splitVariable(line: string): [name: string, value: string] {
+  const at = line.indexOf('=');
+  return [line.slice(0, at), line.slice(at + 1)];
+}

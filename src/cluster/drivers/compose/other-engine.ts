@@ -1,0 +1,46 @@
+/**
+ * Detects a cluster that runs although the engine lists none of its containers. Docker and Podman, each DOCKER_HOST, and each user of
+ * Podman have their own containers, but they all publish ports on this machine.
+ *
+ * Invariant: only a proof of the cluster's token counts, because another cluster may have the ports of one that is gone.
+ */
+import { traitsOf } from '../../../databases/traits.ts';
+import { sendRequest } from '../../../io/http.ts';
+import { sameProcess } from '../../../io/process.ts';
+import { checkProof, newChallenge, PROOF_PATH } from '../../../store/handshake/proof.ts';
+import type { ClusterState, NodeState } from '../../state/cluster-state.ts';
+
+const RESPONSE_TIMEOUT_MS = 5_000;
+/** Many times the length of a status. */
+const MAX_RESPONSE_LENGTH = 1024 * 1024;
+
+export async function hasRespondingNode(state: ClusterState): Promise<boolean> {
+  const results = await Promise.all(state.nodes.map((node) => responds(state, node)));
+  return results.includes(true);
+}
+
+async function responds({ token, spec, gateway }: ClusterState, { id, url }: NodeState): Promise<boolean> {
+  const challenge = newChallenge();
+  const proof = await read(url, `${PROOF_PATH}?challenge=${challenge}&node=${id}`);
+  if (proof === null || checkProof(token, challenge, id, proof) === null) return false;
+  if (!traitsOf(spec.store).hasGateway) return true;
+  // The copy of a database has the same token. And a gateway gives the proof even if its server is gone, but no status.
+  const isOwnGateway = gateway !== undefined && sameProcess(gateway) !== null;
+  return isOwnGateway && (await read(url, '/status')) !== null;
+}
+
+/** Returns the body of a successful response, or else null. */
+async function read(url: string, path: string): Promise<string | null> {
+  try {
+    const request = { method: 'GET', path, headers: {}, agent: { http: false }, timeout: { request: RESPONSE_TIMEOUT_MS } } as const;
+    const { statusCode, body } = await sendRequest(url, request);
+    let text = '';
+    for await (const chunk of body) {
+      text += Buffer.from(chunk).toString();
+      if (text.length > MAX_RESPONSE_LENGTH) return null;
+    }
+    return statusCode === 200 ? text : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,65 @@
+/** Finds out why the engine lists no running container of kvctl's Compose file: its nodes have failed, or another engine has them. */
+import { dirname, join } from 'node:path';
+import { parseEnv } from 'node:util';
+import { readText } from '../../io/read-text.ts';
+import { isAtLeast } from '../../lib/program-version.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import { visible } from '../../lib/text.ts';
+import type { UserProject } from '../drivers/compose/user-project.ts';
+import { readableStates } from '../state/state-file.ts';
+import { REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
+import { askNodes } from './leader-rules.ts';
+import { isRunning } from './liveness.ts';
+
+/** Older versions pass an empty default on as text. */
+const OLDEST_PODMAN_COMPOSE = '1.6';
+/** The exit code of a node that refuses its variables. */
+const INVALID_SETTING = 2;
+/** Higher exit codes come from a signal, as after `compose kill`. */
+const LAST_ERROR_CODE = 128;
+
+/** Returns the error of the first node that has failed, and what to do. Returns null if none has failed. */
+export async function explainFailure(project: UserProject): Promise<string | null> {
+  const { name, command, containers, podmanComposeVersion: version } = project;
+  const failed = containers.find(({ process, exitCode }) => process === 'stopped' && exitCode > 0 && exitCode <= LAST_ERROR_CODE);
+  if (failed === undefined) return null;
+  const finding = `${failed.id} of Compose project "${name}" has failed`;
+  const isRefusal = failed.exitCode === INVALID_SETTING;
+  if (isRefusal && version !== null && !isAtLeast(version, OLDEST_PODMAN_COMPOSE)) {
+    const advice = `Install ${OLDEST_PODMAN_COMPOSE} or newer, and run \`${command} up -d --force-recreate\`.`;
+    return `${finding}, because podman-compose ${version} is too old for this Compose file.\n${advice}`;
+  }
+  const cause = (await lastErrorOf(project, failed.id)) ?? `exit code ${failed.exitCode}`;
+  const firstStep = isRefusal ? 'Correct the setting' : `Remove the cause, which ${suggest(`logs ${failed.id}`)} may show`;
+  return `${finding}: ${cause}\n${firstStep}, and run \`${command} up -d\`.`;
+}
+
+/** A node that cannot start prints its error last. */
+async function lastErrorOf(project: UserProject, id: string): Promise<string | null> {
+  const { viewProjectLogs } = await import('../drivers/compose/logs.ts');
+  // Docker cannot read the logs of every logging driver.
+  const logs = await viewProjectLogs(project, [id], 1).catch(() => null);
+  const lastLine = logs?.tails[0]?.[0]?.text ?? '';
+  const [, error] = /^kvctl node: (.*)/.exec(lastLine) ?? [];
+  return error === undefined ? null : visible(error);
+}
+
+/** Returns the file's address of n1 if a node responds there that kvctl has not started; otherwise null. It sends no token. */
+export async function findUnlistedNode(file: string, signal: AbortSignal): Promise<string | null> {
+  const url = firstUrlOf(file);
+  if (url === null) return null;
+  for (const state of readableStates()) {
+    const hasAddress = state.nodes.some((node) => node.url === url);
+    if (hasAddress && (await isRunning(state).catch(() => false))) return null;
+  }
+  const answers = await askNodes([{ id: 'n1', url }], { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, signal });
+  return answers.length === 0 ? null : url;
+}
+
+/** Fills in the variables as Compose does. Returns null unless the address is on 127.0.0.1. */
+function firstUrlOf(file: string): string | null {
+  const variables = { ...parseEnv(readText(join(dirname(file), '.env'))), ...process.env };
+  const [, template = ''] = /\bPUBLIC_URLS: "?n1=([^,"\s]{1,200})/.exec(readText(file)) ?? [];
+  const url = template.replace(/\$\{(\w+):-(\d*)\}/g, (_, name: string, byDefault: string) => variables[name] || byDefault);
+  return /^http:\/\/127\.0\.0\.1:\d+$/.test(url) && URL.canParse(url) ? url : null;
+}
