@@ -29,7 +29,7 @@ goldenTests(import.meta, async () => {
       for (const { pid } of loadState('default', home.path).nodes) if (pid !== null) pids.add(pid);
     },
     checkEnd: async () => {
-      await succeed(home, 'down', '--all');
+      for (const name of listNames(home.path)) await succeed(home, 'down', '-n', name);
       expect(
         [...pids].filter((pid) => findProcess(pid) !== null),
         '`down` leaves no process',
