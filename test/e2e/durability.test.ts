@@ -1,4 +1,4 @@
-// Runs `kvctl bench --durability` on nodes that promote unsafely, which it must find. test/cli/experiment/run-experiment.integration.test.ts has right ones.
+// Runs `kvctl bench --durability` on nodes that promote unsafely, which it must find. test/cli/experiment/run-experiment.slow.test.ts has right ones.
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -13,8 +13,6 @@ const POSIX_ONLY: Readonly<Record<string, readonly RegExp[]>> = {
   'the stand-in for Docker is a script of bash': [/^(?:support\/docker-stand-in|cluster\/drivers\/compose)\/\S+\.integration/],
   'pause needs WSL 2': [
     /^cli\/scenario.*(?:a run shows its marks|a paused)/,
-    /^cli\/experiment.*chaos tells/,
-    /^cluster\/admin\/settings-lease.*suspended/,
     /^cluster\/faults\/injector/,
     /^io\/host\/posix.*a stopped process/,
   ],

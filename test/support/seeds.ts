@@ -15,6 +15,14 @@ export const FIRST_SEED: number = seed ?? 1;
 /** False if a variable changes the seeds. Only the usual seeds are certain to reach a rare case. */
 export const HAS_USUAL_SEEDS: boolean = seed === undefined && rounds === undefined;
 
+/** True if the longest tests of `npm test` run all their seeds, as in one part of `.ci/run`. */
+export const HAS_ALL_SEEDS: boolean = positiveInteger('KVCTL_TEST_ALL_SEEDS') !== undefined;
+
+/** Returns the number of seeds or random cases of a long test of `npm test`. */
+export function fewOrAll(few: number, all: number): number {
+  return HAS_ALL_SEEDS ? all : few;
+}
+
 export function consecutiveSeeds(usualCount: number): number[] {
   return Array.from({ length: rounds ?? usualCount }, (_, index) => FIRST_SEED + index);
 }

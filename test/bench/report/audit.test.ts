@@ -6,12 +6,13 @@ import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { Prng } from '../../../src/lib/prng.ts';
+import { fewOrAll, HAS_ALL_SEEDS } from '../../support/seeds.ts';
 import { audit, CLAIM_NAMES, type Experiment, type SeenLoad } from './audit.ts';
 import type { Lab } from './bench-fixture.ts';
 import { titleText } from './chart-checks.ts';
 import { type MadeRun, makeBenchRun, makeRun, quorumSweep } from './run-fixture.ts';
 
-const RUNS = 160;
+const RUNS = fewOrAll(20, 160);
 
 type DrawnLab = Lab & { readonly followers: number; readonly quorums: readonly number[] };
 
@@ -117,7 +118,7 @@ test(`no sentence about ${RUNS} random runs contradicts their data, and every ki
     if (found.wrong.length > 0) failures.push(`${JSON.stringify(lab)}: ${found.wrong.join(' ')}`);
   }
   expect(failures.slice(0, 5)).toEqual([]);
-  expect(CLAIM_NAMES.filter((name) => !confirmed.has(name))).toEqual([]);
+  if (HAS_ALL_SEEDS) expect(CLAIM_NAMES.filter((name) => !confirmed.has(name))).toEqual([]);
 }, 120_000);
 
 const TWO_FAST_FOLLOWERS: DrawnLab = { followers: 5, quorums: [1, 2, 3, 4, 5], delay: '50,n4=900,n5=900,n6=900' };

@@ -22,9 +22,9 @@ import { Prng } from '../../../src/lib/prng.ts';
 import type { PromoteResult } from '../../../src/store/core/message.ts';
 import { MemoryStore } from '../../../src/store/node/store/memory.ts';
 import { drawFaults, followAdvice, pick, type Terminal, type Typed } from '../../support/follow-advice.ts';
-import { consecutiveSeeds, HAS_USUAL_SEEDS } from '../../support/seeds.ts';
+import { consecutiveSeeds, fewOrAll, HAS_ALL_SEEDS, HAS_USUAL_SEEDS } from '../../support/seeds.ts';
 
-const SEEDS = consecutiveSeeds(250);
+const SEEDS = consecutiveSeeds(fewOrAll(25, 250));
 const COMMANDS = { option: '', hasProcesses: true };
 /** Longer than the timeout of a call between nodes, and the pause before the next one. */
 const SETTLE_MS = 7_000;
@@ -196,6 +196,6 @@ test('the advice leads to a successful write, without a circle, without needless
     const commands = await followAdvice(terminal, prng, [question], [`seed ${seed}, ${terminal.nodes.length} nodes: ${faults.join('; ')}`]);
     for (const line of commands) advised.add(line.replace(/ [n\d,]+/, ''));
   }
-  if (!HAS_USUAL_SEEDS) return;
+  if (!HAS_USUAL_SEEDS || !HAS_ALL_SEEDS) return;
   expect([...advised]).toEqual(expect.arrayContaining(['restart', 'resume', 'heal', 'quorum', 'promote', 'promote --force']));
 });

@@ -1,4 +1,4 @@
-// Ctrl-C while `kvctl check` has stopped nodes by the user's own commands. ../command/check.integration.test.ts has its output.
+// Ctrl-C while `kvctl check` has stopped nodes by the user's own commands. ../command/check.slow.test.ts has its output.
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

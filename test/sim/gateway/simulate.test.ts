@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { consecutiveSeeds } from '../../support/seeds.ts';
+import { consecutiveSeeds, fewOrAll } from '../../support/seeds.ts';
 import { GATEWAY_MUTANTS } from './mutants.ts';
 import { simulateGateway } from './simulate.ts';
 
-const SEEDS = consecutiveSeeds(200);
+const SEEDS = consecutiveSeeds(fewOrAll(20, 200));
 /** A change of the gateway can move the seeds that show a mistake. */
 const SEARCHED_SEEDS = 2_000;
 const timeout = 180_000;

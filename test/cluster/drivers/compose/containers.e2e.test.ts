@@ -1,4 +1,4 @@
-/** The golden tests of containers.integration.test.ts, with the real Docker. */
+/** The golden tests of containers.slow.test.ts, with the real Docker. */
 import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 import { belongingsOf } from '../../../support/docker.ts';
 import { requireDocker } from '../../../support/require.ts';
