@@ -195,13 +195,18 @@ export class SqliteWriter {
   #put(existing: CheckedRecord | null, record: CheckedRecord): void {
     const { key, value, version, quorum, timestampMs, checksum } = record;
     // SQLite merges pages after a DELETE, but not after an UPDATE. New rows are appended, so they would never use the freed space.
-    const isShrinking = (value?.length ?? 0) < (existing?.value?.length ?? 0) / 2;
+    const isShrinking = existing !== null && sizeClassOf(record) < sizeClassOf(existing);
     if (isShrinking) this.#remove.run(key);
     const statement = existing === null || isShrinking ? this.#insert : this.#update;
     statement.run(value, version.epoch, version.seq, quorum, timestampMs, checksum, key);
     this.#digest.replace(existing, record);
     this.#rowSum = plus(existing === null ? this.#rowSum : minus(this.#rowSum, existing.checksum), checksum);
   }
+}
+
+/** The number of binary digits of the value's length. It falls whenever a value has halved, in however many steps. */
+function sizeClassOf({ value }: KvRecord): number {
+  return 32 - Math.clz32(value?.length ?? 0);
 }
 
 function withChecksum(record: KvRecord): CheckedRecord {

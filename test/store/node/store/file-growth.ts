@@ -11,15 +11,18 @@ export const KEYS_PER_ROUND = 400;
 
 /**
  * Returns the size of the file in bytes, after the first and the last round. A round writes new keys of 36 bytes, and then replaces them.
- * @param replacement null to delete the keys
+ * @param replacements the later values of each key; null deletes it
  */
-export async function fileGrowth(valueBytes: number, replacement: string | null): Promise<{ first: number; last: number }> {
+export async function fileGrowth(
+  valueBytes: number,
+  ...replacements: readonly (string | null)[]
+): Promise<{ first: number; last: number }> {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'kvctl-growth-'));
   let seq = 0;
   const runRound = async (round: number): Promise<number> => {
     const store = await openSqliteStore({ dataDir: directory.path, hasWriterThread: false });
     const keys = Array.from({ length: KEYS_PER_ROUND }, (_, index) => hash('sha256', `${round} ${index}`).slice(0, 36));
-    for (const value of [JSON.stringify('x'.repeat(valueBytes)), replacement]) {
+    for (const value of [JSON.stringify('x'.repeat(valueBytes)), ...replacements]) {
       const records = keys.map((key) => ({ key, value, version: { epoch: 1, seq: ++seq }, quorum: 1, timestampMs: Date.now() }));
       await store.commit({ records });
     }

@@ -225,3 +225,9 @@ test.each([null, '"done"'])('new keys use the space of values that were replaced
   const { first, last } = await fileGrowth(3_000, replacement);
   expect(last / first).toBeLessThan(1.5);
 });
+
+test('new keys use the space of values that have shrunk in small steps', async () => {
+  const values = [1_700, 950, 550, 300, 170, 95].map((length) => JSON.stringify('x'.repeat(length)));
+  const { first, last } = await fileGrowth(3_000, ...values);
+  expect(last / first).toBeLessThan(2.5);
+});
