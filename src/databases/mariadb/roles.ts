@@ -259,9 +259,19 @@ export async function applierStateOf(server: Connection): Promise<'running' | 's
 /** Starts the threads of a replica that do not run. */
 export async function resumeReplication(server: Connection): Promise<void> {
   if (!(await roleOf(server)).link?.hasConnected) await withoutLog(server, async () => void (await server.query(OPEN_MEMORY_TABLES)));
-  // As an option of the server, this would make some versions cut the log of a primary that recovers from a crash.
-  await server.query('set global rpl_semi_sync_slave_enabled = 1');
+  await enableAcknowledgements(server);
   await server.query('start slave');
+}
+
+/**
+ * Does this once per start of the server, so that a later change of an administrator stays. As an option of the server, the setting
+ * would make some versions cut the log of a primary that recovers from a crash.
+ */
+async function enableAcknowledgements(server: Connection): Promise<void> {
+  const name = 'rpl_semi_sync_slave_enabled';
+  const text = 'select global_value_origin as origin from information_schema.system_variables where variable_name = ?';
+  const [row] = await server.query<{ origin: string }>(text, [name]);
+  if (row?.origin !== 'SQL') await server.query(`set global ${name} = 1`);
 }
 
 /** Deletes the data and the log of a replica, which then gets all transactions of its source again. */
