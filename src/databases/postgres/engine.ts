@@ -104,15 +104,25 @@ from pg_ls_dir('pg_wal') name where name ~ '^[0-9A-F]{24}$'`;
 /** A primary always keeps at least this much WAL, so a replica that lags less is not stuck. */
 const MIN_KEPT_BYTES = 1024 * 1024;
 
+/**
+ * True if the log has no record beyond the position `flushed`. At the beginning of a segment or a page, the insert position is already
+ * after its header, which has 40 or 24 bytes.
+ */
+const IS_ALL_FLUSHED = `
+pg_current_wal_insert_lsn() - flushed <= case
+  when (flushed - '0/0'::pg_lsn) % pg_size_bytes(current_setting('wal_segment_size')) = 0 then 40
+  when (flushed - '0/0'::pg_lsn) % current_setting('wal_block_size')::int = 0 then 24
+  else 0 end`;
+
 /** Forces a WAL flush with an empty commit. It is skipped if all is flushed, because the commit makes every follower lag briefly. */
 const FLUSH = `
 select set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'kvctl', '')
-where case when not pg_is_in_recovery() then pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn() end`;
+where case when not pg_is_in_recovery() then not (select ${IS_ALL_FLUSHED} from pg_current_wal_flush_lsn() flushed) end`;
 
-/** The mark is the next transaction id. It counts only while no transaction that has written is open, and the log is flushed. */
+/** The mark is the next transaction id. It counts only while no transaction that has written is open. */
 const SAMPLE = `
 select (select last_value / ${EPOCH_SIZE} from kv_seq)::float8 as epoch, pg_wal_lsn_diff(flushed, '0/0')::float8 as lsn,
-  case when pg_current_wal_insert_lsn() <= flushed and age(oldest::xid) = 0 then oldest::text end as mark
+  case when age(oldest::xid) = 0 then oldest::text end as mark, ${IS_ALL_FLUSHED} as "isFlushed"
 from pg_current_wal_flush_lsn() flushed, pg_snapshot_xmin(pg_current_snapshot()) oldest`;
 
 /** An immediate shutdown by SQL. COPY runs the program in the data directory, where postmaster.pid is. */
@@ -150,6 +160,7 @@ export class PostgresEngine implements Engine {
   };
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
+  #flushedMark: string | undefined;
 
   constructor(options: EngineOptions) {
     this.#options = options;
@@ -386,9 +397,12 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
   }
 
   async sampleLog(primary: number): Promise<LogSample> {
-    type SampleRow = { epoch: number; lsn: number; mark: string | null };
-    const [{ epoch, lsn, mark }] = (await this.#query<SampleRow>(primary, SAMPLE)) as [SampleRow];
-    return { position: epoch * POSITIONS_PER_EPOCH + lsn, writeMark: mark ?? undefined };
+    type SampleRow = { epoch: number; lsn: number; mark: string | null; isFlushed: boolean };
+    const [{ epoch, lsn, mark, isFlushed }] = (await this.#query<SampleRow>(primary, SAMPLE)) as [SampleRow];
+    // The position includes a commit only when that is flushed. Later records with the same mark are the server's own.
+    if (isFlushed && mark !== null) this.#flushedMark = mark;
+    const writeMark = mark === this.#flushedMark ? mark : undefined;
+    return { position: epoch * POSITIONS_PER_EPOCH + lsn, writeMark };
   }
 
   /** An asynchronous commit is visible before it is in the flushed log. A local commit flushes all that precedes it. */
