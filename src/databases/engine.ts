@@ -219,7 +219,7 @@ export interface SettingDrift {
   readonly expected: string;
   /** How many of the copies that a write has waited for may be missing because of it. */
   readonly missingCopies: number;
-  /** The statement that restores it; null if setting the quorum again does. */
+  /** The statements that restore it, separated by semicolons; null if setting the quorum again does. */
   readonly restore: string | null;
 }
 
@@ -302,6 +302,8 @@ export interface Engine {
    * @param quorum the one that the node was given as the primary; null for a replica
    */
   readSettings?(node: number, quorum: number | null): Promise<SettingsReading>;
+  /** Reads only those of a replica's drifts that data-settings.ts describes. Absent if the engine has no such setting. */
+  readDataSettings?(replica: number): Promise<readonly SettingDrift[]>;
   /**
    * Rejects if the write certainly did not happen, with `bad_request` for a key that the engine cannot hold, and
    * `version_differs` because of `ifSeq`. If that is unknown, it reports the quorum as unmet. It always settles soon after

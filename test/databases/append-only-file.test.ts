@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { type AppendOnlyFile, addSections, compareFiles, type Section } from '../../src/databases/redis/append-only-file.ts';
 
 const MARK = (epoch: number, serial: number): string[] => ['SET', 'kvctl:mark', `${epoch} ${serial}`];
+const END_OF_MARK = ['DEL', 'kvctl:mark'];
 const WRITE = ['INCR', 'a'];
 
 function fileOf(...commands: string[][]): string {
@@ -10,7 +11,7 @@ function fileOf(...commands: string[][]): string {
 
 function sectionsOf(file: string): Section[] {
   const sections: Section[] = [];
-  addSections(sections, Buffer.from(file), new Set(['set', 'incr']));
+  addSections(sections, Buffer.from(file), new Set(['set', 'incr', 'del']));
   return sections;
 }
 
@@ -23,6 +24,11 @@ test('a value that looks like a mark is one command, and the commands that a ser
   expect(sectionsOf(file)).toEqual([{ epoch: 1, serial: 5, writes: 1 }]);
 });
 
+test('timestamps are no writes, and hide none', () => {
+  const file = `#TS:1\r\n${fileOf(MARK(1, 5))}#TS:2\r\n${fileOf(WRITE)}#TS`;
+  expect(sectionsOf(file)).toEqual([{ epoch: 1, serial: 5, writes: 1 }]);
+});
+
 test('a file that is cut at any byte has only its complete commands', () => {
   const [start, last] = [fileOf(MARK(1, 5), WRITE), fileOf(WRITE)];
   for (let length = 0; length < last.length; length += 1) expect(sectionsOf(start + last.slice(0, length))[0]?.writes, `${length}`).toBe(1);
@@ -30,6 +36,9 @@ test('a file that is cut at any byte has only its complete commands', () => {
 
 test.each([
   ['the same writes', [MARK(1, 2), WRITE], [MARK(1, 1), WRITE, MARK(1, 2), WRITE], 'contained'],
+  ['only a further mark', [MARK(1, 1), WRITE, MARK(1, 2), END_OF_MARK], [MARK(1, 1), WRITE], 'contained'],
+  ['a write before a further mark', [MARK(1, 1), WRITE, MARK(1, 2), END_OF_MARK], [MARK(1, 1)], 'ahead'],
+  ['a delete of the mark and another key', [MARK(1, 1), [...END_OF_MARK, 'a']], [MARK(1, 1)], 'ahead'],
   ['one more of the same write', [MARK(1, 2), WRITE, WRITE], [MARK(1, 2), WRITE], 'ahead'],
   ['a write that the primary had lost when it went on', [MARK(1, 2), WRITE], [MARK(1, 2), MARK(1, 3), WRITE, WRITE], 'ahead'],
   ['a mark that the primary has lost', [MARK(1, 2)], [MARK(1, 1), WRITE, MARK(1, 3)], 'ahead'],

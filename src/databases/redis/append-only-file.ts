@@ -15,8 +15,10 @@ import type { LogRelation } from '../engine.ts';
 const MARK_KEY = 'kvctl:mark';
 /** Writes its argument into the log, and leaves no key. */
 export const MARK = `redis.call('SET', '${MARK_KEY}', ARGV[1]) redis.call('DEL', '${MARK_KEY}')`;
+/** By how much a mark raises the server's count of changes. */
+export const CHANGES_PER_MARK = 2;
 
-/** A mark, and the writes between it and the next one. */
+/** A mark, and the writes of clients between it and the next one. */
 export interface Section {
   readonly epoch: number;
   /** When the mark was made, in ms since 1970. Later marks have higher numbers. */
@@ -37,7 +39,7 @@ export const LOG_FILES = /^appendonlydir\/appendonly\./;
 export const MANIFEST = 'appendonlydir/appendonly.aof.manifest';
 /** How far the time of a file can be behind the clock. */
 const FILE_CLOCK_MS = 10;
-const [ASTERISK, RETURN, ZERO] = [0x2a, 0x0d, 0x30];
+const [ASTERISK, HASH, RETURN, LINE_FEED, ZERO] = [0x2a, 0x23, 0x0d, 0x0a, 0x30];
 
 export function markText({ epoch, serial }: Omit<Section, 'writes'>): string {
   return `${epoch} ${serial}`;
@@ -79,20 +81,29 @@ export function addSections(sections: Section[], file: Buffer, writes: ReadonlyS
     for (let index = 0; index < length; index += 1) if (file[at + index] !== text.charCodeAt(index)) return false;
     return true;
   };
-  while (file[at] === ASTERISK) {
-    let isWrite = false;
-    let isMark = false;
+  while (file[at] === ASTERISK || file[at] === HASH) {
+    // An annotation, such as the timestamp `#TS:1700000000`.
+    if (file[at] === HASH) {
+      const end = file.indexOf(LINE_FEED, at);
+      if (end === -1) return;
+      at = end + 1;
+      continue;
+    }
+    let command = '';
+    let hasMarkKey = false;
     let mark: string | null = null;
     const words = readCount();
     for (let word = 0; word < words && at <= file.length; word += 1) {
       const length = readCount();
       if (length < 0) return;
-      if (word === 0) [isWrite, isMark] = [writes.has(file.toString('latin1', at, at + length).toLowerCase()), is('SET', length)];
-      else if (word === 1) isMark &&= is(MARK_KEY, length);
-      else if (word === 2 && isMark) mark = file.toString('latin1', at, at + length);
+      if (word === 0) command = file.toString('latin1', at, at + length).toLowerCase();
+      else if (word === 1) hasMarkKey = is(MARK_KEY, length);
+      else if (word === 2 && hasMarkKey && command === 'set') mark = file.toString('latin1', at, at + length);
       at += length + 2;
     }
     if (at > file.length || words <= 0) return;
+    const isEndOfMark = hasMarkKey && command === 'del' && words === 2;
+    const isWrite = writes.has(command) && !isEndOfMark;
     const last = sections.at(-1);
     if (mark !== null) {
       const [epoch = 0, serial = 0] = mark.split(' ').map(Number);
@@ -106,10 +117,19 @@ export function compareFiles(ours: AppendOnlyFile, theirs: AppendOnlyFile): LogR
   if (ours.isBlank) return 'contained';
   const [end, theirFirst, theirLast] = [ours.sections.at(-1), theirs.sections[0], theirs.sections.at(-1)];
   if (end === undefined) return theirs.isBlank ? 'ahead' : 'unknown';
-  const same = theirs.sections.find(({ serial }) => serial === end.serial);
-  if (same !== undefined && same.writes >= end.writes) return 'contained';
+  // Marks without a write between them name the same place.
+  const lastWritten = ours.sections.findLastIndex(({ writes }) => writes > 0);
+  const ends = ours.sections.slice(Math.max(0, lastWritten));
+  const isReached = ({ serial, writes }: Section): boolean =>
+    theirs.sections.some((same) => same.serial === serial && same.writes >= writes);
+  if (ends.some(isReached)) return 'contained';
   if (theirLast !== undefined && end.epoch < theirLast.epoch) return 'replaced';
   // Only a snapshot that was made after the mark can explain why the other one lacks it.
   const mayBeRewritten = end.serial <= theirs.snapshotAt && (theirFirst === undefined || end.serial < theirFirst.serial);
   return mayBeRewritten ? 'unknown' : 'ahead';
+}
+
+/** Returns true if all data are in the snapshot. The file then does not show whether a write came between an earlier mark and its own. */
+export function hasOnlyMarks({ sections }: AppendOnlyFile): boolean {
+  return sections.every(({ writes }) => writes === 0);
 }

@@ -1,14 +1,17 @@
 /** Finds the settings of a Redis that kvctl has started, and an administrator has changed. */
 
+import { READ_ONLY } from '../data-settings.ts';
 import type { SettingDrift } from '../engine.ts';
 import { externalReplicas } from '../external-replicas.ts';
 import { type Client, infoOf } from './client.ts';
 
 export const DURABILITY: Readonly<Record<string, string>> = { appendonly: 'yes', appendfsync: 'everysec' };
 
-export async function readDrifts(client: Client): Promise<SettingDrift[]> {
-  const cells = await client.sendCommand<string[]>(['CONFIG', 'GET', ...Object.keys(DURABILITY)]);
-  return Object.entries(DURABILITY).flatMap(([name, expected]) => {
+export const OF_REPLICA: Readonly<Record<string, string>> = { [READ_ONLY]: 'yes' };
+
+export async function readDrifts(client: Client, wanted: Readonly<Record<string, string>>): Promise<SettingDrift[]> {
+  const cells = await client.sendCommand<string[]>(['CONFIG', 'GET', ...Object.keys(wanted)]);
+  return Object.entries(wanted).flatMap(([name, expected]) => {
     const value = cells[cells.indexOf(name) + 1] ?? '';
     return value === expected ? [] : { name, value, expected, missingCopies: 0, restore: `CONFIG SET ${name} ${expected}` };
   });

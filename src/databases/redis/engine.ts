@@ -32,6 +32,7 @@ import {
   type Roles,
   requireManagedServer,
   type ScanResult,
+  type SettingDrift,
   type SettingsReading,
   UNKNOWN_POSITION,
   unknownOutcome,
@@ -41,9 +42,20 @@ import { Connections } from '../gateway/connections.ts';
 import { ReconnectingClient } from '../reconnecting-client.ts';
 import { ReplacedData } from '../replaced-data.ts';
 import { shareSettings } from './accounts.ts';
-import { type AppendOnlyFile, compareFiles, LOG_FILES, MANIFEST, MARK, markText, readAppendOnlyFile } from './append-only-file.ts';
+import {
+  type AppendOnlyFile,
+  CHANGES_PER_MARK,
+  compareFiles,
+  hasOnlyMarks,
+  LOG_FILES,
+  MANIFEST,
+  MARK,
+  markText,
+  readAppendOnlyFile,
+} from './append-only-file.ts';
 import { type Client, clientOf, infoOf, versionIn, writeCommandsOf } from './client.ts';
-import { DURABILITY, readDrifts, readExternalReplicas } from './drift.ts';
+import { digestOf } from './digest.ts';
+import { DURABILITY, OF_REPLICA, readDrifts, readExternalReplicas } from './drift.ts';
 import { foreignValueFunctions, rethrowScriptError } from './foreign-values.ts';
 import { ADD_TO_INDEX, fillIndex, indexedKeys, sortedKeys, VERSIONS } from './key-index.ts';
 import { Logs } from './logs.ts';
@@ -80,8 +92,9 @@ interface Report {
   readonly session: string;
   /** True while its files lack a part of what it has in memory, or the other way round. */
   readonly isWriting: boolean;
-  /** See `LogSample`. */
-  readonly writeMark: string;
+  /** The number of changes since the last snapshot, and a text that differs for each snapshot. */
+  readonly changes: number;
+  readonly snapshot: string;
 }
 
 /** Begins the error of a script that has changed its key already. Redis does not roll a script back. */
@@ -153,6 +166,7 @@ export class RedisEngine implements Engine {
   /** By node: why the data of this incarnation could not be set aside at the last attempt. */
   readonly #notKept = new Map<number, { readonly incarnation: string; readonly finding: string }>();
   #lastSerial = 0;
+  #sentMarks = 0;
   /** By node: the file that has a mark, and the offset at which the node has the first mark of its session. */
   readonly #marked = new Map<number, Pick<Report, 'session' | 'offset'> & { readonly file: string }>();
 
@@ -179,10 +193,14 @@ export class RedisEngine implements Engine {
       if (this.#logs.find(log)?.epoch !== epoch) this.#logs.begin(log, epoch);
       this.#masters.set(node, report);
       const file = this.#manifestOf(node);
-      const seq = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
-      const renumber = ['SET', COUNTER, `${(epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE)}`];
+      const counter = await client.sendCommand<string | null>(['GET', COUNTER]);
+      const seq = Number(counter ?? 0);
+      const seqInEpoch = (epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE);
+      const commands = [UNFENCE, UNPAUSE, this.#nextMark(epoch)];
+      // In the log, a needless SET would look like the write of a client.
+      if (counter === null || seqInEpoch !== seq) commands.push(['SET', COUNTER, `${seqInEpoch}`]);
       // These are sent together, so that no write of a client comes between them.
-      await Promise.all([UNFENCE, UNPAUSE, this.#nextMark(epoch), renumber].map((command) => client.sendCommand(command)));
+      await Promise.all(commands.map((command) => client.sendCommand(command)));
       this.#writable.add(node);
       this.#marked.set(node, { ...report, file });
     });
@@ -206,9 +224,14 @@ export class RedisEngine implements Engine {
 
   readSettings(node: number, quorum: number | null): Promise<SettingsReading> {
     return this.#connections.withControl(node, async (client) => {
-      const external = quorum === null ? [] : await readExternalReplicas(client, this.#options.ports);
-      return { drifts: [...external, ...(await readDrifts(client))] };
+      if (quorum === null) return { drifts: await readDrifts(client, { ...DURABILITY, ...OF_REPLICA }) };
+      const external = await readExternalReplicas(client, this.#options.ports);
+      return { drifts: [...external, ...(await readDrifts(client, DURABILITY))] };
     });
+  }
+
+  readDataSettings(replica: number): Promise<readonly SettingDrift[]> {
+    return this.#connections.withControl(replica, (client) => readDrifts(client, OF_REPLICA));
   }
 
   whyQuorumUnsupported(): null {
@@ -320,9 +343,14 @@ export class RedisEngine implements Engine {
     return { head, position, received: position, log, isStreaming, isEmpty: await this.#isEmpty(node, report) };
   }
 
-  async sampleLog(primary: number): Promise<LogSample> {
-    const report = await this.#report(primary);
-    return { position: this.#logs.positionOf(this.#knownLogOf(primary, report), report.offset), writeMark: report.writeMark };
+  sampleLog(primary: number): Promise<LogSample> {
+    return this.#connections.withControl(primary, async (client) => {
+      // Marks use the same connection, so the report includes exactly those that were sent before it.
+      const ownChanges = CHANGES_PER_MARK * this.#sentMarks;
+      const report = await reportOf(client);
+      const position = this.#logs.positionOf(this.#knownLogOf(primary, report), report.offset);
+      return { position, writeMark: `${report.snapshot} ${report.changes - ownChanges}` };
+    });
   }
 
   /** A server whose keys were deleted is not empty, because its log has that write. */
@@ -377,7 +405,18 @@ export class RedisEngine implements Engine {
     if (await this.#isEmpty(node, ours)) return 'contained';
     const ourFile = await this.#fileOf(node);
     const theirFile = await this.#fileOf(other);
-    return ourFile === null || theirFile === null ? 'unknown' : compareFiles(ourFile, theirFile);
+    if (ourFile === null || theirFile === null) return 'unknown';
+    const relation = compareFiles(ourFile, theirFile);
+    const mayBeAheadByMarks = relation === 'ahead' && hasOnlyMarks(ourFile);
+    return mayBeAheadByMarks && (await this.#haveSameData(node, other)) ? 'contained' : relation;
+  }
+
+  /** Returns false if that is unknown. */
+  async #haveSameData(node: number, other: number): Promise<boolean> {
+    const digestAt = (server: number): Promise<string | null> =>
+      this.#connections.withControl(server, (client) => digestOf(client).catch(() => null));
+    const ours = await digestAt(node);
+    return ours !== null && ours === (await digestAt(other));
   }
 
   async #keepData(node: number, source: number): Promise<void> {
@@ -417,7 +456,10 @@ export class RedisEngine implements Engine {
       // A source that is fenced or closed takes no mark. A primary writes one when it opens.
       if (!this.#writable.has(source)) return;
       const written = await client.sendCommand(this.#nextMark(epoch)).catch((error: Error) => error);
-      if (written instanceof Error) return;
+      if (written instanceof Error) {
+        this.#sentMarks -= 1;
+        return;
+      }
       const before = this.#marked.get(node);
       this.#marked.set(node, { session, file, offset: before?.session === session ? before.offset : (await reportOf(client)).offset });
     });
@@ -425,6 +467,7 @@ export class RedisEngine implements Engine {
 
   /** The clock keeps the numbers rising when the gateway starts again. */
   #nextMark(epoch: number): string[] {
+    this.#sentMarks += 1;
     this.#lastSerial = Math.max(this.#lastSerial + 1, Date.now());
     return ['EVAL', MARK, '0', markText({ epoch, serial: this.#lastSerial })];
   }
@@ -479,7 +522,8 @@ async function reportOf(client: Client): Promise<Report> {
     offset: Number(field('master_repl_offset')),
     previous: { log: field('master_replid2'), offset: Number(field('second_repl_offset')) - 1 },
     session: isMaster ? field('run_id') : `${field('run_id')} ${field('master_replid')}`,
-    writeMark: ['rdb_saves', 'rdb_bgsave_in_progress', 'rdb_changes_since_last_save'].map(field).join(),
+    changes: Number(field('rdb_changes_since_last_save')),
+    snapshot: ['rdb_saves', 'rdb_bgsave_in_progress'].map(field).join(),
     isWriting: ['loading', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled', 'aof_buffer_length'].some((name) => Number(field(name)) > 0),
   };
 }
