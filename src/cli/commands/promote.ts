@@ -121,7 +121,8 @@ function describeAnswer(
   const prediction = isAgain ? `${node} leads already, and would have write quorum ${quorum}` : `${node} could lead`;
   // A replica that is not complete may have diverged, and its writes are then given up, or those of all others.
   const areAllComplete = answer.responders.every((id) => answer.log?.compared.includes(id) ?? true);
-  const given = answer.gather === 'none' || missing.length === 0 || !areAllComplete ? `${node} lacks` : `only ${missing.join(', ')} had`;
+  const mayLackOthers = answer.gather === 'none' || !areAllComplete || answer.doubts !== undefined;
+  const given = mayLackOthers || missing.length === 0 ? `${node} lacks` : `only ${missing.join(', ')} had`;
   const lines = [
     paint('bold', isDryRun ? prediction : leads),
     describeNodes(answer, nodes),
@@ -154,6 +155,10 @@ function describeKept(answer: PromoteResponse & { readonly store: StoreName }): 
   const { hasGateway, successor } = traitsOf(store);
   const [has, is] = isDryRun ? ['would get', 'would be'] : ['has', 'is'];
   const kept = quorum === 0 ? `no acknowledged write ${is} lost` : `no write that waited for ${count(quorum, 'follower')} ${is} lost`;
+  if (answer.doubts !== undefined)
+    return answer.doubts.map(
+      (doubt) => `acknowledged writes may be lost: ${doubt.node} may lack them, because its ${doubt.setting} was changed`,
+    );
   if (!hasGateway || successor === 'elected') return [`${kept}: each is on a node that answered`];
   if (log === undefined) return ["only kvctl's own writes were compared, because the cluster was started by an earlier version of kvctl"];
   if (quorum === 0 && log.source === node) return [];

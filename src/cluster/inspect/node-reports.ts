@@ -83,10 +83,12 @@ export interface DryRun {
 /** Lets a node find out whether it could lead, which changes nothing. Nodes that do not answer it within `timeoutMs` count as missing. */
 export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<DryRun> {
   let responders: readonly string[] = [];
+  let isDoubtful = false;
   const look = (isForced: boolean) => () =>
     client.promote(url, { dry_run: true, timeout_ms: timeoutMs, ...(isForced && { force: true }) }).then(
       (response) => {
         responders = response.responders;
+        isDoubtful = response.doubts !== undefined;
         return null;
       },
       (error: KvctlError) => {
@@ -99,7 +101,7 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
   const hasLooked = (refusal: KvctlError | null) => refusal?.code !== 'not_open' || refusal.detail.missing !== undefined;
   const ask = (isForced: boolean) => pollFor(look(isForced), hasLooked, { withinMs: TIMEOUT_MS, everyMs: AGAIN_MS * (1 + Math.random()) });
   const refusal = await ask(false);
-  if (refusal === null) return { candidacy: { kind: 'safe' }, responders };
+  if (refusal === null) return { candidacy: { kind: isDoubtful ? 'doubtful' : 'safe' }, responders };
   // Force does not help a node that has not reached the newest epoch.
   const isForcible = refusal.code === 'not_lossless' && (await ask(true)) === null;
   const why = refusal.finding;

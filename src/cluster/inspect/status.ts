@@ -2,6 +2,7 @@
  * Inspects clusters without changing them. It takes no lock, sends no signal, and has a timeout for every request.
  */
 
+import { isDataSetting } from '../../databases/data-settings.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
@@ -138,6 +139,8 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const reported = !areProcessesKnown(cluster) && leader === null ? reportedLeaderOf(statuses) : null;
   const newest = newestOf(statuses);
   const cutFromLeader = reports.find(({ item }) => item.id === leader?.node)?.cutFrom ?? [];
+  // Without a leader, only those settings matter that affect the choice of the next one.
+  const drifts = (leader === null ? newest?.drifts?.filter(isDataSetting) : leader.drifts) ?? [];
   const kMins = statuses.flatMap(({ k_min: kMin }) => kMin ?? []);
   return {
     name: cluster.name,
@@ -148,7 +151,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     epoch: newest?.epoch ?? null,
     write_quorum: (leader ?? reported?.follower)?.write_quorum ?? null,
     k_min: kMins.length === 0 ? null : Math.min(...kMins),
-    ...(leader?.drifts && { drifts: leader.drifts }),
+    ...(drifts.length > 0 && { drifts }),
     ...(leader?.effective_quorum !== undefined && { effective_quorum: leader.effective_quorum }),
     ...(leader?.is_unreplicated && { is_unreplicated: true }),
     ...(leader?.is_full && { is_full: true }),

@@ -51,6 +51,8 @@ export function conditionOf({ process, isCut, isConnecting, isAnswering, isStrea
 export type Candidacy =
   /** It could lead, and no acknowledged write would be lost. */
   | { readonly kind: 'safe' }
+  /** It could lead without force, but a setting of a database's replica may have changed its data. */
+  | { readonly kind: 'doubtful' }
   /** It needs a forced promotion, because acknowledged writes may be lost. `why` and `complete` are from its refusal. */
   | { readonly kind: 'unsafe'; readonly why: string; readonly complete?: readonly string[] | undefined }
   /** It cannot lead now. */
@@ -422,7 +424,7 @@ function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
 /** Recommends a safe promotion if there is one, else a forced one, else a dry run that shows why no node can lead. */
 function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
   const select = (kind: Candidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
-  const next = select('safe') ?? select('unsafe');
+  const next = select('safe') ?? select('doubtful') ?? select('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: [next.id], isForced: next.candidacy?.kind === 'unsafe' }];
   const filled = cluster.nodes.filter(({ isEmpty }) => !isEmpty);
   const first = intactNodes(filled)[0] ?? filled.find(isAvailable);

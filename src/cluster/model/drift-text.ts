@@ -1,4 +1,5 @@
 /** Names the settings of a database that were changed outside kvctl, each with what restores it. */
+import { isDataSetting } from '../../databases/data-settings.ts';
 import { isExternalReplica } from '../../databases/external-replicas.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count, list, visible } from '../../lib/text.ts';
@@ -17,7 +18,16 @@ export function driftWarnings({ drifts = [], write_quorum: quorum }: DriftReport
     const nodes = list(group.map(({ node }) => node));
     if (isExternalReplica({ name }))
       return `${nodes} counts ${count(Number(value), 'replica')} outside the cluster for the quorum; \`${restore}\` on a replica detaches it`;
-    const command = restore === null ? suggest(`quorum ${quorum}`, option) : `\`${restore}\``;
-    return `${name} is ${visible(value)} on ${nodes}, instead of ${expected}; ${command} restores it`;
+    const finding = `${name} is ${visible(value)} on ${nodes}, instead of ${expected}`;
+    const command = restore === null ? suggest(`quorum ${quorum}`, option) : separateStatements(restore);
+    if (!isDataSetting({ name })) return `${finding}; ${command} restores it`;
+    const purge = suggest(`restart ${group.map(({ node }) => node).join(',')} --purge`, option);
+    return `${finding}, so the data there may differ from the leader's; ${purge} restores the setting and the data`;
   });
+}
+
+/** `psql -c` would run several statements as one transaction, in which PostgreSQL refuses ALTER SYSTEM. */
+function separateStatements(text: string): string {
+  const statements = text.split(/(?<=;) /);
+  return statements.map((statement) => `\`${statement}\``).join(' and then ');
 }

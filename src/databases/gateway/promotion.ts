@@ -13,7 +13,7 @@ import { requireQuorumInRange } from './refusals.ts';
 import { whileReleased } from './release.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 import { Takeover, type TakeoverOrder } from './takeover.ts';
-import { judge, whyCannotCatchUp } from './verdict.ts';
+import { judge, type Verdict, whyCannotCatchUp } from './verdict.ts';
 
 /** How long a promotion may take by default. */
 const PROMOTE_MS: Ms = 30_000;
@@ -24,6 +24,7 @@ const FOLLOW_MS: Ms = 3_000;
 const POLL_MS: Ms = 5;
 
 interface Outcome {
+  readonly verdict: Verdict;
   readonly assessment: Assessment;
   /** How many of kvctl's writes the candidate received. */
   readonly recovered: number;
@@ -55,7 +56,7 @@ export async function promote(context: Context, opening: Opening, candidate: num
     const before = await judge(context, { candidate, force, gather, timeoutMs });
     const order = { candidate, force, gather, timeoutMs, quorum, deadline: time.now() + timeoutMs };
     const isLeading = candidate === leadership.roles.primary && !before.incomplete.includes(candidate);
-    const unchanged = { assessment: before, recovered: 0, missing: before.unreachable, needingCopy: [] };
+    const unchanged = { verdict: before, assessment: before, recovered: 0, missing: before.unreachable, needingCopy: [] };
     if (isDryRun) {
       const obstacle = await whyCannotCatchUp(context, candidate, before);
       if (obstacle === null) return responseOf(context, order, unchanged, true);
@@ -77,7 +78,7 @@ export async function promote(context: Context, opening: Opening, candidate: num
   }
 }
 
-async function replacePrimary(context: Context, opening: Opening, order: TakeoverOrder, before: Assessment): Promise<Outcome> {
+async function replacePrimary(context: Context, opening: Opening, order: TakeoverOrder, before: Verdict): Promise<Outcome> {
   const { leadership, servers, engine, time } = context;
   const { candidate, gather, deadline } = order;
   const { primary: oldPrimary } = leadership.roles;
@@ -99,7 +100,8 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
     return !engine.rollsBack && (node === oldPrimary || isAhead);
   };
   const needingCopy = servers.except(candidate).filter(needsCopy);
-  return { assessment, recovered: Math.max(0, recovered), missing: [...new Set([...assessment.unreachable, ...needingCopy])], needingCopy };
+  const missing = [...new Set([...assessment.unreachable, ...needingCopy])];
+  return { verdict: before, assessment, recovered: Math.max(0, recovered), missing, needingCopy };
 }
 
 /** Returns the nodes that do not follow the primary in time. */
@@ -118,7 +120,7 @@ async function awaitFollowers({ leadership, replicas, servers, network, engine, 
 }
 
 function responseOf({ servers, leadership, engine }: Context, order: TakeoverOrder, outcome: Outcome, isDryRun: boolean): PromoteResponse {
-  const { assessment, missing, recovered } = outcome;
+  const { verdict, assessment, missing, recovered } = outcome;
   const compared = servers.idsOf(servers.all.filter((node) => assessment.observations[node]?.isComplete));
   return {
     node: servers.idOf(order.candidate),
@@ -128,10 +130,11 @@ function responseOf({ servers, leadership, engine }: Context, order: TakeoverOrd
     missing: servers.idsOf(missing),
     lossless_for_quorum: assessment.minSafeQuorum,
     k_min: Math.min(assessment.kMin, order.quorum),
-    forced: !assessment.isLossless,
+    forced: !assessment.isLossless || verdict.hasSkippedWrite,
     recovered,
     write_quorum: order.quorum,
     ...(!isDryRun && !engine.rollsBack && { needs_copy: servers.idsOf(outcome.needingCopy) }),
     ...(engine.control !== null && { log: { source: servers.idOf(assessment.source), compared } }),
+    ...(verdict.doubts.length > 0 && { doubts: [...verdict.doubts] }),
   };
 }

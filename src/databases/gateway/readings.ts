@@ -4,6 +4,7 @@
  *
  * Invariant: a reading counts until the next one, or until the server has started again or has another role. A failed poll changes nothing.
  */
+import { isDataSetting } from '../data-settings.ts';
 import type { SettingDrift, SettingsReading } from '../engine.ts';
 import type { Leadership } from './leadership.ts';
 
@@ -15,6 +16,8 @@ interface Reading extends SettingsReading {
 export class Readings {
   readonly #leadership: Leadership;
   readonly #byNode = new Map<number, Reading>();
+  /** By node: the last reading that had a setting of data-settings.ts. */
+  readonly #withDataSetting = new Map<number, Reading>();
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
@@ -22,6 +25,13 @@ export class Readings {
 
   record(node: number, reading: Reading): void {
     this.#byNode.set(node, reading);
+    if (reading.drifts.some(isDataSetting)) this.#withDataSetting.set(node, reading);
+  }
+
+  /** Restoring such a setting does not restore the data, so it counts for as long as the server runs. */
+  earlierDataSetting(node: number, incarnation: string): SettingDrift | undefined {
+    const reading = this.#withDataSetting.get(node);
+    return reading?.incarnation === incarnation ? reading.drifts.find(isDataSetting) : undefined;
   }
 
   of(node: number): SettingsReading {

@@ -2,23 +2,42 @@
 import { tryWithin } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import type { Plans } from '../../lib/next-step.ts';
 import { formatAdvice } from '../../lib/next-step-text.ts';
 import { currentCluster } from '../../lib/suggested-command.ts';
+import type { Doubt } from '../../store/api/api.ts';
 import type { Assessment } from './assessment.ts';
 import type { Context } from './context.ts';
+import { findDoubts, findHolderOfSkippedWrite } from './doubts.ts';
 import { notOpenError } from './refusals.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 import { type SurveyOrder, survey } from './survey.ts';
 
-/** Throws if the promotion is refused. Otherwise `isLossless` says whether it is safe. */
-export async function judge(context: Context, order: SurveyOrder): Promise<Assessment> {
+export interface Verdict extends Assessment {
+  /** With any of these, even a safe promotion promises nothing. */
+  readonly doubts: readonly Doubt[];
+  /** True if the candidate lacks a write that no log will give it. */
+  readonly hasSkippedWrite: boolean;
+}
+
+/** Throws if the promotion is refused. Otherwise `isLossless` says whether the logs make it safe. */
+export async function judge(context: Context, order: SurveyOrder): Promise<Verdict> {
   const { leadership, servers, engine } = context;
   const { candidate, gather } = order;
   const assessment = await survey(context, order, servers.all);
   // A primary that has lost writes cannot get them back. It leads again only if the operator gives them up.
   if (candidate === leadership.roles.primary && assessment.incomplete.includes(candidate) && gather !== 'none') throw notOpenError(context);
   if (engine.control === null) requireElectedLeader(context, candidate, assessment);
-  return assessment;
+  const doubts = await findDoubts(context, candidate, assessment);
+  const holder = doubts.length === 0 ? null : await findHolderOfSkippedWrite(context, candidate, assessment);
+  if (holder !== null && !order.force) throw skippedWriteError(servers.idOf(candidate), servers.idOf(holder));
+  return { ...assessment, doubts, hasSkippedWrite: holder !== null };
+}
+
+function skippedWriteError(candidate: string, holder: string): KvctlError {
+  const finding = `${candidate} lacks an acknowledged write that ${holder} has, although it has applied the same log`;
+  const next: Plans = [[{ kind: 'status' }], [{ kind: 'promote', nodes: [candidate], isForced: true }]];
+  return new KvctlError('not_lossless', { finding, next }, { missing: [] });
 }
 
 /** Members that elect their leader change it only by a handover, which force cannot replace. */

@@ -1,4 +1,5 @@
 /** Finds the settings of a MariaDB that kvctl has started, and an administrator has changed. */
+import { isDataSetting } from '../data-settings.ts';
 import type { SettingDrift, SettingsReading } from '../engine.ts';
 import { externalReplicas } from '../external-replicas.ts';
 import type { Connection } from './connection.ts';
@@ -24,6 +25,7 @@ export class SettingsReader {
   /** @param quorum null for a replica */
   async read(node: number, server: Connection, quorum: number | null): Promise<SettingsReading> {
     const drifts = await readVariables(server, quorum);
+    if (quorum === null) drifts.push(...(await readFilters(server)));
     const status = await server.show(`global status like 'Rpl_semi_sync_%s'`);
     if (quorum === null && status.get('rpl_semi_sync_slave_status') === 'OFF') this.#asynchronous.add(node);
     else this.#asynchronous.delete(node);
@@ -42,6 +44,17 @@ export class SettingsReader {
     const acknowledging = members.filter((node) => !this.#asynchronous.has(node));
     return Math.min(replicas.length - members.length, semiSynchronous - acknowledging.length);
   }
+}
+
+/** A replica acknowledges a transaction that it filters out, and advances its position. */
+export async function readFilters(replica: Connection): Promise<SettingDrift[]> {
+  const [status = {}] = await replica.query<Record<string, unknown>>('show slave status');
+  return Object.entries(status).flatMap(([column, value]) => {
+    const name = column.toLowerCase();
+    if (!isDataSetting({ name }) || !value) return [];
+    const reset = name.endsWith('_ids') ? `CHANGE MASTER TO ${name.replace('replicate_', '')} = ()` : `SET GLOBAL ${name} = ''`;
+    return { name, value: `'${value}'`, expected: "''", missingCopies: 0, restore: `STOP SLAVE; ${reset}; START SLAVE` };
+  });
 }
 
 async function readVariables(server: Connection, quorum: number | null): Promise<SettingDrift[]> {

@@ -34,6 +34,7 @@ import {
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
+  type SettingDrift,
   type SettingsReading,
   unknownOutcome,
   type WriteOutcome,
@@ -43,7 +44,7 @@ import { ReplacedData } from '../replaced-data.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { Applier } from './applier.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
-import { SettingsReader } from './drift.ts';
+import { readFilters, SettingsReader } from './drift.ts';
 import { Gaps } from './gaps.ts';
 import { blockingSessions } from './locks.ts';
 import { Refusals } from './refusals.ts';
@@ -199,6 +200,10 @@ export class MariadbEngine implements Engine {
 
   settings(quorum: number): Readonly<Record<string, string>> {
     return { rpl_semi_sync_master_enabled: quorum === 0 ? 'OFF' : 'ON', rpl_semi_sync_slave_enabled: 'ON', sync_binlog: '1' };
+  }
+
+  readDataSettings(replica: number): Promise<readonly SettingDrift[]> {
+    return this.#connections.withControl(replica, readFilters);
   }
 
   whyQuorumUnsupported(quorum: number, clusterQuorum: number): string | null {

@@ -171,6 +171,10 @@ const drift = z.object({
 });
 export type Drift = z.infer<typeof drift>;
 
+/** A replica whose data may differ from its log, and the setting that allows this. */
+const doubt = z.object({ node: z.string(), setting: z.string() });
+export type Doubt = z.infer<typeof doubt>;
+
 /** The response to `GET /status`. */
 export const nodeStatus = z.object({
   node: z.string(),
@@ -319,6 +323,8 @@ export const promoteResponse = z.object({
   needs_copy: z.optional(z.array(z.string())),
   /** Present for a database: the nodes whose logs are known to be complete, and the one whose whole log the new leader has. */
   log: z.optional(z.object({ source: z.string(), compared: z.array(z.string()) })),
+  /** Present if the new leader has data of such a replica. `lossless_for_quorum` then describes only the logs. */
+  doubts: z.optional(z.array(doubt)),
 });
 export type PromoteResponse = z.infer<typeof promoteResponse>;
 

@@ -1,18 +1,20 @@
 /** What kvctl reports after an administrator has changed a setting on which the quorum or durability rests. */
 
+import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connectorOf } from '../../../src/bench/workload/connect.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { SettingsReader } from '../../../src/databases/mariadb/drift.ts';
 import { findProgram } from '../../../src/databases/programs.ts';
+import { readAppendOnlyFile } from '../../../src/databases/redis/append-only-file.ts';
 import type { EngineName } from '../../../src/store/api/store.ts';
 import { runHere } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { adminOf, startMariadb } from '../../databases/existing-mariadb.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
-import { client, cutOff, healAll, home, killNode, portsOf, put, run, sendTo, start, urlOf, useHome } from './engine-cluster.ts';
+import { client, cutOff, healAll, home, killNode, portsOf, put, redisOf, run, sendTo, start, urlOf, useHome } from './engine-cluster.ts';
 
 homePerTest(useHome);
 
@@ -23,6 +25,12 @@ const printed = async (line: string): Promise<string> => (await runHere(home, li
 
 async function administer(engine: EngineName, id: string, statements: string): Promise<void> {
   for (const statement of statements.split(';').filter(Boolean)) await sendTo(engine, id, statement);
+}
+
+/** Returns the commands of the warning that says what restores a setting. */
+function restoringCommands(text: string): string[] {
+  const warning = text.split('\n').find((line) => line.endsWith('restores it')) ?? '';
+  return [...warning.matchAll(/`([^`]+)`/g)].map(([, command = '']) => command);
 }
 
 test.for([
@@ -52,11 +60,11 @@ test.for([
     expect(await printed('status')).toContain('writes are unreplicated');
     const text = await printed('quorum');
     expect(text).toContain('quorum 1, but 0 is in force');
-    const [, command = ''] = /`([^`]+)` restores it/.exec(text) ?? [];
-    if (command === 'kvctl quorum 1') {
+    const commands = restoringCommands(text);
+    if (commands.includes('kvctl quorum 1')) {
       await expect(put('a', '1')).rejects.toMatchObject(UNREPLICATED);
       await run('quorum', '1');
-    } else await administer(engine, 'n1', command);
+    } else for (const command of commands) await sendTo(engine, 'n1', command);
     await untilDrifts();
   }
   // The replicas still lack what was committed meanwhile.
@@ -112,10 +120,13 @@ test('mariadb: after its own timeout, status and put call the writes unreplicate
 test('mariadb: status names a replica that was made asynchronous, until the printed command restores it', async (context) => {
   requireEngine(context, 'mariadb');
   await start('mariadb', '--followers', '1', '--quorum', '1');
-  await sendTo('mariadb', 'n2', 'set global rpl_semi_sync_slave_enabled = 0');
+  await administer('mariadb', 'n2', 'set global rpl_semi_sync_slave_enabled = 0; stop slave io_thread');
+  // This write arrives only after the gateway has started the thread again.
+  await run('quorum', '0');
+  await put('a', '1');
+  await run('parity', '--wait');
   await untilDrifts('rpl_semi_sync_slave_enabled');
-  const [, command = ''] = /is OFF on n2, instead of ON; `([^`]+)`/.exec(await printed('status')) ?? [];
-  await administer('mariadb', 'n2', command);
+  for (const command of restoringCommands(await printed('status'))) await sendTo('mariadb', 'n2', command);
   await untilDrifts();
 });
 
@@ -176,4 +187,79 @@ test('redis: an external replica does not count for kvctl’s writes, and less d
   const text = await printed('down');
   expect(text).toContain('appendonly is no on n2, instead of yes; `CONFIG SET appendonly yes` restores it');
   expect(text).not.toContain('its data is kept');
+});
+
+test('mariadb: a replica with a filter gets no promise, and is refused once it has skipped a write', async (context) => {
+  requireEngine(context, 'mariadb');
+  await start('mariadb', '--followers', '1', '--quorum', '1');
+  // The gateway would start the threads again between the statements.
+  const gateway = loadState('default', home.path).gateway?.pid ?? expect.fail('no gateway');
+  process.kill(gateway, 'SIGSTOP');
+  const filter = "stop slave; set global replicate_do_db = 'shop'; start slave";
+  await administer('mariadb', 'n2', filter).finally(() => process.kill(gateway, 'SIGCONT'));
+  await untilDrifts('replicate_do_db');
+  expect(await run('promote', 'n2', '--dry-run')).toContain('acknowledged writes may be lost');
+  await put('a', '1');
+  await expect.poll(() => printed('promote n2 --dry-run')).toContain('n2 lacks an acknowledged write that n1 has');
+  expect(await printed('promote n2')).toContain('n2 lacks an acknowledged write that n1 has');
+  expect(await run('promote', 'n2', '--dry-run', '--force')).toContain('by force');
+  expect(await printed('status')).toContain('`kvctl restart n2 --purge` restores the setting and the data');
+  await run('restart', 'n2', '--purge');
+  expect(await run('promote', 'n2')).toContain('no acknowledged write is lost');
+  expect(await run('get', 'a')).toContain('1');
+});
+
+test('redis: a replica that was writable gets no promise, and status advises another one', async (context) => {
+  requireEngine(context, 'redis');
+  await start('redis', '--quorum', '2');
+  await sendTo('redis', 'n2', 'config set replica-read-only no');
+  await untilDrifts('replica-read-only');
+  await sendTo('redis', 'n2', 'config set replica-read-only yes');
+  await untilDrifts();
+  await put('a', '1');
+  await killNode('n1');
+  expect(await printed('status')).toContain('`kvctl promote n3`');
+  const text = await run('promote', 'n2');
+  expect(text).toContain('n2 may lack them, because its replica-read-only was changed');
+  expect(text).not.toContain('is lost');
+});
+
+/** Returns when the node has a new append-only file, and the gateway's mark is in it. */
+async function rewriteFileOf(id: string): Promise<void> {
+  const directory = join(loadState('default', home.path).data_root, id);
+  const firstMark = async (): Promise<number> => (await readAppendOnlyFile(directory, new Set()))?.sections[0]?.serial ?? 0;
+  const server = await redisOf(id);
+  await expect.poll(() => server.info('persistence')).toMatch(/aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
+  const beganAt = Date.now();
+  await server.bgRewriteAof().finally(() => server.destroy());
+  await expect.poll(firstMark).toBeGreaterThanOrEqual(beganAt);
+}
+
+test.for([
+  { lost: 'only a mark', command: 'ping', exitCode: 0 },
+  { lost: 'a write before the mark', command: 'hset of-application field new', exitCode: 4 },
+])('redis: up exits with $exitCode if the primary has lost $lost', async ({ command, exitCode }, context) => {
+  requireEngine(context, 'redis');
+  await start('redis', '--followers', '1', '--quorum', '1');
+  await put('a', '1');
+  await administer('redis', 'n1', `hset of-application field old;config set appendonly no;${command}`);
+  await run('parity', '--wait');
+  await rewriteFileOf('n2');
+  await run('down');
+  expect(await runHere(home, ['up'])).toMatchObject({ exitCode });
+});
+
+test.for(['redis', 'postgres'] as const)('%s: bookkeeping in the log is no lag, but a write is', async (engine, context) => {
+  requireEngine(context, engine);
+  await start(engine, '--quorum', '0');
+  if (engine === 'postgres') await administer(engine, 'n1', 'alter system set autovacuum = off; select pg_reload_conf()');
+  const lagOfN2 = async () => (await status()).replicas.find(({ node }) => node === 'n2');
+  await run('parity', '--wait');
+  await expect.poll(lagOfN2).toMatchObject({ lag_records: 0 });
+  await cutOff('n2');
+  if (engine === 'redis') await rewriteFileOf('n3');
+  else await sendTo(engine, 'n1', 'select pg_switch_wal()');
+  expect(await lagOfN2()).toMatchObject({ lag_records: 0 });
+  await sendTo(engine, 'n1', engine === 'redis' ? 'mset a 1 b 2' : 'create table t ()');
+  await expect.poll(lagOfN2).toMatchObject({ is_behind: true });
 });

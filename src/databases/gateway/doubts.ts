@@ -1,0 +1,49 @@
+/**
+ * An assessment (assessment.ts) takes equal positions for equal data. This finds the promotions for which that may be wrong, because of
+ * a setting of a replica (data-settings.ts). It only reads.
+ */
+import { tryWithin } from '../../io/wait.ts';
+import type { Doubt } from '../../store/api/api.ts';
+import { hasApplied } from '../engine.ts';
+import type { Assessment } from './assessment.ts';
+import type { Context } from './context.ts';
+import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
+
+/** Looks at the replicas whose data the new primary would have: the candidate, and the source from which it catches up. */
+export async function findDoubts(context: Context, candidate: number, { source, observations }: Assessment): Promise<Doubt[]> {
+  const { engine, leadership, readings, servers, time } = context;
+  const doubts: Doubt[] = [];
+  for (const node of new Set([candidate, source])) {
+    if (node === leadership.roles.primary || engine.readDataSettings === undefined) continue;
+    const { incarnation } = observations[node] as Observation;
+    // The monitor's reading may be a second old.
+    const present = await tryWithin(NODE_STATUS_TIMEOUT_MS, engine.readDataSettings(node), time);
+    const setting = present?.[0] ?? readings.earlierDataSetting(node, incarnation);
+    if (setting !== undefined) doubts.push({ node: servers.idOf(node), setting: setting.name });
+  }
+  return doubts;
+}
+
+/**
+ * Returns a node with a write of kvctl that the candidate lacks, although it has applied that part of the log; null if none is seen.
+ *
+ * An observation does not read position and newest write at the same instant. So each of the four values comes from a later observation
+ * than the one before, and a write that arrives meanwhile cannot look skipped.
+ */
+export async function findHolderOfSkippedWrite(
+  { servers }: Context,
+  candidate: number,
+  { observations }: Assessment,
+): Promise<number | null> {
+  const observe = (node: number): Promise<Observation | null> => servers.tryObserve(node, NODE_STATUS_TIMEOUT_MS);
+  const own = observations[candidate] as Observation;
+  for (const [other, withWrite] of observations.entries()) {
+    if (!withWrite?.isComplete || withWrite.head <= own.head) continue;
+    const goal = await observe(other);
+    const progress = await observe(candidate);
+    if (goal === null || progress === null || !hasApplied(progress, goal)) continue;
+    const result = await observe(candidate);
+    if (result !== null && result.head < withWrite.head) return other;
+  }
+  return null;
+}
