@@ -99,7 +99,7 @@ test('a connection between members of etcd has the cuts of the member that made 
   const engine = new EtcdEngine({ ports: [], linkPorts: [7001, 7002], password: '' });
   const { port } = primary.address() as AddressInfo;
   const ownerOf = (greeting: string) => (engine.peerOf(greeting) === 1 ? link : null);
-  const other = new ProxyLink(await freePorts(1), () => port, ownerOf);
+  const other = new ProxyLink(await freePorts(1), () => port, { ownerByGreeting: ownerOf });
   onTestFinished(() => other.close());
   await other.open();
   link.isCut = true;
@@ -115,7 +115,7 @@ test('a connection between members of etcd has the cuts of the member that made 
 test('a program that has the port of the primary gets nothing of what a replica sends', async () => {
   let isOwn = false;
   const isAsked = () => isOwn;
-  const guarded = new ProxyLink(await freePorts(1), () => (primary.address() as AddressInfo).port, null, isAsked);
+  const guarded = new ProxyLink(await freePorts(1), () => (primary.address() as AddressInfo).port, { isManagedServer: isAsked });
   onTestFinished(() => guarded.close());
   await guarded.open();
   const send = async () => {

@@ -35,6 +35,19 @@ export type Link = Pick<
   'delayMs' | 'loss' | 'isCut' | 'isDelaySkipped' | 'admits' | 'blocked' | 'chunks' | 'busyWaitMs' | 'seed' | 'setHeld' | 'reset'
 >;
 
+interface LinkHooks {
+  /**
+   * For an engine whose nodes all connect to each other. The first bytes of a connection identify the node that made it. Returns the
+   * link whose delay the connection gets, or null for no delay. Without this hook, all connections are those of one replica.
+   */
+  readonly ownerByGreeting?: (greeting: string) => ProxyLink | null;
+  /**
+   * Returns false if an unrelated program listens on the primary's port. The connection is then closed before anything is forwarded,
+   * because a replica begins by sending the password.
+   */
+  readonly isManagedServer?: (port: number) => boolean;
+}
+
 export class ProxyLink {
   readonly port: number;
   delayMs: Ms = 0;
@@ -61,22 +74,11 @@ export class ProxyLink {
   /** The busy-wait time of connections that have ended. */
   #endedBusyWaitMs: Ms = 0;
 
-  /**
-   * @param upstream returns the port of the present primary
-   * @param ownerByGreeting for an engine whose nodes all connect to each other: returns the link whose delay a connection has, by its
-   * first bytes, which identify the node that made it; null for no delay. Without it, all connections are those of one replica.
-   * @param isManagedServer returns false if an unrelated program listens on the primary's port. The connection is then closed
-   * before anything is forwarded, because a replica begins by sending the password.
-   */
-  constructor(
-    port: number,
-    upstream: () => number,
-    ownerByGreeting: ((greeting: string) => ProxyLink | null) | null = null,
-    isManagedServer: (port: number) => boolean = () => true,
-  ) {
+  /** @param upstream returns the port of the present primary */
+  constructor(port: number, upstream: () => number, { ownerByGreeting, isManagedServer = () => true }: LinkHooks = {}) {
     this.port = port;
     this.#upstream = upstream;
-    this.#ownerByGreeting = ownerByGreeting;
+    this.#ownerByGreeting = ownerByGreeting ?? null;
     this.#isManagedServer = isManagedServer;
   }
 

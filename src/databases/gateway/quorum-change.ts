@@ -1,4 +1,7 @@
-/** Changes the quorum, and finds out from when on, and for how long, the one before still matters (quorum.ts). */
+/**
+ * Changes the quorum. After a raise, a promotion must still assume the lower quorum for the earlier writes (quorum.ts). So this file also
+ * records where in the log the higher quorum begins, and forgets the lower one when every node has the writes before that position.
+ */
 
 import { tryWithin, until } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -15,29 +18,40 @@ const POLL_MS: Ms = 5;
 
 /** Returns the quorum before, when the new one is in force. After an error, the reconciler gives the server the old one again. */
 export async function changeQuorum(context: Context, quorum: number): Promise<number> {
-  const { leadership, engine, quorums, servers, reconciler, time } = context;
+  const { leadership, engine, quorums, readings, servers, reconciler, time } = context;
   requireQuorumInRange(context, quorum);
   engine.requireClusterQuorum?.(quorum);
   const change = { kind: 'quorum', quorum } as const;
   const deadline = time.now() + CHANGE_MS;
   while (!leadership.claim(change)) {
-    if (leadership.change?.kind === 'promotion' || time.now() >= deadline) throw notOpenError(context);
+    // Another change of the quorum ends soon, but after a promotion this node may no longer lead.
+    const isPromoting = leadership.change?.kind === 'promotion';
+    if (isPromoting || time.now() >= deadline) throw notOpenError(context);
     await time.delay(POLL_MS);
   }
   const { quorum: previous, roles } = leadership;
   try {
+    // This comes first, so that no write uses a quorum that a crash of the gateway would leave unrecorded.
     quorums.willUse(quorum);
     if (engine.setQuorum !== undefined)
       await servers.awaitResponse(roles.primary, deadline - time.now(), reconciler.enforce(roles.primary));
-    if (!leadership.commitQuorum(change)) throw notOpenError(context);
+    const isCommitted = leadership.commitQuorum(change);
+    if (!isCommitted) throw notOpenError(context);
   } finally {
     leadership.release(change);
   }
-  if (quorums.recent >= quorum && context.readings.of(roles.primary).drifts.length === 0) return previous;
-  const drained = until(() => !hasWritesBelow(context, quorum), { withinMs: DRAIN_MS, everyMs: POLL_MS, time });
-  const recorded = drained.then(() => reconciler.reconcile(roles.primary)).then(() => recordQuorumInForce(context));
-  await tryWithin(DRAIN_MS, recorded, time);
+  const isRaise = quorum > quorums.recent;
+  const mayHaveRestoredSetting = readings.of(roles.primary).drifts.length > 0;
+  // The monitor would record it, too, but the user's next command should already see the result.
+  if (isRaise || mayHaveRestoredSetting) await tryWithin(DRAIN_MS, recordAfterEarlierWrites(context, roles.primary, quorum), time);
   return previous;
+}
+
+async function recordAfterEarlierWrites(context: Context, primary: number, quorum: number): Promise<void> {
+  const { reconciler, time } = context;
+  await until(() => !hasWritesBelow(context, quorum), { withinMs: DRAIN_MS, everyMs: POLL_MS, time });
+  await reconciler.reconcile(primary);
+  await recordQuorumInForce(context);
 }
 
 /**
@@ -45,26 +59,45 @@ export async function changeQuorum(context: Context, quorum: number): Promise<nu
  * all writes, which is safe.
  */
 export async function recordQuorumInForce(context: Context): Promise<void> {
-  const { leadership, quorums, servers, reconciler, readings } = context;
-  const { roles } = leadership;
-  const { uses } = quorums;
-  if (!(await readBack(context, roles.primary))) return;
+  const { leadership, quorums, servers, readings } = context;
+  const { primary } = leadership.roles;
+  const usesBefore = quorums.uses;
+  const hasReadSettings = await readBack(context, primary);
+  if (!hasReadSettings) return;
   const quorum = readings.effectiveQuorum(leadership.quorum);
-  const role = reconciler.roleOf(roles.primary);
-  if (quorums.recent >= quorum || leadership.change !== null || hasWritesBelow(context, quorum)) return;
-  if (role?.name !== 'primary' || role.quorum !== leadership.quorum) return;
-  const { position, isComplete } = await servers.observe(roles.primary, NODE_STATUS_TIMEOUT_MS);
-  if (isComplete && position !== UNKNOWN_POSITION && uses === quorums.uses) quorums.raisedAt(position, quorum);
+  const isRecorded = quorums.recent >= quorum;
+  if (isRecorded || mayStillAcknowledgeBelow(context, primary, quorum)) return;
+  const { position, isComplete } = await servers.observe(primary, NODE_STATUS_TIMEOUT_MS);
+  // A primary that has restarted may report a position before writes that it has acknowledged.
+  const isEndOfLog = isComplete && position !== UNKNOWN_POSITION;
+  // A lower quorum that was used during the waits above may have a write after this position.
+  const wasUsedMeanwhile = quorums.uses !== usesBefore;
+  if (isEndOfLog && !wasUsedMeanwhile) quorums.raisedAt(position, quorum);
 }
 
-/** Returns true if no lower quorum is left. */
+/** Returns true if a write after the primary's present position could still get a lower quorum. */
+function mayStillAcknowledgeBelow(context: Context, primary: number, quorum: number): boolean {
+  const { leadership, reconciler } = context;
+  const isAnotherChangeUnderWay = leadership.change !== null;
+  // After a change that failed, the server has that change's quorum until the reconciler restores the cluster's.
+  const role = reconciler.roleOf(primary);
+  const isServerUpToDate = role?.name === 'primary' && role.quorum === leadership.quorum;
+  return isAnotherChangeUnderWay || !isServerUpToDate || hasWritesBelow(context, quorum);
+}
+
+/** Forgets the lower quorums whose writes are on all nodes. Returns true if there was none to forget. */
 export async function forgetReplicatedQuorums({ leadership, quorums, servers, replicas, readings }: Context): Promise<boolean> {
   const { phase, roles } = leadership;
   if (quorums.kMin >= readings.effectiveQuorum(leadership.quorum)) return true;
-  const seen = await Promise.all(servers.all.map((node) => servers.tryObserve(node)));
-  const counts = (node: number): boolean => node === roles.primary || replicas.mayFollow(node);
-  const positions = seen.map((each, node) => (each?.isComplete && counts(node) ? each.received : UNKNOWN_POSITION));
-  if (phase === leadership.phase) quorums.replicatedThrough(Math.min(...positions));
+  const observations = await Promise.all(servers.all.map((node) => servers.tryObserve(node)));
+  const positions = observations.map((seen, node) => {
+    // A replica that has diverged has other writes at the same positions.
+    const sharesLog = node === roles.primary || replicas.mayFollow(node);
+    return seen?.isComplete && sharesLog ? seen.received : UNKNOWN_POSITION;
+  });
+  // After a restart or a promotion during the wait, the positions may be those of different logs.
+  const isSameLog = phase === leadership.phase;
+  if (isSameLog) quorums.replicatedThrough(Math.min(...positions));
   return false;
 }
 

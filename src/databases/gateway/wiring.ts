@@ -1,5 +1,5 @@
 /** Determines where the link of each node leads. */
-import type { Engine, EngineOptions, Roles } from '../engine.ts';
+import type { Engine, EngineOptions, PrimaryControl, Roles } from '../engine.ts';
 import type { EtcdEngine } from '../etcd/engine.ts';
 import { ProxyLink } from './link.ts';
 import type { OwnsPort } from './owners.ts';
@@ -9,24 +9,38 @@ interface Ports extends Pick<EngineOptions, 'ports' | 'linkPorts'> {
   readonly peerPorts: readonly number[];
 }
 
-export function createLinks(engine: Engine, { ports, linkPorts, peerPorts }: Ports, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
-  // A replica connects only to the source, by a link of its own.
-  if (engine.control !== null) {
-    const isManagedServer = (port: number): boolean => owns(ports.indexOf(port), port);
-    const links = linkPorts.map((port) => new ProxyLink(port, () => ports[roles().source] as number, null, isManagedServer));
-    for (const link of links) link.isLogRequest = engine.control.isLogRequest;
-    return links;
+/** Returns one link per node. `roles` is called for each new connection, because a promotion changes them. */
+export function createLinks(engine: Engine, ports: Ports, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
+  if (engine.control === null) return linksToMembers(engine as EtcdEngine, ports, roles, owns);
+  return linksToSource(engine.control, ports, roles, owns);
+}
+
+/** A replica connects only to the source, through a link of its own. */
+function linksToSource(control: PrimaryControl, { ports, linkPorts }: Ports, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
+  const portOfSource = (): number => ports[roles().source] as number;
+  const isManagedServer = (port: number): boolean => owns(ports.indexOf(port), port);
+  return linkPorts.map((linkPort) => {
+    const link = new ProxyLink(linkPort, portOfSource, { isManagedServer });
+    link.isLogRequest = control.isLogRequest;
+    return link;
+  });
+}
+
+/**
+ * The members of etcd all connect to each other, so each has a link in front of it. The leader sends its log on connections that the
+ * followers have made to it. Such a connection arrives at the leader's link, but needs the delay of the follower's link.
+ */
+function linksToMembers(engine: EtcdEngine, { linkPorts, peerPorts }: Ports, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
+  const links: ProxyLink[] = [];
+  for (const [node, linkPort] of linkPorts.entries()) {
+    const portOfMember = (): number => peerPorts[node] as number;
+    const isManagedServer = (port: number): boolean => owns(node, port);
+    const ownerByGreeting = (greeting: string): ProxyLink | null => {
+      if (node !== roles().primary) return null;
+      const follower = engine.peerOf(greeting);
+      return follower === null ? null : (links[follower] ?? null);
+    };
+    links.push(new ProxyLink(linkPort, portOfMember, { ownerByGreeting, isManagedServer }));
   }
-  // The members of etcd all connect to each other, so each has a link in front of it. What the leader sends travels on connections that
-  // the followers have made to it, and these have the delays of the followers.
-  const links: ProxyLink[] = linkPorts.map(
-    (port, node) =>
-      new ProxyLink(
-        port,
-        () => peerPorts[node] as number,
-        (greeting) => (node === roles().primary ? (links[(engine as EtcdEngine).peerOf(greeting) ?? -1] ?? null) : null),
-        (port) => owns(node, port),
-      ),
-  );
   return links;
 }
