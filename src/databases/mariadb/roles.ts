@@ -47,7 +47,18 @@ interface SlaveStatus {
   readonly Gtid_IO_Pos: string;
 }
 
+/** A replica has two threads. The receiver (IO) writes the source's log to the relay log, and the applier (SQL) executes it. */
+type ApplierState = 'running' | 'stopped' | 'failed';
+
 interface Positions {
+  readonly isReadOnly: boolean;
+  /** The last transaction in the server's own binary log. */
+  readonly logged: number;
+  /** The last transaction that it has applied as a replica. */
+  readonly applied: number;
+}
+
+interface PositionsRow {
   /** A number until MariaDB 11, and then a text like `OFF` or `NO_LOCK`. */
   readonly readOnly: number | string;
   readonly logged: string;
@@ -103,34 +114,65 @@ interface ExpectedLink {
 }
 
 export async function roleOf(server: Connection, expected?: ExpectedLink): Promise<Role> {
-  const [reported] = await server.query<SlaveStatus>('show slave status');
-  const isPaused = expected?.isHeld && reported?.Last_SQL_Error === '' && reported.Slave_IO_Running !== 'No';
-  const status = isPaused ? { ...reported, Slave_SQL_Running: 'Yes' } : reported;
-  const text = 'select @@read_only as readOnly, @@gtid_binlog_pos as logged, @@gtid_slave_pos as applied';
-  const [{ readOnly, logged, applied }] = (await server.query<Positions>(text)) as [Positions];
-  const isReadOnly = !['0', 'OFF'].includes(`${readOnly}`);
-  const hasOtherSource = expected !== undefined && status?.Master_Port !== expected.port;
-  // The replica of a cluster that was moved has another port, too.
-  const mayLackLog = isReadOnly && numberOf(logged) < numberOf(applied);
-  const isReplica = status !== undefined && (!hasOtherSource || mayLackLog);
-  const position = numberOf(isReplica ? applied : logged);
-  if (!isReplica) return { isReadOnly, position, received: position, hasReplayFailed: false, link: null };
-  // If it went on, its log would have a hole, and so would the data of each replica that it fills after a promotion.
-  if (status.Master_Server_Id === 0 && status.Slave_SQL_Running === 'No' && numberOf(logged) < position) {
-    const link = { port: status.Master_Port, state: 'failed', error: 'its own binary log has lost its end', hasConnected: false } as const;
-    return { isReadOnly, position: numberOf(logged), received: position, hasReplayFailed: true, link };
+  const [status] = await server.query<SlaveStatus>('show slave status');
+  const positions = await readPositions(server);
+  const { isReadOnly, logged, applied } = positions;
+  if (status === undefined || followsOtherSource(status, positions, expected))
+    return { isReadOnly, position: logged, received: logged, hasReplayFailed: false, link: null };
+
+  const applier = applierOf(status, expected?.isHeld ?? false);
+  const link = linkOf(status, applier);
+  const hasJustStarted = !link.hasConnected && applier !== 'running';
+  if (hasJustStarted && logged < applied) {
+    // If it went on, its log would have a hole, and so would the data of each replica that it fills after a promotion.
+    const failedLink = { port: link.port, state: 'failed', error: 'its own binary log has lost its end', hasConnected: false } as const;
+    return { isReadOnly, position: logged, received: applied, hasReplayFailed: true, link: failedLink };
   }
-  const received = Math.max(position, numberOf(status.Gtid_IO_Pos));
-  const willApply = status.Slave_SQL_Running === 'Yes' || (status.Last_SQL_Error === '' && status.Slave_IO_Running !== 'No');
-  const error = status.Last_SQL_Error || status.Last_IO_Error;
-  const isRefused = status.Slave_IO_Running === 'No' && status.Last_IO_Error !== '';
-  const link = { port: status.Master_Port, state: stateOf(status), error, isRefused, hasConnected: status.Master_Server_Id !== 0 };
-  return { isReadOnly, position, received, hasReplayFailed: received > position && !willApply, link };
+
+  const received = Math.max(applied, numberOf(status.Gtid_IO_Pos));
+  // If both threads have stopped, their next start discards the relay log.
+  const willApply = applier === 'running' || (applier === 'stopped' && isReceiving(status));
+  return { isReadOnly, position: applied, received, hasReplayFailed: received > applied && !willApply, link };
 }
 
-function stateOf(status: SlaveStatus): ReplicaLink['state'] {
-  if (status.Slave_SQL_Running === 'No') return status.Last_SQL_Error === '' ? 'stopped' : 'failed';
-  if (status.Slave_IO_Running === 'No') return REJECTED.test(status.Last_IO_Error) ? 'rejected' : 'stopped';
+async function readPositions(server: Connection): Promise<Positions> {
+  const text = 'select @@read_only as readOnly, @@gtid_binlog_pos as logged, @@gtid_slave_pos as applied';
+  const [row] = (await server.query<PositionsRow>(text)) as [PositionsRow];
+  const isReadOnly = !['0', 'OFF'].includes(`${row.readOnly}`);
+  return { isReadOnly, logged: numberOf(row.logged), applied: numberOf(row.applied) };
+}
+
+/** Returns true if what the server has applied says nothing about its position in the cluster's log; see `ExpectedLink.port`. */
+function followsOtherSource(status: SlaveStatus, { isReadOnly, logged, applied }: Positions, expected?: ExpectedLink): boolean {
+  if (expected === undefined || status.Master_Port === expected.port) return false;
+  // The replica of a cluster that was moved has another port, too. If it has lost the end of its log, that must still be found.
+  const mayLackLog = isReadOnly && logged < applied;
+  return !mayLackLog;
+}
+
+/** The thread also counts while it tries to connect. */
+function isReceiving(status: SlaveStatus): boolean {
+  return status.Slave_IO_Running !== 'No';
+}
+
+function applierOf(status: SlaveStatus, isHeld: boolean): ApplierState {
+  if (status.Slave_SQL_Running === 'Yes') return 'running';
+  if (status.Last_SQL_Error !== '') return 'failed';
+  return isHeld && isReceiving(status) ? 'running' : 'stopped';
+}
+
+function linkOf(status: SlaveStatus, applier: ApplierState): ReplicaLink {
+  return {
+    port: status.Master_Port,
+    state: applier === 'running' ? receiverOf(status) : applier,
+    error: status.Last_SQL_Error || status.Last_IO_Error,
+    isRefused: !isReceiving(status) && status.Last_IO_Error !== '',
+    hasConnected: status.Master_Server_Id !== 0,
+  };
+}
+
+function receiverOf(status: SlaveStatus): ReplicaLink['state'] {
+  if (!isReceiving(status)) return REJECTED.test(status.Last_IO_Error) ? 'rejected' : 'stopped';
   // The source names its file after it has accepted the position of the replica.
   return status.Slave_IO_Running === 'Yes' && status.Master_Log_File !== '' ? 'streaming' : 'connecting';
 }
