@@ -21,6 +21,14 @@ export const KEY_RANGE = `dashboard-0 to dashboard-${KEYS - 1}`;
 /** Number of acknowledged writes that a new leader is asked for. */
 const REMEMBERED = 2_000;
 
+interface LoadHooks {
+  /** Returns the address of the node that takes writes; null if none does. */
+  readonly leaderUrl: () => string | null;
+  readonly onRefused: (write: RefusedWrite) => void;
+  /** Receives the versions of acknowledged writes that a new leader does not have. */
+  readonly onLost: (versions: readonly string[]) => void;
+}
+
 export class Load {
   /** Writes per second; 0 for none. */
   rate: number;
@@ -40,16 +48,7 @@ export class Load {
   readonly #busy = new Set<LoadConnection>();
   #count = 0;
 
-  /**
-   * @param leaderUrl returns the address of the node that takes writes; null if none does
-   * @param onLost receives the versions of acknowledged writes that a new leader does not have
-   */
-  constructor(
-    rate: number,
-    leaderUrl: () => string | null,
-    onRefused: (write: RefusedWrite) => void,
-    onLost: (versions: readonly string[]) => void,
-  ) {
+  constructor(rate: number, { leaderUrl, onRefused, onLost }: LoadHooks) {
     this.#onLost = onLost;
     this.rate = rate;
     this.#leaderUrl = leaderUrl;

@@ -1,0 +1,98 @@
+/**
+ * Connects the parts of a running dashboard. The observer and the load report to the feed, whose lines the server sends to the pages.
+ * The actions of a page go the other way, to the cluster and the load.
+ */
+
+import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
+import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
+import { nodeEntry } from '../../io/installation.ts';
+import type { Lesson } from '../../store/api/lesson.ts';
+import { perform } from './actions.ts';
+import type { ChosenCluster } from './choose-cluster.ts';
+import { Load } from './load.ts';
+import { nowMs, Observer } from './observer.ts';
+import { DashboardServer } from './server.ts';
+
+interface DashboardSetup {
+  readonly cluster: ChosenCluster;
+  readonly lesson: Lesson | null;
+  /** Writes per second at the beginning. */
+  readonly rate: number;
+  readonly token: string;
+  readonly signal: AbortSignal;
+  /** Receives what is sent to the pages. */
+  readonly onLines: (lines: readonly DashboardLine[]) => void;
+  readonly warn: (text: string) => void;
+}
+
+export class Dashboard {
+  readonly load: Load;
+  readonly observer: Observer;
+  readonly server: DashboardServer;
+  readonly #setup: DashboardSetup;
+  readonly #feed = new DashboardFeed();
+  readonly #closing = new AbortController();
+  /** Aborts at Ctrl-C, and at `close`. */
+  readonly #signal: AbortSignal;
+  /** It is sent even without a lesson, so that a tab that reconnects ends the lesson of an earlier dashboard. */
+  readonly #lessonLine: DashboardLine;
+
+  constructor(setup: DashboardSetup) {
+    this.#setup = setup;
+    this.#signal = AbortSignal.any([setup.signal, this.#closing.signal]);
+    this.#lessonLine = { kind: 'lesson', atMs: nowMs(), lesson: setup.lesson };
+    this.load = new Load(setup.rate, {
+      leaderUrl: () => this.observer.leaderUrl,
+      onRefused: (write) => this.#send(this.#feed.recordRefused([write], nowMs())),
+      onLost: (versions) => void this.#reportLost(versions),
+    });
+    this.observer = new Observer({
+      find: setup.cluster.find,
+      feed: this.#feed,
+      rate: () => this.load.rate,
+      lost: () => this.load.lost,
+      onReplaced: () => this.load.forget(),
+      onLines: (lines) => this.#send(lines),
+    });
+    const actions = {
+      name: setup.cluster.name,
+      find: setup.cluster.find,
+      load: this.load,
+      look: () => this.observer.refresh(),
+      warn: setup.warn,
+      signal: this.#signal,
+      entry: nodeEntry(),
+    };
+    this.server = new DashboardServer({
+      token: setup.token,
+      history: (sinceMs) => this.#history(sinceMs),
+      act: (body) => perform(body, actions),
+    });
+  }
+
+  /** Returns at Ctrl-C. If the observer or the load fails, the other one runs until `close`. */
+  async run(): Promise<void> {
+    await Promise.all([this.observer.run(this.#signal), this.load.run(this.#signal)]);
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.server.close();
+  }
+
+  #send(lines: readonly DashboardLine[]): void {
+    this.#setup.onLines(lines);
+    this.server.send(lines);
+  }
+
+  /** The page pauses as soon as it receives lost writes, so the refresh must send their number first. */
+  async #reportLost(versions: readonly string[]): Promise<void> {
+    await this.observer.refresh();
+    this.#send(this.#feed.markLost(versions, nowMs()));
+  }
+
+  #history(sinceMs: number): readonly DashboardLine[] {
+    const lines = this.#feed.history(sinceMs, nowMs());
+    return this.#lessonLine.atMs > sinceMs ? [this.#lessonLine, ...lines] : lines;
+  }
+}
