@@ -5,30 +5,30 @@ steps:
   - say: >-
       Clients write to the leader, n1. It sends each write to five followers. Each message takes between 0 and 1000 ms, chosen at random. The client gets its
       acknowledgement when three followers have stored the write.
-    ask: Now four of the five followers must store each write. How long does a write take then?
+    ask: Next, four of the five followers will have to store each write. How long will a write take?
     answers: [as long as before, about a third longer, the full second]
     right: 2
     do: [quorum 4]
-    pause_after: 4.1s
+    pause_after: 4.7s
     look: >-
-      A write waits for the fourth fastest of five messages, not for the slowest one. The list of quorums compares their latencies.
-  - say: n6 moves to another continent. Each message to it will take 2 seconds.
-    ask: The quorum is still 4. How long does a write take now?
+      A write waits for the fourth fastest of five messages, not for the slowest one. So a ✓ can stand above an empty square. The list of quorums compares their latencies.
+  - say: n6 will move to another continent. Each message to it will take 2 seconds.
+    ask: The quorum is still 4. How long will a write take?
     answers: [2 seconds, a little longer than before, as long as before]
     right: 2
     do: [network --delay 2000 --node n6]
     pause_after: 7s
     look: >-
       No write waits for n6, because the other four followers are enough. But all four of them are needed now, including the slowest, so a write takes a little longer.
-  - say: To be safe, an administrator now requires all five followers.
-    ask: How long does a write take with quorum 5?
+  - say: To be safe, an administrator will require all five followers.
+    ask: How long will a write take with quorum 5?
     answers: [2 seconds, a fifth longer than with quorum 4, as long as with quorum 4]
     right: 1
     do: [quorum 5]
     pause_after: 4s
     look: Each write waits for the slowest follower, however fast the others are.
-  - say: Now n6 crashes. The leader and the other four followers are running.
-    ask: What happens to the writes?
+  - say: Next, n6 will crash. The leader and the other four followers keep running.
+    ask: What will happen to the writes?
     answers: [they become fast again, they fail, they continue as before]
     right: 2
     do: [kill n6]

@@ -12,16 +12,16 @@ steps:
     look: >-
       Some messages overtake others. So a follower can have a newer write while an older one is still missing. That is a gap: an empty square
       between filled ones.
-  - say: The clients stop writing. Messages in transit still arrive.
-    ask: What happens to the gaps?
+  - say: The clients will stop writing. Messages in transit still arrive.
+    ask: What will happen to the gaps?
     answers: [they stay, they close within two seconds, they close with the next write]
     right: 2
     do: [dashboard --rate 0]
     pause_after: 2.5s
     look: >-
       After two seconds the last message has arrived, and all squares are filled: each follower has the same data as the leader. Gaps are not a fault. They are writes in transit.
-  - say: The clients write again. Each message now takes exactly one second, to every follower.
-    ask: What is the state of the followers?
+  - say: The clients will write again. Each message will take exactly one second, to every follower.
+    ask: What will be the state of the followers?
     answers: [behind and with gaps, behind but without gaps, in sync with the leader]
     right: 2
     do: [network --delay 1000, dashboard --rate 5]

@@ -11,16 +11,16 @@ steps:
     pause_after: 100ms
     look: >-
       The write was acknowledged after a few ms, when n2 had stored it. It reaches the other four followers 2 seconds later. They always lack about 10 writes.
-  - say: n1 and n2 are in the same room, which now loses power.
-    ask: Which nodes have the acknowledged writes of the last 2 seconds now?
+  - say: n1 and n2 are in the same room, which will lose power.
+    ask: Which nodes will have the acknowledged writes of the last 2 seconds?
     answers: ['the other four, too', only the two failed nodes, none]
     right: 2
     do: [kill leader, kill n2]
     pause_after: 1s
     look: >-
       Look at the columns on the right: below each ✓, only n1 and n2 have the write. The messages to the other nodes waited at the leader, so they failed with it.
-  - say: Without a leader, every write fails. An administrator forces the promotion of n3.
-    ask: Clients read the keys that they wrote last. What do they get?
+  - say: Without a leader, every write fails. An administrator will force the promotion of n3.
+    ask: Clients read the keys that they wrote last. What will they get?
     answers: [their last write, an older value, an error]
     right: 2
     do: [promote n3 --force]
@@ -28,23 +28,23 @@ steps:
     look: >-
       The cluster works again, but about 10 acknowledged writes are lost: the ✓ above them became ✗. This is the risk of quorum 1: if only one follower has a write, it is lost when the leader and
       this follower fail together.
-  - say: The power is back. n1 and n2 restart, and the lost writes are still on their disks.
-    ask: Does the cluster get these writes back?
+  - say: The power is back. n1 and n2 will restart, and the lost writes are still on their disks.
+    ask: Will the cluster get these writes back?
     answers: ['yes, n1 sends them to the others', 'no, n1 and n2 roll them back']
     right: 2
     do: [restart n1, restart n2]
     pause_after: 800ms
     look: >-
       The other nodes have continued without these writes. n1 and n2 roll them back to be in sync with the new leader, n3: their squares below each ✗ are empty now. The writes were lost when n3 was promoted by force.
-  - say: n3 is the leader now. In this simulation a delay belongs to the receiving node, so n3 also reaches n2 in 5 ms, and each other follower in 2 seconds. From now on, two followers must store a write before it is acknowledged.
-    ask: How much latency does that add here?
+  - say: n3 is the leader now. In this simulation a delay belongs to the receiving node, so n3 also reaches n2 in 5 ms, and each other follower in 2 seconds. Next, two followers will have to store a write before it is acknowledged.
+    ask: How much latency will that add here?
     answers: [none, 5 ms, about 2 seconds]
     right: 3
     do: [quorum 2]
     pause_after: 4s
     look: The second follower is always one of those that are 2 seconds away. This is the cost. What is the benefit?
-  - say: There is another power failure. n2 and the leader (n3) fail together.
-    ask: Which acknowledged writes are lost now?
+  - say: In another power failure, n2 and the leader (n3) will fail together.
+    ask: Which acknowledged writes will be lost?
     answers: [those of the last 2 seconds, none, half of them]
     right: 2
     do: [kill leader, kill n2]

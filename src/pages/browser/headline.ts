@@ -95,7 +95,9 @@ export function readHeadline(reading: Reading | null): PageHeadline | null {
   const told = `A client was told “stored” for ${key} = ${acknowledged}`;
   if (isStale) return alarm(`Stale read: ${finding}`, `${told}, but ${node} does not have this write.`);
   const hasNewer = value !== acknowledged || (leader !== null && leader.value !== acknowledged);
-  return calm(finding, `${told}${hasNewer ? ', and for no newer value yet' : ''}, so this read is not stale.`);
+  const acknowledgement = hasNewer ? `${told}, and for no newer value yet` : told;
+  const held = value === acknowledged ? 'this write' : 'a newer write';
+  return calm(finding, `${acknowledgement}. ${node} has ${held}, so the read is not stale.`);
 }
 
 export function valueText(key: string, { value }: StoredValue): string {

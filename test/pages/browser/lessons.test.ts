@@ -29,7 +29,7 @@ const CLAIMS: Readonly<Record<string, readonly Claim[]>> = {
     [
       'fourth fastest of five',
       /^A write waits for 4 of 5 followers: 6\d\d ms on/,
-      /^(✓\d{5,6} )+\?/,
+      /^(✓123456 )+(✓\d{5} )+\?/,
       (step) => expect(cost(step, 4) / cost(step, 3)).toBeCloseTo(4 / 3, 0.6),
     ],
     ['No write waits for n6', /^A write waits for 4 of 5 followers: [78]\d\d ms on/, /✓12345 /],
@@ -104,7 +104,7 @@ const CLAIMS: Readonly<Record<string, readonly Claim[]>> = {
   // Write number n has the value n, and the writes use five keys in turn.
   'stale-read': [
     ['the square of n6 is empty', /^Stale read: n6 returns b = 56, and the leader has b = 61\./, /✓12$/],
-    ['same value as the leader', /^n2 returns b = 61, and the leader has b = 61\./, /✓12$/],
+    ['same value as the leader', /^n2 returns b = 61, and the leader has b = 61\..* n2 has this write, so/, /✓12$/],
     ['waited for n2, n3 and n4', /^Stale read: n6 returns c = 57, and the leader has c = 62\./, /✓1234$/],
     ['even n6 returns the new value', /^n6 returns d = 63, and the leader has d = 63\./, /✓123456$/],
   ],
