@@ -3,7 +3,7 @@
  * so no interval describes their change.
  */
 
-import { type Bound } from './bound.ts';
+import type { Bound } from './bound.ts';
 import { greatestLag } from './lag.ts';
 import { readMetric } from './metrics/row-metrics.ts';
 import { poolReads } from './pool-runs.ts';

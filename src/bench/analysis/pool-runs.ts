@@ -3,7 +3,7 @@ import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
 import { reliabilityOf } from './caveats.ts';
 import { sharedConditions } from './conditions.ts';
 import { totalOf } from './loads.ts';
-import { type BenchResult, type QuorumResult, type ReadResult, type RunResult } from './result-schema.ts';
+import type { BenchResult, QuorumResult, ReadResult, RunResult } from './result-schema.ts';
 
 /**
  * Returns the sweeps of a series. A pooled row has the mean of the runs' mean latencies with its interval, the sums of their counts,

@@ -1,8 +1,7 @@
 /** Figures that follow from the stored members of a row. */
 import type { ParityRow, ParityTotals } from '../../cluster/model/parity-schema.ts';
 import { toleratedOutages } from '../../lib/majority.ts';
-import type { RowFigures } from './result-schema.ts';
-import { type QuorumResult } from './result-schema.ts';
+import type { QuorumResult, RowFigures } from './result-schema.ts';
 import { AT_LEADER } from './sweep-schema.ts';
 
 /** Sorts n2 before n10. */

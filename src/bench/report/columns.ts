@@ -3,8 +3,7 @@
 import { withBound } from '../analysis/bound.ts';
 import { greatestLag } from '../analysis/lag.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
-import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
-import { type QuorumResult, type ReadResult } from '../analysis/result-schema.ts';
+import type { QuorumResult, QuorumTradeoffs, ReadResult } from '../analysis/result-schema.ts';
 import { halfInterval, mayHaveStaleReads, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
 import { lagText, lagWithNode, latencyCell, percent, signed, staleShare } from './format.ts';
 import type { SweptRow } from './sweep.ts';

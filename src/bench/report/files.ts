@@ -13,7 +13,7 @@ import { reportMarkdown } from './formats/markdown.ts';
 import { reportPage } from './formats/page.ts';
 import { downloadLink, type Pictures } from './html.ts';
 import type { ReportInput } from './input.ts';
-import { type SeriesInput } from './kinds/series.ts';
+import type { SeriesInput } from './kinds/series.ts';
 
 export const REPORT_FILE = 'report.html';
 

@@ -4,7 +4,7 @@ import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { BOUND_MARKS, withBound } from '../analysis/bound.ts';
 import { lagBound, type PeakLag } from '../analysis/lag.ts';
-import { type ReadResult } from '../analysis/result-schema.ts';
+import type { ReadResult } from '../analysis/result-schema.ts';
 import { staleBound } from '../analysis/staleness.ts';
 
 /** Formats a number with three significant digits and no unit. */

@@ -1,6 +1,6 @@
 /** The latency table of a series: the mean of its runs, and how far they are apart. */
 
-import { type BenchResult, type RunResult } from '../analysis/result-schema.ts';
+import type { BenchResult, RunResult } from '../analysis/result-schema.ts';
 import { halfInterval, hasOnlyReads } from '../analysis/row-figures.ts';
 import { type Spread, spreadOf } from '../analysis/run-variance.ts';
 import { titleWithWorkload } from './captions.ts';

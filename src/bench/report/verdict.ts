@@ -4,8 +4,7 @@ import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding } from '../analysis/verdict/finding.ts';
-import type { Block, Line } from './document.ts';
-import { type Headline } from './document.ts';
+import type { Block, Headline, Line } from './document.ts';
 
 export const VERDICT_TONES = {
   ok: 'good',

@@ -4,7 +4,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { chartsOf } from '../report/document.ts';
 import { seriesFiles } from '../report/files.ts';
 import { type SeriesInput, seriesDocument } from '../report/kinds/series.ts';
-import { openRun, RunDirectory } from './layout.ts';
+import { openRun, type RunDirectory } from './layout.ts';
 import { mustTakeReport } from './overwrite-guard.ts';
 import { RUNS } from './reader.ts';
 import { isRun, SERIES_FILE } from './series.ts';

@@ -14,7 +14,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
 import { examples, path, usage } from '../options/parsers.ts';
-import { type CommandResult } from '../output/output.ts';
+import type { CommandResult } from '../output/output.ts';
 import { showRun } from '../views/run.ts';
 import { showSeries } from '../views/series.ts';
 

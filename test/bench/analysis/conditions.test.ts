@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { compareConditions } from '../../../src/bench/analysis/compare-conditions.ts';
 import { CONDITION_NAMES, CONDITIONS, type ConditionName, type Conditions } from '../../../src/bench/analysis/conditions.ts';
-import { type RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
 import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
 import { lossInForce } from '../../../src/cluster/model/settings-in-force.ts';

@@ -47,6 +47,11 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
     run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10 })] }),
   ],
+  [
+    /^The mean latency ranges from [\d.]+ ms in "near" to \d+ ms in "far"\.$/,
+    run({ sweeps: [singleLoad('near', { delay: '50' }), singleLoad('far', { delay: '500' })] }),
+    run({ sweeps: [singleLoad('near', { delay: '50' }), singleLoad('far', { delay: '500', concurrency: 1 })] }),
+  ],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
 import { chartsOf, type ReportDocument } from '../../../src/bench/report/document.ts';
 import { screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { seriesDocument } from '../../../src/bench/report/kinds/series.ts';

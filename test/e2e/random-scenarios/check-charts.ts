@@ -88,7 +88,9 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
     return own.map((problem) => `${name}: ${problem}`);
   });
   const [, first] = /\]\(charts\/([\w-]+)/.exec(markdown) ?? [];
-  return run.loads.some(hasPhases) && first !== 'timeline' ? [...problems, `the first chart is ${first}`] : problems;
+  const beginsWithStaleReads = run.staleQuorums.length > 0 && run.loads[0]?.step === 'last';
+  const expected = beginsWithStaleReads ? 'stale-reads' : 'timeline';
+  return run.loads.some(hasPhases) && first !== expected ? [...problems, `the first chart is ${first}`] : problems;
 }
 
 export function isTrue(title: string, drawn: Drawn): boolean {

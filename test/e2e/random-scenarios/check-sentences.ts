@@ -26,7 +26,7 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
   const { step } = all.toSorted((a, b) => rankOf(a) - rankOf(b)).at(-1) ?? {};
   const figure: Figure = [subject, all.filter((reading) => reading.step === step)];
   const loads = run.loads.filter((load) => placeOf(load, run).step === step);
-  const isQuorumSweep = loads.every((load) => /^\w+ quorum=\d$/.test(load.name) && !hasPhases(load));
+  const isQuorumSweep = loads.length > 0 && loads.every((load) => /^\w+ quorum=\d$/.test(load.name) && !hasPhases(load));
   const isOfLoads = all.every(({ where }) => !where.startsWith(' after 0 ms'));
   const beginsWithTrend = isQuorumSweep && isOfLoads && /latency|stale/.test(subject);
   if (!beginsWithTrend) return checkSentence(conclusion, figure);
@@ -112,7 +112,16 @@ function staleShares({ staleQuorums, staleReads }: RawRun): Reading[] {
   });
 }
 
+/** Returns true for several single loads without actions or reads, which differ only in their quorum or only in a dead node. */
+function areRelated({ loads }: RawRun): boolean {
+  const arePlain = loads.every((load) => load.name === load.step && load.during.length === 0 && load.readFrom === undefined);
+  const differing = (['quorum', 'down'] as const).filter((member) => new Set(loads.map((load) => `${load[member]}`)).size > 1);
+  return loads.length > 1 && arePlain && differing.length < 2;
+}
+
 function means(run: RawRun): Reading[] {
+  if (areRelated(run))
+    return run.loads.map(({ writes, step }) => ({ value: meanOf(writes), words: '#', step: undefined, where: ` in "${step}"` }));
   const first = run.loads.find(({ name }) => name.includes('=')) ?? run.loads.find(hasPhases) ?? run.loads[0];
   const loads = run.loads.filter(({ step }) => step === first?.step);
   const readings = loads.flatMap((load) =>

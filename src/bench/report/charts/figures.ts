@@ -5,7 +5,7 @@ import { isUntimed } from '../../analysis/row-figures.ts';
 import { figure, latencyText, ms } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { type Point } from './series.ts';
+import type { Point } from './series.ts';
 
 interface Measurement {
   /** In the unit of the figure's axis. */

@@ -1,7 +1,7 @@
 /** Line charts of sweeps of one parameter, with a panel for each figure. A series has its single runs behind the pooled lines. */
 
 import { list } from '../../../lib/text.ts';
-import { type BenchResult } from '../../analysis/result-schema.ts';
+import type { BenchResult } from '../../analysis/result-schema.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';

@@ -15,7 +15,7 @@ import { parityStepsTable, parityTable } from '../parity-table.ts';
 import { explainRace, explainWrongValues, raceChart, raceOf, raceTable } from '../race.ts';
 import { readsTable } from '../reads-table.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import { type TitledTable } from '../table.ts';
+import type { TitledTable } from '../table.ts';
 import { terminalChart } from '../terminal-chart.ts';
 
 export function measuredSweeps({ sweeps }: RunResult): readonly BenchResult[] {
@@ -62,7 +62,10 @@ export function parityBlocks(result: Run, ofLoads: TitledTable | null = parityTa
   const doAllStepsMatch = result.parity.every(({ moment, rows }) => moment !== 'looked' || rows.every(hasCaughtUp));
   // A match is in the notes of the table of loads, or else among the responses of a scenario that measures nothing.
   const isMatchShown = ofLoads !== null || result.loads.length + result.stale_reads.length === 0;
-  return titledBlocks(ofLoads, doAllStepsMatch && isMatchShown ? null : parityStepsTable(result)).map((block) => ({ ...block, isWhole: true }));
+  return titledBlocks(ofLoads, doAllStepsMatch && isMatchShown ? null : parityStepsTable(result)).map((block) => ({
+    ...block,
+    isWhole: true,
+  }));
 }
 
 /** Explains the order of the messages with a table for each sweep. `isExplained`: a part of the report has their number. */

@@ -25,7 +25,7 @@ import { staleFileCharts, staleSections } from '../scenario/stale-reads.ts';
 import { timelineChart } from '../scenario/timeline-chart.ts';
 import { scenarioVerdict } from '../scenario/verdict.ts';
 import { PARAMETERS } from '../sweep.ts';
-import { type TitledTable } from '../table.ts';
+import type { TitledTable } from '../table.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { measuredSweeps, parityBlocks, raceSection, readsSection, sweepSection, unprefixedCharts } from './loads.ts';
 import { sweepParts } from './parts.ts';

@@ -4,6 +4,7 @@
  */
 
 import { capitalised } from '../../../lib/text.ts';
+import { differingConditions } from '../../analysis/conditions.ts';
 import { lostIn, type Run, totalOf } from '../../analysis/loads.ts';
 import { poolReads } from '../../analysis/pool-runs.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
@@ -30,6 +31,7 @@ export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): H
     explainHarm(loads),
     explainStalestStep(loads),
     describeWorstStep(STALE_SHARE, staleShares(result)),
+    explainRelatedLoads(loads),
     explainLatencyOf(firstSweepOf(loads), loads),
     steps.length === 0 ? [] : ['The scenario ran to its end.'],
   ];
@@ -72,6 +74,14 @@ function explainStalestStep(loads: readonly LabelledLoad[]): string[] {
   const stalest = greatestOf(loads.flatMap(staleReads));
   const own = loads.filter(({ step }) => step === stalest?.step);
   return stale.length > 0 && isQuorumSweep(own) ? [...explainLatencyOf(own, loads), ...stale] : stale;
+}
+
+/** Single loads that differ in at most one condition are a sweep that was written as several steps. */
+function explainRelatedLoads(loads: readonly LabelledLoad[]): string[] {
+  const areSingle = loads.every(({ sweep, timeline }) => !isSwept(sweep) && timeline === undefined);
+  if (!areSingle || differingConditions(loads).length > 1) return [];
+  const readings = loads.flatMap((load) => means(load).map((reading) => ({ ...reading, step: '', where: whereOf(load) })));
+  return describeWorstStep('the mean latency', readings);
 }
 
 /** Returns the loads of the first step that compares something: rows, or else phases. Without one, returns the first load that wrote. */

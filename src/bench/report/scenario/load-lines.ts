@@ -2,7 +2,7 @@
 
 import { partAt } from '../../analysis/boundary.ts';
 import { greatestLag } from '../../analysis/lag.ts';
-import { type Outage, type Phase } from '../../analysis/result-schema.ts';
+import type { Outage, Phase } from '../../analysis/result-schema.ts';
 import { downCondition } from '../../analysis/row-conditions.ts';
 import type { LabelledLoad } from './labels.ts';
 

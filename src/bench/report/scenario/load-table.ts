@@ -5,7 +5,7 @@
 
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import { type Outage } from '../../analysis/result-schema.ts';
+import type { Outage } from '../../analysis/result-schema.ts';
 import { mayHaveStaleReads } from '../../analysis/row-figures.ts';
 import { isThinPercentile } from '../../analysis/row-reliability.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
@@ -91,7 +91,8 @@ const COLUMNS: readonly OptionalColumn[] = [
     heading: 'writes',
     unit: '/s',
     ...NUMBER,
-    priority: 'medium',
+    // It must not stay without the column of the concurrency or the rate that explains it.
+    priority: 'lowest',
     isShown: (lines) => areSteady(lines) && varies(({ load }) => load.conditions.concurrency ?? load.conditions.rate)(lines),
     value: ({ load }) => figure(load.row.writes_per_s),
   },
@@ -128,7 +129,7 @@ export function loadTable(loads: readonly LabelledLoad[]): TitledTable {
   const lines = loadLines(loads);
   const values = COLUMNS.filter(({ isDetail, isShown }) => !isDetail && isShown(lines));
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
-  const notes = [...actionNotes(lines), ...markNotes(lines), ...loadNotes(sweepsOf(loads))];
+  const notes = [...actionNotes(lines), ...markNotes(lines), ...loadNotes(sweepsOf(loads)), ...servedReadsNotes(lines)];
   const atStart = sharedConditions(loads);
   const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
   const title = titleWithCluster(hasQuorumColumn ? 'Loads' : `Loads at quorum ${atStart.quorum}`, atStart);
@@ -201,6 +202,12 @@ function markNotes(lines: readonly LoadLine[]): string[] {
   const timelines = lines.flatMap(({ load }) => load.timeline ?? []);
   if (timelines.some((timeline) => timeline.phases.some((phase) => phase.done_ms > timeline.ended_ms))) notes.push(UNFINISHED_NOTE);
   return notes;
+}
+
+/** Beside failed writes, a reader would assume that reads failed, too. */
+function servedReadsNotes(lines: readonly LoadLine[]): string[] {
+  const hasReadsBesideHarm = lines.some(({ reads, failed }) => reads > 0 && failed > 0);
+  return hasReadsBesideHarm && lines.every((line) => line.reads_failed === 0) ? ['No read failed.'] : [];
 }
 
 function inAnyLine(has: (line: LoadLine) => unknown): OptionalColumn['isShown'] {

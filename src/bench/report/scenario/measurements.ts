@@ -1,13 +1,12 @@
 /** Chooses the table and the charts with which the report of a scenario begins. */
 
 import { capitalised } from '../../../lib/text.ts';
-import { type Run } from '../../analysis/loads.ts';
-import type { RunResult } from '../../analysis/result-schema.ts';
-import { type BenchResult } from '../../analysis/result-schema.ts';
+import type { Run } from '../../analysis/loads.ts';
+import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { type Block, chartBlocks, titledBlocks } from '../document.ts';
 import { explainChance } from '../explain/model.ts';
-import { type RunInput } from '../input.ts';
+import type { RunInput } from '../input.ts';
 import { readsTradeoff } from '../kinds/loads.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { quorumLegend } from '../quorum-tables.ts';
@@ -15,7 +14,7 @@ import { distortionNotes } from '../read-notes.ts';
 import { notableResponses } from '../run-tables.ts';
 import { isSwept } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import { type TitledTable } from '../table.ts';
+import type { TitledTable } from '../table.ts';
 import { type LabelledLoad, sweepsOf } from './labels.ts';
 import { loadTable } from './load-table.ts';
 import { latencyCharts } from './row-charts.ts';

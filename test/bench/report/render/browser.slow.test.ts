@@ -122,6 +122,18 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
   }
 });
 
+test('a window of 1280 px cuts off no table of a scenario whose loads differ in many conditions', async (ctx) => {
+  requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
+  const story = RUNS['faults, reads and a sweep of delays'];
+  const unusual = singleLoad('reads-and-writes', { down: ['n4', 'n5'], keys: 20, rate: 50, loss: 0.1, store: 'memory', quorums: [2] });
+  const { html } = pageOf(makeRun({ ...story, sweeps: [...(story?.sweeps ?? []), unusual] }).input, '');
+  await using tab = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+  await tab.setContent(html(new Map()));
+  await tab.evaluate(OPEN_ALL);
+  const hiddenPx = await tab.evaluate<number[]>("[...document.querySelectorAll('.wide')].map((box) => box.scrollWidth - box.clientWidth)");
+  expect(new Set(hiddenPx)).toEqual(new Set([0]));
+});
+
 test('a window of 1366 × 768 px shows the first part of a benchmark, whose plot is the largest of charts with one size of type', async (ctx) => {
   requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
   const { charts, forPhones = [], html } = pageOf(makeBenchRun().input, '');
