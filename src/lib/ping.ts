@@ -8,7 +8,7 @@ import { type Distribution, formatDistribution } from './distribution.ts';
 import type { PingedHost, PingOutput, PingRun } from './ping-reader.ts';
 import { fail, ok, type Result } from './result.ts';
 import { count, jsonStart } from './text.ts';
-import { formatMs } from './units.ts';
+import { formatMs, percent } from './units.ts';
 
 export interface PingDelays {
   /** In the format of `--delay`, with one entry for each host, in the order of the output: n2 is the first. */
@@ -67,9 +67,9 @@ function describeHost({ name, address, runs }: PingedHost): string {
 }
 
 function lossWarning({ runs }: PingedHost): string | null {
-  const percent = runs.reduce((most, run) => Math.max(most, lossPercentOf(run)), 0);
-  if (percent === 0) return null;
-  return `${Number(percent.toPrecision(3))} % of the packets were lost${runs.length > 1 ? ' in one run' : ''}; the delays do not include that`;
+  const lossPercent = runs.reduce((most, run) => Math.max(most, lossPercentOf(run)), 0);
+  if (lossPercent === 0) return null;
+  return `${percent(lossPercent / 100, { digits: 3 })} of the packets were lost${runs.length > 1 ? ' in one run' : ''}; the delays do not include that`;
 }
 
 /** Without a summary, the gaps between sequence numbers show the loss. */

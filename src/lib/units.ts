@@ -49,7 +49,15 @@ function significant(value: number): string {
   return value >= 0.9995 ? value.toFixed(2) : value.toFixed(3);
 }
 
+/** Formats a share from 0 to 1, like `42 %` or `4.2 %`. With `digits`, it has at most this many significant digits instead. */
+export function percent(share: number, { digits }: { readonly digits?: number } = {}): string {
+  const value = share * 100;
+  if (digits !== undefined) return `${Number(value.toPrecision(digits))} %`;
+  const hasDecimal = value < 9.95 && !Number.isInteger(value);
+  return `${value.toFixed(hasDecimal ? 1 : 0)} %`;
+}
+
 /** Formats a share that the user has set, with all its digits: 0.075 is `7.5 %`. */
 export function exactPercent(share: number): string {
-  return `${Number((share * 100).toPrecision(12))} %`;
+  return percent(share, { digits: 12 });
 }

@@ -10,6 +10,7 @@ import { delaysOf, recordedDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import type { Document } from '../../lib/document.ts';
 import { normalQuantile } from '../../lib/normal.ts';
+import { percent } from '../../lib/units.ts';
 import { type Interval, wilson } from '../stats/confidence-intervals.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
@@ -77,7 +78,7 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
             'further followers got it before the leader crashed, as happens if the delays differ little',
         ]
       : []),
-    ...(isBeyond(alone) ? [`${alone.lost} of ${alone.trials} lost is far from the expected ${(alone.expected * 100).toFixed(0)} %`] : []),
+    ...(isBeyond(alone) ? [`${alone.lost} of ${alone.trials} lost is far from the expected ${percent(alone.expected)}`] : []),
   ];
   return {
     quorum,

@@ -18,7 +18,7 @@ import { type DelayPlan, delaysOf, formatDelays } from '../../lib/delay-plan.ts'
 import { Prng } from '../../lib/prng.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, listItems, plainTyped } from '../../lib/text.ts';
-import { formatMs } from '../../lib/units.ts';
+import { formatMs, percent } from '../../lib/units.ts';
 import { describeStore, isEngine, type StoreName } from '../../store/api/store.ts';
 import { expectedLoss, PROMOTION_MODES } from '../analysis/durability.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
@@ -240,8 +240,8 @@ export function describeDurability({ testbed: cluster, steps, expectedMs }: Clus
   const delays = delaysOf(first.delay, nodeIds(followers).slice(1));
   const trials = first.trials.length / PROMOTION_MODES.length;
   const expected = rows.map(({ quorum }) => {
-    const loss = Math.round(expectedLoss(quorum, followers) * 100);
-    return `${quorum} (${formatMs(expectedKth(delays, quorum))}, ${loss} %)`;
+    const loss = percent(expectedLoss(quorum, followers));
+    return `${quorum} (${formatMs(expectedKth(delays, quorum))}, ${loss})`;
   });
   return [
     `cluster   temporary, removed after the run: 1 leader, ${followers} followers, ${describeStore(cluster.spec)}, delay ${formatDelays(first.delay)} ms, seed ${seed}`,

@@ -7,7 +7,7 @@
 
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
-import { formatMs, type Ms } from '../../lib/units.ts';
+import { exactPercent, formatMs, type Ms } from '../../lib/units.ts';
 import { AT_LEADER } from '../analysis/sweep-schema.ts';
 import { type Ramp, rampDuration, rampPeak } from './pacer.ts';
 
@@ -191,7 +191,7 @@ export function describeLoad(load: LoadOptions): string {
   }[executor];
   const place = load.readFrom === AT_LEADER ? '' : ` at ${load.readFrom}`;
   const extras = [
-    ...(load.readShare === 0 ? [] : [`reads ${(load.readShare * 100).toFixed(0)} %${place}`]),
+    ...(load.readShare === 0 ? [] : [`reads ${exactPercent(load.readShare)}${place}`]),
     ...(load.warmup === 0 ? [] : [`after ${count(load.warmup, 'unmeasured write')}`]),
   ];
   return [...amount, `${load.keys} keys`, `values of ${load.valueBytes} bytes`, loop, ...extras].join(', ');

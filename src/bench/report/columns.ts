@@ -1,11 +1,12 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
 
+import { percent } from '../../lib/units.ts';
 import { withBound } from '../analysis/bound.ts';
 import { greatestLag } from '../analysis/lag.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { QuorumResult, QuorumTradeoffs, ReadResult } from '../analysis/result-schema.ts';
 import { halfInterval, mayHaveStaleReads, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
-import { lagText, lagWithNode, latencyCell, percent, signed, staleShare } from './format.ts';
+import { lagText, lagWithNode, latencyCell, signed, staleShare } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 

@@ -6,11 +6,12 @@
  */
 
 import { count } from '../../lib/text.ts';
+import { percent } from '../../lib/units.ts';
 import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
 import { intervalBars, labelsBeside, lines, namesBeside, type Series } from './charts/series.ts';
-import { ms, percent } from './format.ts';
+import { ms } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { drawLines } from './terminal-chart.ts';
 

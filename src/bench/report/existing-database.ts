@@ -4,12 +4,13 @@ import { measuredLevelOf } from '../../databases/advice/evaluate.ts';
 import type { Advice } from '../../databases/advice/topology.ts';
 import { descriptorOf, levelNameOf, traitsOf } from '../../databases/traits.ts';
 import { capitalised, count } from '../../lib/text.ts';
+import { percent } from '../../lib/units.ts';
 import type { MeasuredStore } from '../../store/api/store.ts';
 import { existingLatency } from '../analysis/advice.ts';
 import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../analysis/result-schema.ts';
 import { type Block, type Headline, headlineFrom, tableBlock } from './document.ts';
 import { explainExisting } from './explain/advice.ts';
-import { ms, percent, quorums } from './format.ts';
+import { ms, quorums } from './format.ts';
 import { type ColumnDefinition, tableOf } from './table.ts';
 
 type Replica = DatabaseResult['replicas'][number];

@@ -1,7 +1,7 @@
 /** Texts for figures, lists and counts that tables, charts and sentences share. */
 
 import { list } from '../../lib/text.ts';
-import { formatMs } from '../../lib/units.ts';
+import { formatMs, percent } from '../../lib/units.ts';
 import { BOUND_MARKS, withBound } from '../analysis/bound.ts';
 import { lagBound, type PeakLag } from '../analysis/lag.ts';
 import type { ReadResult } from '../analysis/result-schema.ts';
@@ -77,11 +77,6 @@ export function quorums(values: readonly number[]): string {
 /** Formats a count with separators, like `2,500`. */
 export function whole(value: number): string {
   return value.toLocaleString('en-US');
-}
-
-export function percent(share: number): string {
-  const value = share * 100;
-  return `${value >= 9.95 || Number.isInteger(value) ? value.toFixed(0) : value.toFixed(1)} %`;
 }
 
 /** Returns a range like `1.70 to 1.94 ms`, or one figure if both ends look the same. */

@@ -1,7 +1,7 @@
 /** Says where a forecast does not hold, because the model lets a write wait for longer than the cluster does. */
 import type { MeasureStep } from '../../bench/plan/plan.ts';
 import { list } from '../../lib/text.ts';
-import { formatMs } from '../../lib/units.ts';
+import { formatMs, percent } from '../../lib/units.ts';
 
 /** At this share, one of a hundred loads of 100 writes has a failed write. */
 const MIN_SHARE = 0.0001;
@@ -11,6 +11,6 @@ export function timeoutNotes(rows: readonly MeasureStep[]): string[] {
   const affected = rows.flatMap(({ step, timeout }) => (timeout === undefined || timeout.share < MIN_SHARE ? [] : [{ step, ...timeout }]));
   const [first] = affected;
   if (first === undefined) return [];
-  const shares = affected.map(({ step, share }) => `${Number((100 * share).toPrecision(2))} % at ${step}`);
+  const shares = affected.map(({ step, share }) => `${percent(share, { digits: 2 })} at ${step}`);
   return [`The forecast ignores that writes would fail with a quorum timeout of ${formatMs(first.afterMs)}: ${list(shares)}.`];
 }

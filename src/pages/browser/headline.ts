@@ -8,7 +8,7 @@ import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { NextStep, Promotion, Recovery } from '../../lib/next-step.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
-import type { Ms } from '../../lib/units.ts';
+import { type Ms, percent } from '../../lib/units.ts';
 import { type Cost, mean, predictedMs } from './costs.ts';
 import { ms } from './element.ts';
 import { type Column, holdersAt } from './matrix.ts';
@@ -216,7 +216,7 @@ function messageLossText(cluster: ShownCluster): string | null {
   const highest = Math.max(0, ...followers.map(({ loss }) => loss));
   const ids = followers.filter(({ loss }) => loss === highest).map(({ id }) => id);
   const receivers = ids.length === followers.length ? '' : ` to ${list(ids)}`;
-  return highest === 0 ? null : `${Number((highest * 100).toPrecision(3))} % of the messages${receivers} are dropped`;
+  return highest === 0 ? null : `${percent(highest, { digits: 3 })} of the messages${receivers} are dropped`;
 }
 
 function awaitedText(cluster: ShownCluster): string {
