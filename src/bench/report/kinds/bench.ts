@@ -6,6 +6,7 @@ import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import { captionParts, titleWithCluster } from '../captions.ts';
+import { timeChart } from '../charts/time.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { explainChance } from '../explain/model.ts';
@@ -52,7 +53,8 @@ function measurementsOf(
 ): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceAsked' | 'sections'> {
   const { result } = input;
   const { answer } = sweep;
-  const shown = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
+  const hasWrites = !sweep.results.every(hasOnlyReads);
+  const shown = hasWrites ? (readsTradeoff(result, [sweep]) ?? mainChart(input, sweep)) : timeChart(result, input.requests);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
   const comparesSettings = answer !== undefined && hasSettingsTable(answer);
   const sentences = explainDetails(sweep);
@@ -60,7 +62,6 @@ function measurementsOf(
   const legend = [...quorumLegend(sweep), ...chances.slice(0, 1), ...distortionNotes(result)];
   const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
   const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, showsReads: true, legend });
-  const hasWrites = !sweep.results.every(hasOnlyReads);
   return {
     parts: sweepParts(result, sweep, [...chartBlocks([shown]), ...titledBlocks(hasWrites ? writes : readsTable(result))]),
     summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],

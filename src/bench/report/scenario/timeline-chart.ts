@@ -32,6 +32,7 @@ const MIN_TOP_LAG_MS = 10;
 
 const TITLE = 'Latency of requests in ms, by the time when they were due';
 const TITLE_WITH_LAG = 'Latency of requests, by the time when they were due, and lag of followers, in ms';
+const UNREACHED_LEGEND = 'Until a new leader has reached a follower, its line shows the least lag that it can have.';
 const UNJUDGED_LEGEND = 'A read has no ring if the write that it missed may be lost.';
 const FAILED_LEGEND = '× marks when a failed request was due. A fault also hits earlier requests that still wait for their response.';
 
@@ -85,6 +86,7 @@ export function timelineChart(timed: readonly LabelledLoad[], requests: readonly
   if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
   if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
   if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);
+  if (lagSamples.some(({ isBound }) => isBound)) notes.push(UNREACHED_LEGEND);
   if (countUnjudged(all) > 0) notes.push(UNJUDGED_LEGEND);
   const subtitle = [fitted(startNote(loads), WIDTH, FONT_SIZE), notes].flat();
   return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
