@@ -19,7 +19,7 @@
         - latencies = *
 
 - kind: releases disagree
-  reason: Steps were inserted into these included scenarios. Steps are now only appended.
+  reason: Steps were inserted into these included scenarios.
   differences:
     - releases: e8ae87c..108c129
       steps:
@@ -771,3 +771,44 @@
       facts:
         - header etag
       today: header cache-control
+
+- kind: corrected result
+  reason: A request that asked for a dry run was carried out.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'quick/dry-run-names f1af2ee4: guard PUT n1 /kv/a'
+        - 'quick/dry-run-names d545d710: guard PUT n1 /kv/a x-dry-run-mode:true'
+        - 'quick/dry-run-names d62f471c: guard POST n2 /admin/promote?options.dry_run=true token'
+      facts:
+        - status 200
+      today: status 400
+
+- kind: releases disagree
+  reason: A page on loopback may call /catch-up without the token.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/local-pages 131bc1e7: POST n1 /catch-up?timeout_ms=60000 origin:http://localhost:3000'
+      facts:
+        - status 401
+      today: status 200
+
+- kind: releases disagree
+  reason: A user's limit on the number of writes of lab-4 applies only to its first sweep.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/own-thresholds 342affa8: A limit on the number of writes of lab-4.'
+      facts:
+        - exit 99
+      today: exit 0
+
+- kind: corrected result
+  reason: After a change of the leader, a limit on the replication time was judged on the writes of the last leader alone.
+  differences:
+    - releases: 5cd5ba0
+      steps:
+        - 'long/own-thresholds 85d9a367: A limit on the replication time of a load with two leaders.'
+      facts:
+        - exit 0

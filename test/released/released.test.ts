@@ -1,6 +1,6 @@
 /**
  * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. Its runs and its cluster in `testdata` were written by that release,
- * except the run "timelines", which eb9cb45 wrote. The cluster is opened by test/e2e/released.test.ts.
+ * except the run "timelines", which eb9cb45 wrote, and the run "lag" and the series, which ce82732 wrote. The cluster is opened by test/e2e/released.test.ts.
  */
 
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
+import { readSeries } from '../../src/bench/run-folder/series.ts';
 import { readBackup } from '../../src/cluster/admin/backup-store.ts';
 import type { Cluster } from '../../src/cluster/inspect/cluster-ref.ts';
 import { Leadership } from '../../src/databases/gateway/leadership.ts';
@@ -100,6 +101,18 @@ test('the data file with a rowid that 5cd5ba0 wrote has every row, and its tombs
     ['large', `"${'x'.repeat(5_000)}"`, 5],
     ['a', '2', 6],
   ]);
+});
+
+test('the lag that a run of ce82732 recorded has every sample', async () => {
+  const lines = readFileSync(join(runs, 'lag', 'lag.ndjson'), 'utf8')
+    .trim()
+    .split('\n');
+  const { lag } = await readRun(join(runs, 'lag'));
+  expect([...(lag?.values() ?? [])].flat()).toMatchObject(lines.map((line) => JSON.parse(line)));
+});
+
+test('the series that ce82732 wrote has both of its runs', async () => {
+  expect(await readSeries(join(testdata, 'series'))).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
 });
 
 test.each(readdirSync(runs))('a run of the kind "%s" opens whole', async (name) => {

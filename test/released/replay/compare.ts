@@ -78,6 +78,8 @@ const MAY_BE_EMPTY = [
   ...['keys', 'reasons', 'replica', 'thin', 'overlaps'],
   // These depend on the spread of the latencies, and on the other programs of the machine.
   ...['ci95_ms', 'waited_for', 'waits_for', 'others_busy'],
+  // A busy leader may not report the lag in time.
+  ...['lagMs', 'lag[].max_ms'],
   // A message may still be on its way.
   ...['sentMs', 'ackedMs', 'sent_ms', 'acked_ms'],
 ];

@@ -21,6 +21,7 @@ const STABLE_IF_MEASURED = / \.(?:write_quorum|error|kind|scenario)$|\.workload\
 const OCCASIONAL = [
   ...['connecting_ms', 'is_behind', 'is_blocked', 'fastest_commit_ms', 'pending_version', 'waiting_finding', 'unverified_keys'],
   ...['still_ms', 'is_inconclusive', 'is_settle_bound', 'errors', 'reordering', 'cut_off', 'got', 'caveats', 'findings', 'notices'],
+  ...['is_ramp_down', 'batch_ci95_ms'],
 ];
 const OF_OCCASIONAL = new RegExp(`\\.(?:${OCCASIONAL.join('|')})\\b`);
 /** In the APIs of the lab assignments, an error is a sentence instead of a code. */
@@ -105,8 +106,19 @@ function factsOfResponse(step: ParsedStep, { headers, text }: Answer): string[] 
     `header content-type: ${type}`,
     ...names.map((name) => `header ${name}`),
     ...metrics.map((metric) => `metric ${metric}`),
+    ...finiteGaugesIn(text).map((name) => `metric ${name} is finite`),
     ...ofBody,
   ];
+}
+
+/** Returns the gauges of kvctl whose values are all numbers. An alert does not fire on NaN. */
+function finiteGaugesIn(text: string): string[] {
+  const gauges = text.match(/(?<=^# TYPE )kvctl_\w+(?= gauge$)/gm) ?? [];
+  return gauges.filter((name) => {
+    const samples = text.split('\n').filter((line) => line.split(/[ {]/)[0] === name);
+    const values = samples.map((line) => Number(line.split(' ').at(-1)));
+    return values.length > 0 && values.every(Number.isFinite);
+  });
 }
 
 /** Redis dumps its keys in any order, and the deleted keys include those of earlier cases. */
