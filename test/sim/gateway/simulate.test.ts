@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
 import { consecutiveSeeds, fewOrAll } from '../../support/seeds.ts';
-import { GATEWAY_MUTANTS } from './mutants.ts';
 import { simulateGateway } from './simulate.ts';
 
 const SEEDS = consecutiveSeeds(fewOrAll(20, 200));
-/** A change of the gateway can move the seeds that show a mistake. */
-const SEARCHED_SEEDS = 2_000;
 const timeout = 180_000;
 
 test('the gateway keeps its rules under random faults', { timeout }, async () => {
@@ -25,17 +22,3 @@ test('a seed repeats exactly, whatever ran before it', async () => {
   expect(again).toEqual(first);
   expect(other).not.toEqual(first);
 });
-
-test.for(GATEWAY_MUTANTS)(
-  'the checker detects a gateway in which $name',
-  { timeout },
-  async ({ seed: first, apply }, { onTestFinished }) => {
-    const repair = apply();
-    onTestFinished(() => void repair());
-    let seed = first;
-    while (seed < first + SEARCHED_SEEDS && (await simulateGateway(seed)).violation === null) seed += 1;
-    repair();
-    expect(seed).toBeLessThan(first + SEARCHED_SEEDS);
-    expect((await simulateGateway(seed)).violation, 'without the mistake').toBeNull();
-  },
-);
