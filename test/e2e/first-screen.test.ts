@@ -143,6 +143,7 @@ test(`with two dead followers, the table, the CSV and the JSON subtract them fro
   const { sweeps: stored }: RunResult = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
   expect(rows.map((row) => row[heading.indexOf('may_be_away')])).toEqual(['1', '0', '0']);
   expect(stored[0]?.answer?.quorums.map((each) => each.may_be_away)).toEqual([1, 0, 0]);
+  expect(stored[0]?.results[2]?.conditions).toMatchObject({ quorum: '3', followers: '4', down: 'n4 and n5', delay: '0-400', loss: null });
   expect(stdout).toContain('In the end the reachable followers matched: followers get every write, and ignore older versions.');
 });
 

@@ -202,6 +202,7 @@ code { font-size: .9em; overflow-wrap: anywhere; }
 @media screen and (min-width: 75rem) {
   body:has(th:nth-child(9)) { max-width: 84rem; }
   body:not(:has(.split)) .first table { width: auto; min-width: 55rem; }
+  body:not(:has(.split)) :is(.large, .scrolls) { max-width: 58rem; }
   td:not(.number) { white-space: normal; }
   table:has(th:nth-child(14)) { font-size: .8rem; th, td { padding-inline: .25rem; font-size: inherit; } }
   body:has(.split) { max-width: 84rem; padding-top: 1.2rem; }

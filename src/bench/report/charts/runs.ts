@@ -35,7 +35,8 @@ export function tradeoffChart(prefix: string, plotted: PlottedSweeps): Chart {
 function panelsChart(name: string, title: string, plotted: PlottedSweeps, figures: readonly FigureName[]): Chart {
   const measured = figures.filter((figure) => plotted.sweeps.some((sweep) => pointsOf(sweep, figure).length > 0));
   const panels = measured.map((figure) => figurePanel(plotted, figure));
-  const subtitle = [...new Set(panels.flatMap((panel) => panel.subtitle))].join(' · ');
+  // The legend of the first panel includes those of the others.
+  const subtitle = (panels[0]?.subtitle ?? []).join(' · ');
   // The caption is text of the page already.
   const onPage = panels.flatMap((panel, index) => chart(`${name}-${index}`, { ...panel, subtitle: panel.subtitle.slice(1) }).onPage ?? []);
   return { ...overviewOf(name, { title, subtitle }, panels), alt: panels.map(({ alt }) => alt).join(' '), onPage };
@@ -67,7 +68,7 @@ function figurePanel({ sweeps, runs, caption }: PlottedSweeps, name: FigureName)
   const rows = sweeps.flatMap(rowsInAxisOrder);
   return {
     title: `${title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
-    subtitle: [caption, ...legend],
+    subtitle: legend.length === 0 ? [caption] : [caption, legend.join(' · ')],
     alt: `${title}: ${described.join('; ')}.`,
     draw: (width, height) => ({
       encoding: { x: sweptAxis({ ...facts, rows }, width), y: y.encoding },

@@ -1,5 +1,5 @@
 /** Lays out a report as one web page. */
-import type { Block, ChartBlock, Line, Part, ReportDocument } from '../document.ts';
+import { type Block, type ChartBlock, chartsIn, type Line, type Part, type ReportDocument } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
 import { escapeHtml, figureElement, foldedSection, type Pictures, page, paragraph, table, titledFigure } from '../html.ts';
@@ -12,10 +12,9 @@ const CELL_GAP = 2;
 /** `data` is the content of the last section, as HTML. */
 export function reportPage(document: ReportDocument, pictures: Pictures, data: string): string {
   const { title, headline, headlineAt, parts, summary, advice, verdict, circumstances, sections } = document;
-  const firstChart = summary.find(({ kind }) => kind === 'charts');
   const blocks = summary.map((block) => {
     if (block.kind === 'table' && block.table.answer !== undefined) return answeredTable(block.table.answer, block, pictures);
-    const html = block.kind === 'charts' ? summaryChart(block, pictures, block === firstChart) : blockHtml(block, pictures, 'h2');
+    const html = block.kind === 'charts' ? summaryChart(block, pictures, block === summary[0]) : blockHtml(block, pictures, 'h2');
     return `<div class="${block.kind}">${html}</div>`;
   });
   const adviceHtml = advice.map((text) => paragraph(text));
@@ -41,16 +40,19 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
   ]);
 }
 
-/** A part has two halves: the plot beside its explanation and tables, or else the explanation beside the tables. */
+/** A part has two halves: the plot beside its explanation and tables, or else the explanation beside the tables. Panels take both. */
 function partHtml({ title, explanation, blocks }: Part, pictures: Pictures): string {
   const answers = blocks.flatMap((block) => (block.kind === 'table' ? (block.table.answer ?? []) : []));
   const text = [...answers.map((answer) => paragraph(answer, 'result')), ...explanation.map((each) => paragraph(each))].join('');
   const plot = blocks.map((block) => (block.kind === 'charts' ? summaryChart(block, pictures, true) : '')).join('');
   const tables = blocks.map((block) => (block.kind === 'charts' ? '' : blockHtml(withoutAnswer(block), pictures, 'h3'))).join('');
+  const heading = `<h2>${escapeHtml(title)}</h2>`;
+  const hasPanels = chartsIn(blocks).some(({ onPage = [] }) => onPage.length > 1);
+  if (hasPanels) return `<section class="part">${heading}\n${plot}${tables}${text}</section>`;
   const isNarrow = blocks.every((block) => block.kind !== 'table' || fits(mainColumns(block.table), HALF_SCREEN, CELL_GAP));
   const [left, right] = plot === '' ? [text, ''] : [plot, text];
   const halves = (isNarrow ? [left, right + tables] : [left, right]).filter((half) => half !== '').map((half) => `<div>${half}</div>`);
-  return `<section class="part"><h2>${escapeHtml(title)}</h2>\n<div class="halves">${halves.join('\n')}</div>${isNarrow ? '' : tables}</section>`;
+  return `<section class="part">${heading}\n<div class="halves">${halves.join('\n')}</div>${isNarrow ? '' : tables}</section>`;
 }
 
 function withoutAnswer(block: Block): Block {
@@ -99,7 +101,7 @@ function listItem({ text, tone }: Line): string {
   return `<li${tone === undefined ? '' : ` class="${tone}"`}>${escapeHtml(text)}</li>`;
 }
 
-/** Returns the chart in one size for wide screens and one for phones. The headline is the title of the first chart. */
+/** Returns the chart in one size for wide screens and one for phones. The headline is the title of a chart that begins the page. */
 function summaryChart(block: ChartBlock, pictures: Pictures, isFirst: boolean): string {
   const [{ large, onPage: [small] = [] }] = block.charts;
   const [wide, narrow] = [large, small].map((picture) => {
