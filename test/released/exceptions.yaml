@@ -812,3 +812,73 @@
         - 'long/own-thresholds 85d9a367: A limit on the replication time of a load with two leaders.'
       facts:
         - exit 0
+
+- kind: corrected result
+  reason: A load that planned no write was called unreliable for making none.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/stale-and-lag edda0575: A load of reads alone.'
+      facts:
+        - exit 5
+      today: exit 0
+
+- kind: corrected result
+  reason: A write that had survived a change of the leader made no read stale.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/stale-and-lag ad024da0: Reads at an empty follower after a safe promotion.'
+      facts:
+        - exit 0
+      today: exit 99
+
+- kind: corrected result
+  reason: A read of a deleted value counted as fresh.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/stale-and-lag 17fbbcbd: Reads of a deleted value.'
+      facts:
+        - exit 0
+      today: exit 99
+
+- kind: corrected result
+  reason: Reads asked for exactly the keys that an earlier load had written, so too many were stale.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/stale-and-lag a509381c: Reads at a follower that lacks few of many keys.'
+      facts:
+        - exit 99
+      today: exit 0
+
+- kind: corrected result
+  reason: Reads never fell between two writes, and so missed any lag below the interval of the rate.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/stale-and-lag a7d43231: Reads with a delay below the interval of the rate.'
+      facts:
+        - exit 0
+      today: exit 99
+
+- kind: corrected result
+  reason: The greatest lag was below the delay, because it fell between two polls.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/stale-and-lag 7304f97d: A limit on the lag below the delay.'
+      facts:
+        - exit 0
+      today: exit 99
+
+- kind: corrected result
+  reason: A follower that a new leader had never reached had no lag.
+  differences:
+    - releases: ce82732
+      steps:
+        - 'long/stale-and-lag a49d521e: The lag of a follower that the new leader never reached.'
+      facts:
+        - exit 99
+      today: exit 0
