@@ -21,7 +21,7 @@ const TABLE = {
   'databases/advice': ['databases:types', 'lib'],
   databases: ['store', 'io', 'lib'],
   'cluster/spec': ['cluster:types', 'databases/traits.ts', 'store/api', 'lib'],
-  'cluster/model': ['databases/traits.ts', 'databases/external-replicas.ts', 'store/api', 'store/core', 'lib'],
+  'cluster/model': ['databases/traits.ts', 'databases/data-settings.ts', 'databases/external-replicas.ts', 'store/api', 'store/core', 'lib'],
   'cluster/simulation': ['cluster/model', 'store', 'lib'],
   cluster: ['databases', 'store', 'io', 'lib'],
   'bench/stats': ['lib'],

@@ -52,7 +52,7 @@ test('list gives all keys of a prefix, over as many pages as it takes, or some, 
   expect(table.map((line) => line.split(' ')[0])).toEqual(['key', ...keys]);
   const some = await kvctl('list', 'page/', '--after', 'page/0', '--limit', '2', '-o', 'ndjson');
   expect(some.stdout.match(/"key":"[^"]+"/g)).toEqual(['"key":"page/1"', '"key":"page/2"']);
-  expect(some.stderr).toBe(`there are more keys: \`kvctl list --leader ${leader} page/ --limit 2 --after page/2\`\n`);
+  expect(some.stderr).toBe(`there are more keys: \`kvctl list --leader ${leader} page/ --limit 2 --after page/2 -o ndjson\`\n`);
 });
 
 test('put --from writes what list -o ndjson prints, and the last value of a key wins', async () => {

@@ -32,8 +32,8 @@ test('status shows the followers as the leader reports them', async () => {
 settings: delay 0 ms
 node role state version lag url
 n1 leader running 1.0 0 URL
-n2 follower running - 0 URL
-n3 follower running - 0 URL
+n2 follower running 1.0 0 URL
+n3 follower running 1.0 0 URL
 n2, n3: running, as n1 reports, but unreachable from here; say where they are reached from here by --node-url n2=URL,n3=URL
 exit 0`);
 });

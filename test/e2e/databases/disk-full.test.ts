@@ -155,7 +155,7 @@ test('a disk that is really full, with the logs on it: every write is answered, 
 
   await run('rm "$KVCTL_HOME/ballast"');
   await kvctl('restart');
-  expect(await kvctl('status')).not.toMatch(/failed|stopped/);
+  expect(await kvctl('status')).not.toMatch(/failed|down/);
   for (const key of acknowledged) expect(expectOk<{ value: string }>(await call(port, { path: `/kv/${key}` })).value).toBe(value);
   expectOk(await put(port, '/kv/after', JSON.stringify({ value: 1 })));
 });

@@ -79,7 +79,7 @@ class Reader {
   async readAdvice(): Promise<string[][]> {
     const text = await this.type({ line: 'status' });
     expect(text, this.#story).not.toMatch(/--force|stuck/);
-    if (!/stopped|paused|cut off/.test(text)) expect(text, this.#story).not.toMatch(/kvctl (?:quorum|promote|restart)/);
+    if (!/stopped| down |paused|cut off/.test(text)) expect(text, this.#story).not.toMatch(/kvctl (?:quorum|promote|restart)/);
     const trouble = async (): Promise<unknown> => (await this.#status()).trouble;
     if (text.includes('ask again')) await expect.poll(trouble, { timeout: 60_000, message: this.#story }).toBeNull();
     const plans = text.split(/\n|, or /).map((plan) => [...plan.matchAll(REMEDY)].map(([, line = '']) => line));
