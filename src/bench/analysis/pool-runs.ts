@@ -24,7 +24,8 @@ function poolRows(rows: readonly QuorumResult[]): QuorumResult {
   const { batch_ci95_ms: _, ...first } = rows[0] as QuorumResult;
   const means = rows.flatMap((row) => row.avg_latency_ms ?? []);
   const errorCodes = new Set(rows.flatMap(({ errors = {} }) => Object.keys(errors)));
-  const hasOneModel = rows.every((row) => row.model_ms === first.model_ms);
+  // Without simulated delays, as on an existing database, a model follows from the measurement itself.
+  const hasOneModel = rows.every((row) => row.model_ms === first.model_ms && row.conditions.delay !== undefined);
   return {
     ...first,
     ...poolRequests(rows),
