@@ -157,7 +157,9 @@ function pictureOf(name: string, { title, subtitle, alt, draw }: Panel, size: { 
 /** Returns a text that is wider than `width` px as several lines, which end behind a space or behind a comma of a list. */
 export function fitted(text: string, width: number, fontSize: number): string | string[] {
   const lines: string[] = [];
-  for (const word of text.split(/(?<=[ ,;])/)) {
+  // A phrase of a caption stays together if it fits a line.
+  const words = text.split(/(?<= · )/).flatMap((phrase) => (widthOf(phrase, fontSize) <= width ? [phrase] : phrase.split(/(?<=[ ,;])/)));
+  for (const word of words) {
     const line = `${lines.at(-1) ?? ''}${word}`;
     if (lines.length > 0 && widthOf(line.trimEnd(), fontSize) <= width) lines[lines.length - 1] = line;
     else lines.push(word);

@@ -4,8 +4,8 @@ alt: "Acknowledged writes lost against the latency of a write, a point per quoru
 title:
   text: An unsafe promotion lost 100 % of the writes at quorum 0, 0 % at quorum 5
   subtitle:
-    - the leader dies at the ack · 20 trials per quorum and kind of promotion · 5 followers · delay
-    - 0-500 ms · sqlite
+    - the leader dies at the ack · 20 trials per quorum and kind of promotion · 5 followers ·
+    - delay 0-500 ms · sqlite
     - "shaded: 95 % interval (Wilson) · expected: (N − k)/N of the writes, at the latency of the model"
 width: 600
 height: 320
