@@ -7,14 +7,14 @@
 
 import { isNewer, versionOf } from '../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { DumpedRow } from '../../store/api/api.ts';
 import type { Sample } from '../../store/client/sample.ts';
-import type { Version } from '../../store/core/version.ts';
 import type { Bound } from './bound.ts';
 
 /** Its times are on the clock of the reads. */
 export interface AcknowledgedWrite {
   readonly key: string;
-  readonly version: Version;
+  readonly version: DumpedRow['version'];
   readonly quorum: number;
   readonly acknowledgedMs: Ms;
   /** The leader that acknowledged it; absent for a write of an earlier step. */

@@ -3,12 +3,12 @@
  * If the key was written again, a write has survived provided that its quorum protected it, and may be lost otherwise.
  */
 import { compareDumpedVersions } from '../../cluster/model/key-verdict.ts';
-import type { Version } from '../../store/core/version.ts';
+import type { DumpedRow } from '../../store/api/api.ts';
 import type { AcknowledgedWrite } from './staleness.ts';
 import type { LeaderChange } from './timeline.ts';
 
 /** What a leader has of the written keys; null if it could not be read. */
-export type LeaderRows = ReadonlyMap<string, { readonly version: Version; readonly isDeleted: boolean }> | null;
+export type LeaderRows = ReadonlyMap<string, { readonly version: DumpedRow['version']; readonly isDeleted: boolean }> | null;
 
 export interface SurvivalEvidence {
   /** In the order of their times. */

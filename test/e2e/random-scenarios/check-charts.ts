@@ -103,7 +103,9 @@ export function isTrue(title: string, drawn: Drawn): boolean {
 /** Returns the subtitle without the legend that ends it. */
 function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
-  return text.replace(/(?: ·)? (?:[?×△]|rings:|A line of lag|Until a new leader|A read has no ring).*/, '').replace(/(?<=\d,) (?=n\d=)/, '');
+  return text
+    .replace(/(?: ·)? (?:[?×△]|rings:|A line of lag|Until a new leader|A read has no ring).*/, '')
+    .replace(/(?<=\d,) (?=n\d=)/, '');
 }
 
 /** Each plot has two views: one with its heading, and one whose first layer has its events. */
