@@ -9,7 +9,8 @@ test('a run that ends in its first step lists no later step, but lists the teard
   const plan = planScenario(await readScenario('quick'), { clusterName: 'quick', target: null, seed: null });
   if (!plan.ok) throw new Error(plan.message);
   const { told, stream } = recorder();
-  const out = new Output({ format: 'table', color: 'never', isQuiet: false, isWide: false }, { stdout: stream, stderr: stream, env: {} });
+  const stderr = stream as unknown as typeof process.stderr;
+  const out = new Output({ format: 'table', color: 'never', isQuiet: false, isWide: false }, { stdout: stream, stderr, env: {} });
   const progress = new RunProgress(out);
   progress.onStart(plan.value);
   progress.onEvent({ kind: 'ready' });
