@@ -70,8 +70,6 @@ function fileCommands({ home }: CliFixture): Commands {
 
 goldenTests(import.meta, () => {
   const fixture = cliFixture(fileCommands);
-  // `down --all` finds no Docker.
-  fixture.env['PATH'] = fixture.home.path;
   fixture.names['$HISTORIES'] = join(packageRoot, 'test/history/testdata');
   const checkEnd = (): void => {
     const copy = join(fixture.home.path, 'durability');
