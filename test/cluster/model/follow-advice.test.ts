@@ -199,3 +199,15 @@ test('the advice leads to a successful write, without a circle, without needless
   if (!HAS_USUAL_SEEDS || !HAS_ALL_SEEDS) return;
   expect([...advised]).toEqual(expect.arrayContaining(['restart', 'resume', 'heal', 'quorum', 'promote', 'promote --force']));
 });
+
+// Few random states lose the leader and just enough followers to make a promotion unsafe.
+test.each(['kill', 'pause', 'partition'])('no plan needs force after the death of the leader, and %s of a follower', async (fault) => {
+  const advised: string[] = [];
+  // The seed chooses among the plans.
+  for (const seed of [1, 2, 3, 4, 5, 6]) {
+    const terminal = new SimulatedTerminal(4, seed);
+    for (const line of ['put', `${fault} n5`, 'kill n1']) await terminal.type(line);
+    advised.push(...(await followAdvice(terminal, new Prng(seed), ['status'], [`seed ${seed}`])));
+  }
+  expect(advised).toContain('promote n2');
+});
