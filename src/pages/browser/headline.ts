@@ -329,7 +329,7 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   if (diagnose(cluster) !== null || isLeaderCut(cluster)) return null;
   const isAgain = before.lastLeader === cluster.leader;
   const hadForcedQuorum = !isAgain && clusters.some((line) => line.cluster?.epoch === before.epoch && line.cluster.hasForcedQuorum);
-  const loss = lossText(cluster.lost, cluster.isForced || hadForcedQuorum, source);
+  const loss = lossText(cluster, cluster.isForced || hadForcedQuorum, source);
   const old = cluster.nodes.find(({ id }) => id === before.lastLeader);
   const what = old === undefined || isAvailable(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
   return calm(
@@ -341,9 +341,12 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
 }
 
 /** The dashboard can look only for the writes that it has sent itself. */
-function lossText(lost: number | null, isUnsafe: boolean, source: Source): string {
-  if (isUnsafe && lost === null) return 'acknowledged writes may have been lost';
-  return isUnsafe && source !== 'simulated' ? 'has the dashboard’s acknowledged writes' : 'no acknowledged write was lost';
+function lossText({ lost, store }: ShownCluster, isUnsafe: boolean, source: Source): string {
+  // The status of a database does not show whether its promotion was forced, or chose a replica with a filter.
+  const isKnownSafe = !isUnsafe && traitsOf(store).successor !== 'any';
+  if (isKnownSafe) return 'no acknowledged write was lost';
+  if (lost === null) return isUnsafe ? 'acknowledged writes may have been lost' : 'the dashboard has not checked for lost writes';
+  return source === 'simulated' ? 'no acknowledged write was lost' : 'has the dashboard’s acknowledged writes';
 }
 
 function followersUnavailable(cluster: ShownCluster): PageHeadline | null {
