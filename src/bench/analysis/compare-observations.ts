@@ -3,6 +3,7 @@
  * so no interval describes their change.
  */
 
+import { newcombe, type Trials } from '../stats/confidence-intervals.ts';
 import type { Bound } from './bound.ts';
 import { greatestLag } from './lag.ts';
 import { readMetric } from './metrics/row-metrics.ts';
@@ -49,7 +50,7 @@ export function compareObservations(a: readonly QuorumResult[], b: readonly Quor
       const after = rowsOfB.get(row);
       if (after === undefined) return [];
       const difference = { row, figure: observed.figure, unit: observed.unit, a: observe(observed, before), b: observe(observed, after) };
-      return isNotable(difference, [...before, ...after]) ? [difference] : [];
+      return isNotable(difference, observed, [before, after]) ? [difference] : [];
     }),
   );
 }
@@ -64,10 +65,21 @@ function observe({ figure, among }: ObservedFigure, rows: readonly QuorumResult[
   return reads === 0 ? null : { value: values.reduce((sum, value) => sum + value, 0) / reads, bound };
 }
 
-/** A harm in one run is named even if the other run did not measure it. Some lag is no harm. */
-function isNotable({ unit, a, b }: ObservedDifference, rows: readonly QuorumResult[]): boolean {
-  if (unit !== 'ms') return (a?.value ?? 0) !== (b?.value ?? 0);
-  if (a === null || b === null) return false;
+type Sides = readonly [before: readonly QuorumResult[], after: readonly QuorumResult[]];
+
+/** A harm that only one run has is always named. Two shares must differ by more than those of independent reads would by chance. */
+function isNotable({ a, b }: ObservedDifference, { unit, among }: ObservedFigure, [before, after]: Sides): boolean {
+  if (unit === 'ms') return a !== null && b !== null && isOtherLag(a, b, [...before, ...after]);
+  if (among === undefined || !a?.value || !b?.value) return (a?.value ?? 0) !== (b?.value ?? 0);
+  const trialsOf = (share: number, rows: readonly QuorumResult[]): Trials => {
+    const trials = poolReads(rows)?.[among] ?? 0;
+    return { hits: Math.round(share * trials), trials };
+  };
+  const [low, high] = newcombe(trialsOf(a.value, before), trialsOf(b.value, after));
+  return low > 0 || high < 0;
+}
+
+function isOtherLag(a: Observed, b: Observed, rows: readonly QuorumResult[]): boolean {
   const least = Math.min(a.value, b.value);
   const most = Math.max(a.value, b.value);
   const resolutionMs = Math.max(MIN_LAG_CHANGE_MS, ...rows.map((row) => greatestLag(row.lag)?.poll_ms ?? 0));
