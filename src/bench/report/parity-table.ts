@@ -56,9 +56,9 @@ export function briefParityTable(run: Run): TitledTable | null {
   const chosen = compared.length > MAX_BRIEF_LINES ? worst : compared;
   const shown = run.loads.filter((load) => chosen.includes(load) || stayedDifferent(load));
   const remarks = compared.every((load) => shown.includes(load)) ? [] : [WORST_ROWS_NOTE];
-  const leaderless = run.loads.filter((load) => load.ended_without_leader).map(({ name }) => name);
-  if (leaderless.length > 0) remarks.push(`Not compared, because the leader did not respond: ${list(leaderless)}.`);
-  return tableOfLoads(run, shown, { isByFollower: !hasManyFollowers(run), remarks });
+  const leaderless = run.loads.filter((load) => load.ended_without_leader);
+  if (leaderless.length > 0) remarks.push(`Not compared, because the leader did not respond: ${list(leaderless.map(({ name }) => name))}.`);
+  return tableOfLoads(run, shown.length > 0 ? shown : leaderless, { isByFollower: !hasManyFollowers(run), remarks });
 }
 
 interface ParityLayout {

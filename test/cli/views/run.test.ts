@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
 import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf, withHeadline } from '../../../src/bench/report/report.ts';
@@ -187,4 +187,17 @@ test('the short parity table of a long scenario keeps a row whose follower had w
   const parity = result.parity.with(-1, lookOf('b quorum=5', 'settled', 1, [{ status: 'mismatch', corrupt: 1 }]));
   expect(printed(result, 'table', 80)).not.toContain('b quorum=5');
   expect(printed({ ...result, parity }, 'table', 80)).toMatch(/^b quorum=5 +✓→1 .*^Mismatch: /ms);
+});
+
+test('the failed writes of a step that counts stale reads are below its table, and in the headline', () => {
+  const { result } = makeRun({ sweeps: [], staleReads: [{ ...makeStale().stale, writes: 150, failed: 30 }] });
+  const text = printed(result, 'table', 80);
+  expect(text).toContain('30 of 150 writes failed at quorum 1 in "stale-1".');
+  expect(text).toContain('In "stale-1", the number of failed writes is 30 of 150 at quorum 1.');
+});
+
+test('a scenario whose loads all ended without a leader says that no replica was compared', () => {
+  const override = ({ load }: QuorumResult) => ({ load: { ...load, ended_without_leader: true } });
+  const { result } = makeRun({ sweeps: ['a', 'b'].map((name) => singleLoad(name, { ...SMALL, override })) });
+  expect(printed(result, 'table', 80)).toContain('Not compared, because the leader did not respond: a quorum=3 and b quorum=3.');
 });

@@ -18,7 +18,7 @@ import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { eventsText, type LabelledLoad, lostText, type Reading, sweepsOf, whereOf } from './labels.ts';
 import { phaseLines } from './load-lines.ts';
-import { staleShares } from './stale-reads.ts';
+import { staleShares, staleStepFailures } from './stale-reads.ts';
 import { failureSentences, hasShownClaim } from './verdict.ts';
 
 export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): Headline {
@@ -28,7 +28,7 @@ export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): H
   if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows]);
   const candidates = [
     explainOnlyReads(loads) ?? [],
-    explainHarm(loads),
+    explainHarm(result, loads),
     explainStalestStep(loads),
     describeWorstStep(STALE_SHARE, staleShares(result)),
     explainRelatedLoads(loads),
@@ -56,14 +56,14 @@ export function explainOnlyReads(loads: readonly LabelledLoad[]): string[] | nul
 }
 
 /** Names the gravest kind of harm that occurred. */
-function explainHarm(loads: readonly LabelledLoad[]): string[] {
+function explainHarm(result: Run, loads: readonly LabelledLoad[]): string[] {
   // A load without events has no outage, even if all its writes failed.
   const doOutagesCoverFailures = loads.every(({ rows, timeline }) => totalOf(rows, 'fails') === 0 || timeline?.outages.length);
   const harms = [
     ...describeHarm('the number of lost writes', loads.flatMap(lostWrites)),
     ...describeHarm('the longest outage of writes', doOutagesCoverFailures ? loads.flatMap(longestOutage) : []),
-    ...describeHarm('the number of failed writes', loads.flatMap(failedWrites)),
-    ...describeHarm('the number of failed reads', loads.flatMap(failedReads)),
+    ...describeHarm('the number of failed writes', [...loads.flatMap(failedWrites), ...staleStepFailures(result, 'writes')]),
+    ...describeHarm('the number of failed reads', [...loads.flatMap(failedReads), ...staleStepFailures(result, 'reads')]),
   ];
   return [...harms.slice(0, 1), ...explainUnreplicated(loads.flatMap(({ rows }) => rows))];
 }

@@ -49,6 +49,29 @@ export function staleShares(result: RunResult): Reading[] {
   });
 }
 
+/** Returns the share of the writes or the reads that failed, for each row that sent any. */
+export function staleStepFailures(result: RunResult, kind: 'writes' | 'reads'): Reading[] {
+  return rowsOf(result).flatMap((row) => {
+    const { failed, sent } = requestsOf(row.reads)[kind];
+    return sent === 0
+      ? []
+      : { value: failed / sent, text: `${failed} of ${sent}`, step: row.reads.step, where: whereOf({ ...row, step: '' }) };
+  });
+}
+
+function requestsOf({ writes = 0, failed = 0, points }: StaleReads): Record<'writes' | 'reads', { failed: number; sent: number }> {
+  const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
+  const servedReads = points.reduce((sum, point) => sum + point.reads, 0);
+  return { writes: { failed, sent: writes }, reads: { failed: failedReads, sent: failedReads + servedReads } };
+}
+
+function failureNotes(result: RunResult): string[] {
+  return (['writes', 'reads'] as const).flatMap((kind) => {
+    const failing = staleStepFailures(result, kind).filter(({ value }) => value > 0);
+    return failing.map(({ text, where, step }) => `${text} ${kind} failed${where} in "${step}".`);
+  });
+}
+
 /** Returns the chart and the table; nothing if no step counts stale reads. */
 export function staleBlocks(result: RunResult): Block[] {
   const all = result.stale_reads;
@@ -59,7 +82,7 @@ export function staleBlocks(result: RunResult): Block[] {
   const times = [...new Set(all.flatMap(({ points }) => points.map(({ after_ms: afterMs }) => afterMs)))].sort((a, b) => a - b);
   if (isSingleCurve(all)) {
     const place = first.nodes === undefined ? [] : [`Read at ${placeOf(first)}.`];
-    const table = { ...staleTable(first), notes: [...place, `Cluster: ${cluster}.`] };
+    const table = { ...staleTable(first), notes: [...place, `Cluster: ${cluster}.`, ...failureNotes(result)] };
     return [...chartBlocks([curveChart(rows[0] as StaleRow)]), ...titledBlocks({ title: TITLE, table })];
   }
   const others = differingConditions(rows).filter((name) => name !== 'quorum');
@@ -70,7 +93,8 @@ export function staleBlocks(result: RunResult): Block[] {
   const linePerRow = rows.map((row) => ({ ...row, label: labelOf(row) }));
   const linePerStep = rows.map((row) => ({ ...row, label: row.step }));
   const chart = times.length > 1 ? staleLinesChart(linePerRow, chartNote(rows)) : staleByQuorumChart(linePerStep, chartNote(rows));
-  const table = tableByTime(columns, rows, times, cluster);
+  const byTime = tableByTime(columns, rows, times, cluster);
+  const table = { ...byTime, notes: [...byTime.notes, ...failureNotes(result)] };
   return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
 }
 
