@@ -1,5 +1,6 @@
 /** Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is. */
 
+import { isThisMachine } from '../../io/process.ts';
 import { type PollOptions, sleep } from '../../io/wait.ts';
 import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -11,7 +12,7 @@ import { isTimeout } from '../../store/client/response.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
-import { lacksGateway } from '../state/observe.ts';
+import { lacksGateway, ON_OTHER_ENGINE } from '../state/observe.ts';
 import {
   adviceFor,
   areProcessesKnown,
@@ -245,7 +246,9 @@ async function requireOneNode({ name: url, nodes }: RemoteCluster): Promise<void
 
 async function whyNoNodeResponds(cluster: ClusterState): Promise<string | null> {
   const observed = await observeNodes(cluster);
-  if (observed.some(({ state }) => state === 'elsewhere')) return `was started on ${cluster.machine.host}: run this command there`;
+  const isElsewhere = observed.some(({ state }) => state === 'elsewhere');
+  if (isElsewhere && isThisMachine(cluster.machine)) return ON_OTHER_ENGINE;
+  if (isElsewhere) return `was started on ${cluster.machine.host}: run this command there`;
   if (observed.every(({ state }) => state === 'stopped')) return `is stopped: ${suggest('up', nameOption(cluster.name))} starts it again`;
   if (lacksGateway(cluster))
     return `does not respond, because kvctl's own process in front of the database has ended: ${suggest('restart', nameOption(cluster.name))} starts it again`;

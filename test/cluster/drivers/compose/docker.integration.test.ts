@@ -162,7 +162,8 @@ test('down keeps a cluster that the engine does not list only if a node proves t
   const { stateFile } = clusterPaths('default', home.path);
 
   changeClusterState(home.path, () => ({ token: TOKEN }));
-  expect(await runHere(home, ['down', '--purge'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('DOCKER_HOST') });
+  for (const line of ['put a 1', 'down --purge'])
+    expect(await runHere(home, line.split(' '))).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('DOCKER_HOST') });
   expect(existsSync(stateFile)).toBe(true);
 
   changeClusterState(home.path, () => ({ token: `not-${TOKEN}` }));
