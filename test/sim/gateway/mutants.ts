@@ -13,7 +13,7 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
   { seed: 60, ...mutant('the quorum is not stored', TermStore.prototype, 'save', (right, { quorum, ...term }) => right(term)) },
   { seed: 7, ...mutant('a failed save is not undone', TermStore.prototype, 'restore', () => undefined) },
   {
-    seed: 805,
+    seed: 901,
     ...mutant(
       'only an open primary gives way to an election',
       Leadership.prototype,
@@ -32,20 +32,20 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
         right(node, ...others) && { finding: '', next: [[{ kind: 'purge', nodes: [`n${node + 1}`], isForced: false }]] },
     ),
   },
-  { seed: 207, ...mutant('a primary may go backwards', RewindWatch.prototype, 'sawPrimary', () => undefined) },
-  { seed: 315, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
+  { seed: 328, ...mutant('a primary may go backwards', RewindWatch.prototype, 'sawPrimary', () => undefined) },
+  { seed: 515, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
   {
     seed: 127,
     ...mutant('a raised quorum protects earlier writes', EarlierQuorums.prototype, 'raisedAt', (right, _, quorum) => right(0, quorum)),
   },
   { seed: 32, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
   {
-    seed: 41,
+    seed: 47,
     ...mutant('a promotion may miss one node more', EarlierQuorums.prototype, 'kMinAfter', (right, position) => right(position) + 1),
   },
   { seed: 14, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
   { seed: 23, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
-  { seed: 135, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
+  { seed: 168, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
   { seed: 6, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
   {
     seed: 72,
