@@ -126,6 +126,22 @@ test('status and down report deleted data files, and the advice saves the keys',
   expect(await succeed(home, 'get', 'a')).toBe('1\n');
 });
 
+test('status advises no purge while a node has its files', async () => {
+  await up('--followers 2 --quorum 2');
+  await succeed(home, 'put', 'a', '1');
+  const data = join(home.path, 'clusters/default/data');
+  const warningOfStatus = async (): Promise<string> => (await runHere(home, ['status'])).stderr;
+  rmSync(join(data, 'n1'), { recursive: true });
+  expect(await warningOfStatus()).toMatch(/files of n1 are missing.*`kvctl promote n2`/s);
+  await succeed(home, 'promote', 'n2');
+  await succeed(home, 'restart', 'n1');
+
+  await succeed(home, 'kill', 'n2');
+  rmSync(join(data, 'n3'), { recursive: true });
+  expect(await warningOfStatus()).toMatch(/`kvctl list --node n3 -o ndjson > keys.ndjson`\s+then get a leader.*`kvctl restart n2`/s);
+  expect(await succeed(home, 'list', '--node', 'n3', '-o', 'ndjson')).toContain('"a"');
+});
+
 test.each([
   { linked: '', file: 'data/n1/data.sqlite' },
   { linked: 'data', file: 'n1/data.sqlite' },

@@ -27,18 +27,30 @@ export function nodesWithoutFiles({ target, spec, nodes, born_at: bornAt }: Clus
 export function lostFilesWarning(cluster: Cluster, { nodes, leader }: ClusterStatus): string | null {
   if (cluster.target === 'remote') return null;
   const isAlive = (id: string): boolean => nodes.some(({ node, state }) => node === id && (state === 'running' || state === 'paused'));
-  const lost = nodesWithoutFiles(cluster).filter(isAlive);
+  const withoutFiles = nodesWithoutFiles(cluster);
+  const lost = withoutFiles.filter(isAlive);
   if (lost.length === 0) return null;
   const option = nameOption(cluster.name);
-  const save = suggest('list -o ndjson > keys.ndjson', option);
-  const canLeaderRefill = leader !== null && !lost.includes(leader);
-  const refill = `copy the data of the leader with ${suggest(`restart ${lost.join(',')}`, option)}`;
-  const renew = `run ${suggest('down --purge', option)}, ${suggest('up', option)} and ${suggest('put --from keys.ndjson', option)}`;
+  const source = leader === null ? ` --node ${lost[0]}` : '';
+  const save = suggest(`list${source} -o ndjson > keys.ndjson`, option);
+  const saveOthers = cluster.gateway === undefined ? '' : ", and your application's data with the database's own tools";
+  const intact = nodes.filter(({ node }) => !withoutFiles.includes(node));
   return [
     `the data files of ${lost.join(', ')} are missing in ${cluster.data_root}, so a stop loses these data`,
-    `first save the keys with ${save}`,
-    `then ${canLeaderRefill ? refill : renew}`,
+    `first save the keys with ${save}${saveOthers}`,
+    `then ${remedyFor(lost, intact, leader, option)}`,
   ].join('\n');
+}
+
+/** A purge is advised only if no node has files that it would delete. */
+function remedyFor(lost: readonly string[], intact: ClusterStatus['nodes'], leader: string | null, option: string): string {
+  if (intact.length === 0)
+    return `run ${suggest('down --purge', option)}, ${suggest('up', option)} and ${suggest('put --from keys.ndjson', option)}`;
+  const refill = `copy the data of the leader with ${suggest(`restart ${lost.join(',')}`, option)}`;
+  if (intact.some(({ node }) => node === leader)) return refill;
+  const down = intact.filter(({ state }) => state !== 'running').map(({ node }) => node);
+  const command = down.length > 0 ? `restart ${down.join(',')}` : `promote ${intact[0]?.node}`;
+  return `get a leader that has its files: run ${suggest(command, option)}, and ${suggest('status', option)} again`;
 }
 
 /** Returns what removing this path would leave behind: the targets of its symbolic links, if they are outside of it. */
