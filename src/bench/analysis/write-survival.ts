@@ -53,5 +53,5 @@ export function withLosses(writes: readonly AcknowledgedWrite[], evidence: Survi
 function firstThreat({ acknowledgedMs, node }: AcknowledgedWrite, changes: readonly LeaderChange[]): LeaderChange | undefined {
   const previous = changes.findLast(({ atMs }) => atMs <= acknowledgedMs);
   const isOfOldLeader = previous !== undefined && node !== previous.leader;
-  return isOfOldLeader ? previous : changes.find(({ atMs }) => atMs > acknowledgedMs);
+  return isOfOldLeader ? previous : changes.find(({ atMs, restartedMs }) => (restartedMs ?? atMs) > acknowledgedMs);
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { type AcknowledgedWrite, ReadJudge } from '../../../src/bench/analysis/staleness.ts';
+import { leaderChanges } from '../../../src/bench/analysis/timeline.ts';
 import { type LeaderRows, type SurvivalEvidence, withLosses } from '../../../src/bench/analysis/write-survival.ts';
 import { WrittenKeys } from '../../../src/bench/testbeds/cluster/written-keys.ts';
 import { versionOf } from '../../../src/cluster/model/key-verdict.ts';
@@ -54,4 +55,24 @@ test('after a failed delete, a read without a value is fresh, and one with an ol
   keys.addFailedDelete('a');
   const judge = new ReadJudge(keys.list());
   expect([null, '1.4', '1.5'].map((version) => judge.judge({ ...READ, version }).kind)).toEqual(['fresh', 'stale', 'fresh']);
+});
+
+test.each([
+  { doneMs: 15, kind: 'unjudged' },
+  { doneMs: 8, kind: 'stale' },
+])('a read that misses a write of 10 ms is $kind if the leader restarted until $doneMs ms', ({ doneMs, kind }) => {
+  const changes = leaderChanges([{ kind: 'restart', nodes: ['n1'], began_ms: 5, at_ms: doneMs }], 0, 'n1');
+  const writes = withLosses([{ ...WRITE, quorum: 0 }], { changes, rows: leaderWith('2.9'), replaced: new Set(), doQuorumsProtect: true });
+  expect(new ReadJudge(writes).judge(READ).kind).toBe(kind);
+});
+
+test.each([
+  { dumps: [null], kind: 'unjudged' },
+  { dumps: [null, '1.5'], kind: 'stale' },
+  { dumps: ['1.4', null, '1.4'], kind: 'unjudged' },
+])('after the dumps $dumps of the leader, a read of an old version is $kind', ({ dumps, kind }) => {
+  const keys = new WrittenKeys();
+  keys.addPut(WRITE);
+  for (const version of dumps) keys.keepSurvivors(version === null ? null : leaderWith(version));
+  expect(new ReadJudge(keys.list()).judge({ ...READ, version: '1.3' }).kind).toBe(kind);
 });

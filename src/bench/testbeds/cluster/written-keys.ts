@@ -13,6 +13,8 @@ export class WrittenKeys {
   /** The time of a write is the `performance.now()` at which it was added, so its age is a lower bound. */
   readonly #newest = new Map<string, AcknowledgedWrite>();
   readonly #putKeys = new Set<string>();
+  /** The keys whose newest write may be lost, because the last dump of the leader has failed. */
+  readonly #uncheckedKeys = new Set<string>();
 
   /** Returns true if the key has had a value. */
   has(key: string): boolean {
@@ -35,10 +37,12 @@ export class WrittenKeys {
 
   addPut({ key, version, quorum }: Write): void {
     this.#putKeys.add(key);
+    this.#uncheckedKeys.delete(key);
     this.#newest.set(key, { key, version, quorum, acknowledgedMs: performance.now() });
   }
 
   addDelete(write: Write): void {
+    this.#uncheckedKeys.delete(write.key);
     this.#newest.set(write.key, { ...write, acknowledgedMs: performance.now(), mayLeaveNoValue: true });
   }
 
@@ -50,9 +54,10 @@ export class WrittenKeys {
 
   /** Removes the writes that a change of the leader has lost. */
   keepSurvivors(rows: LeaderRows): void {
+    this.#uncheckedKeys.clear();
     for (const [key, write] of this.#newest) {
       const state = stateAtLeader(write, rows);
-      if (state === 'unknown') this.#newest.set(key, { ...write, loss: POSSIBLE_LOSS });
+      if (state === 'unknown') this.#uncheckedKeys.add(key);
       if (state !== 'missing') continue;
       const older = rows?.get(key);
       // Whether the leader's older version was ever acknowledged is not recorded, so a read that misses it stays unjudged.
@@ -64,6 +69,10 @@ export class WrittenKeys {
   /** Returns the writes with their times on a clock that now shows `nowMs`. */
   list(nowMs: Ms = 0): AcknowledgedWrite[] {
     const offsetMs = nowMs - performance.now();
-    return [...this.#newest.values()].map((write) => ({ ...write, acknowledgedMs: write.acknowledgedMs + offsetMs }));
+    return [...this.#newest.values()].map((write) => ({
+      ...write,
+      acknowledgedMs: write.acknowledgedMs + offsetMs,
+      ...(this.#uncheckedKeys.has(write.key) && { loss: POSSIBLE_LOSS }),
+    }));
   }
 }
