@@ -2,10 +2,10 @@
  * Keeps the thresholds valid that users wrote for `lab-4` when it had only its first sweep.
  *
  * The second sweep sends fewer writes, one at a time, so its counts, its rate and its latencies are lower by design. Therefore a user's
- * `all` does not bind it with a lower limit, or with a limit on the amount of writes. All other limits, such as `failed==0`, bind both.
+ * `all` does not bind it with a lower limit, or with a limit on the amount of writes. All other limits, such as `ok==n`, bind both.
  */
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
-import { type Threshold, termsIn } from '../analysis/threshold.ts';
+import { judge, type Threshold, termsIn } from '../analysis/threshold.ts';
 
 const AMOUNTS = ['n', 'ok', 'rate'];
 
@@ -13,7 +13,17 @@ const AMOUNTS = ['n', 'ok', 'rate'];
 export function isExemptFromAll(scenario: string, step: string, threshold: Threshold): boolean {
   const isAppended = scenario === 'lab-4' && step === 'one-at-a-time';
   if (!isAppended) return false;
-  const isLowerLimit = threshold.comparison.operator.startsWith('>');
+  if (isMetWithoutFailures(threshold)) return false;
+  const { left, operator } = threshold.comparison;
+  const isLowerLimit = operator.startsWith(left.type === 'Literal' ? '<' : '>');
   const limitsAmount = termsIn(threshold.text, ROW_METRICS).some(({ names }) => AMOUNTS.includes(names[0]));
   return isLowerLimit || limitsAmount;
+}
+
+/** Returns true for a limit like `failed<n*0.01`, which a small and a large load both meet if no write fails. */
+function isMetWithoutFailures(threshold: Threshold): boolean {
+  return [1, Number.MAX_SAFE_INTEGER].every((writes) => {
+    const counts: Readonly<Record<string, number>> = { n: writes, ok: writes, failed: 0 };
+    return judge(threshold, (name) => counts[name] ?? null).isMet;
+  });
 }

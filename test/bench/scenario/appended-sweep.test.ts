@@ -30,3 +30,8 @@ test("the scenario's own limits apply to the second sweep, and so do those that 
 test('in another scenario, `all` applies to all rows', () => {
   expect(planWith('name=mine', 'expect.all=[n>=2500]').second).toEqual(['n>=2500']);
 });
+
+test('limits on failures and upper limits apply to both sweeps, however they are written', () => {
+  const { second } = planWith('expect.all=[failed<n*0.01,ok==n,ok/n>0.99,200>mean,2<mean,n-failed>=2500]');
+  expect(second).toEqual(['failed<n*0.01', 'ok==n', 'ok/n>0.99', '200>mean']);
+});
