@@ -67,7 +67,7 @@ const POOL_CONNECT_MS = 4_000;
 const POLL_MS = 5;
 /** The commits of the control connection do not wait for standbys, because these may not be there yet. */
 const LOCAL_COMMITS = 'set synchronous_commit = local';
-/** kvctl reports only the level of the server, so the default of a user or a database must not weaken it. */
+/** The default of a user or a database counts only if it is stronger than `on`, as drift.ts reports it. */
 const REPORTED_COMMITS = `
 select set_config(name, 'on', false) from pg_settings
 where current_setting('synchronous_commit') = 'remote_write' and name = 'synchronous_commit' and source <> 'configuration file'`;

@@ -96,11 +96,16 @@ test('postgres: after a write with quorum 0, the next one has the level of the s
     await sendTo('postgres', 'n1', `alter role current_user set synchronous_commit = ${level}`);
     expect(await levelOfBenchmark()).toBe('on');
   }
-  await administer(
-    'postgres',
-    'n1',
-    'alter role current_user reset all; alter system set synchronous_commit = remote_apply; select pg_reload_conf()',
-  );
+  await sendTo('postgres', 'n1', 'alter role current_user reset all');
+  for (const scope of ['ROLE postgres', 'DATABASE postgres']) {
+    await sendTo('postgres', 'n1', `alter ${scope} set synchronous_commit = remote_apply`);
+    await untilDrifts('synchronous_commit');
+    const restore = `ALTER ${scope} RESET synchronous_commit;`;
+    expect(await status()).toMatchObject({ drifts: [{ value: await levelOfBenchmark(), restore }] });
+    await sendTo('postgres', 'n1', restore);
+    await untilDrifts();
+  }
+  await administer('postgres', 'n1', 'alter system set synchronous_commit = remote_apply; select pg_reload_conf()');
   await untilDrifts('synchronous_commit');
   expect(await levelOfBenchmark()).toBe('remote_apply');
 });
