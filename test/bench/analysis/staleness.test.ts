@@ -61,7 +61,7 @@ test.each([
   { doneMs: 15, kind: 'unjudged' },
   { doneMs: 8, kind: 'stale' },
 ])('a read that misses a write of 10 ms is $kind if the leader restarted until $doneMs ms', ({ doneMs, kind }) => {
-  const changes = leaderChanges([{ kind: 'restart', nodes: ['n1'], began_ms: 5, at_ms: doneMs }], 0, 'n1');
+  const changes = leaderChanges([{ kind: 'restart', text: '', nodes: ['n1'], began_ms: 5, at_ms: doneMs, until_ms: null }], 0, 'n1');
   const writes = withLosses([{ ...WRITE, quorum: 0 }], { changes, rows: leaderWith('2.9'), replaced: new Set(), doQuorumsProtect: true });
   expect(new ReadJudge(writes).judge(READ).kind).toBe(kind);
 });
