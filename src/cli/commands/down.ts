@@ -146,6 +146,7 @@ function sentence(name: string, outcome: Stopped): string {
   if (leftPaths.length > 0)
     return `${store === null ? unknown : stopped}; it is removed, but --purge follows no link, so it has left ${leftPaths.join(', ')}`;
   if (store === null) return isPurged ? `${unknown}; what was left of it is removed` : unknown;
+  if (outcome.lackedVolumes) return `${stopped}; it is removed, but this container engine had none of its volumes`;
   return `${stopped}; ${isPurged ? 'its data is deleted' : describeData(name, outcome)}`;
 }
 

@@ -24,6 +24,8 @@ export interface DownOutcome {
   /** Ids of the nodes that were running. */
   readonly ended: readonly string[];
   readonly isPurged: boolean;
+  /** True if a purge has found none of the cluster's volumes. Another container engine may have them. */
+  readonly lackedVolumes?: boolean;
   /** What a purge has not deleted, because the cluster's directory only had a link to it. */
   readonly leftPaths: readonly string[];
   /** Where the cluster keeps its data; null if no such cluster was known. */
@@ -67,12 +69,19 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   const state = readState(paths);
   const hasStateFile = existsSync(paths.stateFile);
   const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
+  const lackedVolumes = isPurged && state !== null && ended.length === 0 && (await lacksVolumes(state, paths));
   if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
   // Without the state file, the nodes were found in its spare. An older kvctl may have started others without updating that.
   if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
   const leftPaths = isPurged ? removeClusterDirectory(paths) : [];
   if (!isPurged && state !== null) recordStop(state, paths);
-  return { ended, isPurged, leftPaths, store: state?.spec.store ?? null };
+  return { ended, isPurged, lackedVolumes, leftPaths, store: state?.spec.store ?? null };
+}
+
+async function lacksVolumes(state: ClusterState, paths: ClusterPaths): Promise<boolean> {
+  if (state.target === 'local' || state.spec.store === 'memory') return false;
+  const driver = await driverOf(state);
+  return !(await driver.hasData(state, paths));
 }
 
 /**
