@@ -1,6 +1,6 @@
 /** The operations of a database's gateway. */
 import { expect, test } from 'vitest';
-import { type ChangeName } from '../store/api/variations.ts';
+import type { ChangeName } from '../store/api/variations.ts';
 import { call } from '../support/raw-http.ts';
 import { requireEngine } from '../support/require.ts';
 import { GATEWAY_TOKEN, startBehindGateway } from './gateway-fixture.ts';
