@@ -202,6 +202,8 @@ export interface LeadOrder {
 export interface MaintenanceHooks extends Pick<LeadOrder, 'throwIfSuperseded'> {
   /** Call it before the node discards records that it may have acknowledged. */
   readonly onDiscard: () => void;
+  /** An engine with replication filters calls it when the node begins to replicate without any data. */
+  readonly onEmpty?: () => void;
 }
 
 export interface ReadOptions {

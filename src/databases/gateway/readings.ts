@@ -4,7 +4,7 @@
  *
  * Invariant: a reading counts until the next one, or until the server has started again or has another role. A failed poll changes nothing.
  */
-import { isDataSetting } from '../data-settings.ts';
+import { isDataSetting, READ_ONLY } from '../data-settings.ts';
 import type { SettingDrift, SettingsReading } from '../engine.ts';
 import type { Leadership } from './leadership.ts';
 
@@ -28,10 +28,17 @@ export class Readings {
     if (reading.drifts.some(isDataSetting)) this.#withDataSetting.set(node, reading);
   }
 
-  /** Restoring such a setting does not restore the data, so it counts for as long as the server runs. */
+  /** Restoring such a setting does not restore the data, so it counts until they are replaced. */
   earlierDataSetting(node: number, incarnation: string): SettingDrift | undefined {
     const reading = this.#withDataSetting.get(node);
-    return reading?.incarnation === incarnation ? reading.drifts.find(isDataSetting) : undefined;
+    const setting = reading?.drifts.find(isDataSetting);
+    // A replica of Redis copies all data again after a restart.
+    const isReplaced = setting?.name === READ_ONLY && reading?.incarnation !== incarnation;
+    return isReplaced ? undefined : setting;
+  }
+
+  emptied(node: number): void {
+    this.#withDataSetting.delete(node);
   }
 
   of(node: number): SettingsReading {

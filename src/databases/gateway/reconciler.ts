@@ -99,7 +99,8 @@ export class Reconciler {
     if (isMaintained && role.name !== 'retired') {
       throwIfSuperseded();
       const onDiscard = (): void => this.#state.refills.forget(node);
-      await this.#engine.control?.maintain(node, this.#state.leadership.roles, { throwIfSuperseded, onDiscard });
+      const onEmpty = (): void => this.#state.readings.emptied(node);
+      await this.#engine.control?.maintain(node, this.#state.leadership.roles, { throwIfSuperseded, onDiscard, onEmpty });
     }
     if (!isNew && !server.isUncertain && settingOf(server.role) === settingOf(role)) {
       // Repairing the replication may have started a replay.

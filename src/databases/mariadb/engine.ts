@@ -353,7 +353,7 @@ export class MariadbEngine implements Engine {
   }
 
   /** A replica keeps its link port when the source changes, because the link leads to the present one. */
-  async #maintain(node: number, { primary, source }: Roles, { throwIfSuperseded, onDiscard }: MaintenanceHooks): Promise<void> {
+  async #maintain(node: number, { primary, source }: Roles, { throwIfSuperseded, onDiscard, onEmpty }: MaintenanceHooks): Promise<void> {
     if (node === primary || node === source) return;
     const before = await this.#roleOf(node);
     if (before.isReadOnly && before.link?.state === 'streaming') return;
@@ -384,6 +384,7 @@ export class MariadbEngine implements Engine {
         onDiscard();
       }
       if (hasDiverged) await discardData(server);
+      if (hasDiverged || position === 0) onEmpty?.();
       if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
       else await resumeReplication(server);
     });

@@ -209,6 +209,12 @@ test('mariadb: a replica with a filter gets no promise, and is refused once it h
   expect(await printed('promote n2')).toContain('n2 lacks an acknowledged write that n1 has');
   expect(await run('promote', 'n2', '--dry-run', '--force')).toContain('by force');
   expect(await printed('status')).toContain('`kvctl restart n2 --purge` restores the setting and the data');
+  // After a write that passes the filter, a restart and a further write, nothing on n2 shows that it has skipped one.
+  await sendTo('mariadb', 'n1', 'create database shop');
+  await expect.poll(() => sendTo('mariadb', 'n2', 'use shop').then(() => true)).toBe(true);
+  await run('restart', 'n2');
+  await put('b', '1');
+  await expect.poll(() => printed('promote n2 --dry-run')).toContain('acknowledged writes may be lost');
   await run('restart', 'n2', '--purge');
   expect(await run('promote', 'n2')).toContain('no acknowledged write is lost');
   expect(await run('get', 'a')).toContain('1');
