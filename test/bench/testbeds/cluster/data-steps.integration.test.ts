@@ -32,6 +32,7 @@ async function run(text: string, script: Script, isClosed = false) {
   // The steps that are tested here inject no faults.
   const control = {
     leadership: { refresh: async () => undefined } as Partial<ClusterControl['leadership']>,
+    settings: { quorum: 1 } as Partial<ClusterControl['settings']>,
   } as Partial<ClusterControl> as ClusterControl;
   const writtenKeys = new WrittenKeys();
   const context = { cluster, control, recorder, writtenKeys, signal: controller.signal } as Partial<StepContext> as StepContext;
