@@ -13,6 +13,8 @@ import { GATEWAY_TOKEN, startBehindGateway } from './gateway-fixture.ts';
 
 const REQUESTS = 20;
 const BODY_BYTES = 1_000_000;
+/** Each operation takes four full collections of a heap that other test files have filled. */
+const ALL_OPERATIONS_LIMIT = { timeout: 360_000 };
 const REQUEST_START = 'http.server.request.start';
 const WAITING_QUERY = { timeout_ms: '600000', wait_ms: '600000', min_version: '1.999999' };
 
@@ -77,7 +79,7 @@ async function startLoneLeader(dialect: string): Promise<number> {
   return nodes.cluster.leader.port;
 }
 
-test('the requests that wait in a node do not keep their bodies', async () => {
+test('the requests that wait in a node do not keep their bodies', ALL_OPERATIONS_LIMIT, async () => {
   const waiting = await waitingOperations(await startLoneLeader('native'), TOKEN);
   expect(waiting).toEqual(expect.arrayContaining(['getKey', 'putKey', 'deleteKey']));
 });
@@ -86,7 +88,7 @@ test("the waiting writes of a lab's API do not keep their bodies", async () => {
   expect(await expectBodiesReleased(await startLoneLeader('lab-2'), TOKEN, { ...OPERATIONS.putKey, query: {} })).toBe(true);
 });
 
-test('the requests that wait in a gateway do not keep their bodies', async (context) => {
+test('the requests that wait in a gateway do not keep their bodies', ALL_OPERATIONS_LIMIT, async (context) => {
   requireEngine(context, 'redis');
   const cluster = await startBehindGateway('redis');
   cluster.gateway.changeNetwork(0, { nodes: { '*': { is_partitioned: true } } });
