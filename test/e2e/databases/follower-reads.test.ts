@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { ENGINES } from '../../../src/store/api/store.ts';
 import { requireEngine } from '../../support/require.ts';
 import { atNode, expectKnownResults, expectLag, onlyReads, READING, runSteps } from '../follower-reads.ts';
+import { IS_TIMED } from '../scenario-result.ts';
 
 test.for(ENGINES)('on %s, a replica that is cut off returns stale reads, and its lag grows', async (store, context) => {
   requireEngine(context, store);
@@ -20,15 +21,18 @@ test.for(ENGINES)('on %s, a replica that is cut off returns stale reads, and its
 
 test('on Redis, stale reads and lag follow from the set-up', async (context) => {
   requireEngine(context, 'redis');
-  await expectKnownResults({ store: 'redis', followers: 3, quorum: 0, delay: 60 }, [
+  // On a busy machine, a request can take longer than a delay below the interval of the polls.
+  const delay = IS_TIMED ? 60 : 800;
+  await expectKnownResults({ store: 'redis', followers: 3, quorum: 0, delay }, [
     {
-      derivation: 'a write takes 60 ms to a replica, and a read comes every 10 ms',
+      derivation: `a write takes ${delay} ms to a replica, and a read comes every 10 ms`,
       steps: [{ load: { rate: 100, duration: '1500ms', keys: 1, read_share: 0.9, read_from: 'n2' } }],
-      lagMs: [45, 300],
+      lagMs: [IS_TIMED ? 45 : delay / 2, 300],
     },
     {
       derivation: 'a safe promotion keeps the delete that n4 lacks',
       steps: [
+        { network: { delay: 60 } },
         { quorum: 2, load: { writes: 1, keys: 1 } },
         { partition: 'n4' },
         { del: { key: 'key0' } },
