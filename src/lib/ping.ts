@@ -39,7 +39,8 @@ export function delaysOfPing({ hosts, ignored, unattributedLossPercent }: PingOu
   const warnings = followers.flatMap(({ id, host, doubt }) =>
     [lossWarning(host), doubt].flatMap((text) => (text === null ? [] : [`${id}: ${text}`])),
   );
-  if (unattributedLossPercent > 0) warnings.push(`a host lost ${unattributedLossPercent} % of its packets; the delays do not include that`);
+  if (unattributedLossPercent > 0)
+    warnings.push(`a host lost ${percent(unattributedLossPercent / 100, { digits: 3 })} of its packets; the delays do not include that`);
   if (ignored !== null)
     warnings.push(`ignored ${count(ignored.count, 'line')}, beginning with line ${ignored.line}: ${jsonStart(ignored.text, 80)}`);
   return ok({

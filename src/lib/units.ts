@@ -51,7 +51,8 @@ function significant(value: number): string {
 
 /** Formats a share from 0 to 1, like `42 %` or `4.2 %`. With `digits`, it has at most this many significant digits instead. */
 export function percent(share: number, { digits }: { readonly digits?: number } = {}): string {
-  const value = share * 100;
+  // 0.07 * 100 is not exactly 7.
+  const value = Number((share * 100).toPrecision(12));
   if (digits !== undefined) return `${Number(value.toPrecision(digits))} %`;
   const hasDecimal = value < 9.95 && !Number.isInteger(value);
   return `${value.toFixed(hasDecimal ? 1 : 0)} %`;

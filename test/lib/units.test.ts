@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatMs, parseDuration } from '../../src/lib/units.ts';
+import { formatMs, parseDuration, percent } from '../../src/lib/units.ts';
 
 test.each([
   ['500ms', 500],
@@ -24,4 +24,8 @@ test('people read three digits in the unit that suits the size', () => {
   expect([999.5, 1234, 59_940, 59_960, 125_000, -5, Number.NaN].map(formatMs).join(', ')).toBe(
     '1.00 s, 1.23 s, 59.9 s, 1 min, 2 min 5 s, -5.00 ms, n/a',
   );
+});
+
+test('a percentage has a decimal only if it is below 10 and not whole', () => {
+  expect([0, 0.042, 0.05, 0.07, 0.426, 1].map((share) => percent(share))).toEqual(['0 %', '4.2 %', '5 %', '7 %', '43 %', '100 %']);
 });

@@ -2,6 +2,7 @@
 import type { VNode } from 'preact';
 import type { ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
 import { count } from '../../lib/text.ts';
+import { percent } from '../../lib/units.ts';
 import { hasAddress } from './address.ts';
 import { picture } from './cluster.ts';
 import { type Comparison, comparison } from './comparison.ts';
@@ -57,7 +58,7 @@ function header(shown: Shown, compared: Comparison | null, controls: Controls): 
     );
   }
   const part = computed ?? (replay?.feed === null ? replay.part : null);
-  const finding = part === null ? headline.finding : `Computing this run: ${Math.floor(100 * part)} %`;
+  const finding = part === null ? headline.finding : `Computing this run: ${percent(Math.floor(100 * part) / 100)}`;
   return el(
     'header',
     { class: headline.isAlarm ? 'alarm' : '' },
