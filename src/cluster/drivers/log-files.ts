@@ -8,7 +8,7 @@ import { parseJson } from '../../lib/text.ts';
 import { type DamageReport, damageReport } from '../../store/api/damage.ts';
 import { damageInOldMessage } from '../../store/api/older-messages.ts';
 import type { NodeState } from '../state/cluster-state.ts';
-import { type LogLine, parseLogLine } from './log-lines.ts';
+import { errorInLine, type LogLine, parseLogLine } from './log-lines.ts';
 
 export type LogSource = Pick<NodeState, 'id' | 'log'>;
 
@@ -52,8 +52,8 @@ export function refusalIn(source: LogSource): Failure | null {
   const [last = '', before = ''] = tailLog(source, 2)
     .lines.map(({ text }) => text)
     .toReversed();
-  const message = /^kvctl node: (.+)$/.exec(last)?.[1];
-  if (message === undefined) return null;
+  const message = errorInLine(last);
+  if (message === null) return null;
   const reported = (parseJson(before) as { readonly damage?: unknown } | null | undefined)?.damage;
   return { message, damage: damageReport.safeParse(reported).data ?? damageInOldMessage(message) };
 }

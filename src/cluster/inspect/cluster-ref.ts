@@ -58,6 +58,8 @@ export interface RemoteCluster {
     /** When the oldest running container was started, by Date.now(). */
     readonly startedAt: number;
     readonly processes: ReadonlyMap<string, ProcessState>;
+    /** By node, the ids of the containers that have ended with an error. */
+    readonly failedContainers: ReadonlyMap<string, string>;
   };
 }
 
@@ -159,7 +161,9 @@ export function optionOf(cluster: Cluster): string {
 export function commandsFor(cluster: Cluster): CommandsFor {
   const option = optionOf(cluster);
   if (cluster.target !== 'remote') return { option, hasProcesses: true };
-  return { option, hasProcesses: false, compose: cluster.compose?.command, removedNodes: cluster.memberChange?.removed };
+  const { compose, memberChange } = cluster;
+  const failedNodes = compose && [...compose.failedContainers.keys()];
+  return { option, hasProcesses: false, compose: compose?.command, removedNodes: memberChange?.removed, failedNodes };
 }
 
 /** Returns a warning if the configured members differ from the stored ones. kvctl itself never changes those of a cluster. */

@@ -4,7 +4,7 @@ import { parseEnv } from 'node:util';
 import { readText } from '../../io/read-text.ts';
 import { isAtLeast } from '../../lib/program-version.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { visible } from '../../lib/text.ts';
+import { lastErrorOf } from '../drivers/compose/logs.ts';
 import type { UserProject } from '../drivers/compose/user-project.ts';
 import { readableStates } from '../state/state-file.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
@@ -15,13 +15,11 @@ import { isRunning } from './liveness.ts';
 const OLDEST_PODMAN_COMPOSE = '1.6';
 /** The exit code of a node that refuses its variables. */
 const INVALID_SETTING = 2;
-/** Higher exit codes come from a signal, as after `compose kill`. */
-const LAST_ERROR_CODE = 128;
 
 /** Returns the error of the first node that has failed, and what to do. Returns null if none has failed. */
 export async function explainFailure(project: UserProject): Promise<string | null> {
   const { name, command, containers, podmanComposeVersion: version } = project;
-  const failed = containers.find(({ process, exitCode }) => process === 'stopped' && exitCode > 0 && exitCode <= LAST_ERROR_CODE);
+  const failed = containers.find(({ hasFailed }) => hasFailed);
   if (failed === undefined) return null;
   const finding = `${failed.id} of Compose project "${name}" has failed`;
   const isRefusal = failed.exitCode === INVALID_SETTING;
@@ -29,19 +27,9 @@ export async function explainFailure(project: UserProject): Promise<string | nul
     const advice = `Install ${OLDEST_PODMAN_COMPOSE} or newer, and run \`${command} up -d --force-recreate\`.`;
     return `${finding}, because podman-compose ${version} is too old for this Compose file.\n${advice}`;
   }
-  const cause = (await lastErrorOf(project, failed.id)) ?? `exit code ${failed.exitCode}`;
+  const cause = (await lastErrorOf(failed.id, failed.containerId)) ?? `exit code ${failed.exitCode}`;
   const firstStep = isRefusal ? 'Correct the setting' : `Remove the cause, which ${suggest(`logs ${failed.id}`)} may show`;
   return `${finding}: ${cause}\n${firstStep}, and run \`${command} up -d\`.`;
-}
-
-/** A node that cannot start prints its error last. */
-async function lastErrorOf(project: UserProject, id: string): Promise<string | null> {
-  const { viewProjectLogs } = await import('../drivers/compose/logs.ts');
-  // Docker cannot read the logs of every logging driver.
-  const logs = await viewProjectLogs(project, [id], 1).catch(() => null);
-  const lastLine = logs?.tails[0]?.[0]?.text ?? '';
-  const [, error] = /^kvctl node: (.*)/.exec(lastLine) ?? [];
-  return error === undefined ? null : visible(error);
 }
 
 /** Returns the file's address of n1 if a node responds there that kvctl has not started; otherwise null. It sends no token. */

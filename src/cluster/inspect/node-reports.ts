@@ -22,6 +22,8 @@ export interface InspectedNode extends NodeAddress {
   readonly pid: number | null;
   /** True if its container was taken off the network. */
   readonly isDisconnected: boolean;
+  /** The id of its container, if that has ended with an error. */
+  readonly failedContainer: string | null;
   readonly data_dir: string | null;
   /** Null if it is not on this machine. */
   readonly log: string | null;
@@ -34,11 +36,14 @@ export async function inspectNodes(cluster: Cluster): Promise<readonly Inspected
       process: remoteProcessOf(cluster, node.id),
       pid: null,
       isDisconnected: false,
+      failedContainer: cluster.compose?.failedContainers.get(node.id) ?? null,
       data_dir: null,
     }));
   const observed = await observeNodes(cluster);
   return observed.map(({ node: { id, url, data_dir, log }, state, identity, container }) => {
-    return { id, url, process: state, pid: identity?.pid ?? null, isDisconnected: container?.isConnected === false, data_dir, log };
+    const isDisconnected = container?.isConnected === false;
+    const failedContainer = container?.hasFailed ? container.id : null;
+    return { id, url, process: state, pid: identity?.pid ?? null, isDisconnected, failedContainer, data_dir, log };
   });
 }
 
@@ -54,14 +59,19 @@ export async function failuresOf(client: Pick<KvClient, 'health'>, nodes: readon
 /** Returns why nodes that are stopped could not start, by their ids. Those that were stopped, or have no log here, are left out. */
 export async function refusalsOf(nodes: readonly InspectedNode[]): Promise<ReadonlyMap<string, Failure>> {
   const stopped = nodes.filter(({ process }) => process === 'stopped');
-  if (stopped.length === 0) return new Map();
+  const refusals = await Promise.all(stopped.map(refusalOf));
+  return new Map(stopped.flatMap(({ id }, index) => (refusals[index] ? [[id, refusals[index]] as const] : [])));
+}
+
+async function refusalOf({ id, log, failedContainer }: InspectedNode): Promise<Failure | null> {
+  if (failedContainer !== null) {
+    const { lastErrorOf } = await import('../drivers/compose/logs.ts');
+    const message = await lastErrorOf(id, failedContainer);
+    return message === null ? null : { message, damage: null };
+  }
+  if (log === null) return null;
   const { refusalIn } = await import('../drivers/log-files.ts');
-  return new Map(
-    stopped.flatMap(({ id, log }) => {
-      const refusal = log === null ? null : refusalIn({ id, log });
-      return refusal === null ? [] : [[id, refusal] as const];
-    }),
-  );
+  return refusalIn({ id, log });
 }
 
 function failureIn(error: unknown): string | null {

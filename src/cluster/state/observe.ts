@@ -21,6 +21,7 @@ export interface ObservedNode {
     readonly id: string;
     /** False if the container was taken off its network, where no client can reach it. */
     readonly isConnected: boolean;
+    readonly hasFailed: boolean;
   } | null;
 }
 

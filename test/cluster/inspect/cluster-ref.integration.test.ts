@@ -46,7 +46,12 @@ function composeCluster(urls: readonly string[], ageMs: number): RemoteCluster {
     lineage: null,
     failoverMs: 0,
     option: '',
-    compose: { command: 'docker compose', startedAt: Date.now() - ageMs, processes: new Map(IDS.map((id) => [id, 'running'])) },
+    compose: {
+      command: 'docker compose',
+      startedAt: Date.now() - ageMs,
+      processes: new Map(IDS.map((id) => [id, 'running'])),
+      failedContainers: new Map(),
+    },
   };
 }
 

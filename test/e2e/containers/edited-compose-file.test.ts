@@ -1,6 +1,6 @@
 /** Edits the Compose file of a cluster that has data, and follows the advice of kvctl. The tests continue each other. */
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeEach, expect, test } from 'vitest';
@@ -100,6 +100,18 @@ test('a leader with an empty volume does not count as starting, and the advised 
   // A command that still waited for the start at its timeout would say so instead.
   const { stderr } = await kvctl('put a 2 --timeout 100s');
   await type(/`([^`]*kvctl promote n\d)`/.exec(stderr)?.[1] ?? expect.fail(stderr));
+  await expectAllKeysOn(3);
+});
+
+test('status shows why one container has failed, and the advised command starts it with the corrected setting', SLOW, async () => {
+  const file = join(home.path, 'docker-compose.yml');
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/debug\n$/, 'loud\n'));
+  await type('docker compose up -d');
+  const status = async (): Promise<string> => (await kvctl('status')).stdout;
+  await expect.poll(status).toMatch(/n3 could not start: .*LOG_LEVEL.*start n3 again with `[^`]+ up -d`/s);
+  const [, command = ''] = /start n3 again with `([^`]+)`/.exec(await status()) ?? [];
+  writeComposeFile(3);
+  await type(command);
   await expectAllKeysOn(3);
 });
 

@@ -16,6 +16,8 @@ const SERVICE_LABEL = 'com.docker.compose.service';
 const NUMBER_LABEL = 'com.docker.compose.container-number';
 const ONE_OFF_LABEL = 'com.docker.compose.oneoff';
 const SHORT_ID_LENGTH = 12;
+/** Higher exit codes come from a signal, as after `compose kill`. */
+const LAST_ERROR_CODE = 128;
 
 export type Labels = Readonly<Record<string, string>>;
 /** The published addresses of each port, such as `8000/tcp`. */
@@ -29,6 +31,8 @@ export interface ServiceContainer {
   /** The engine's word: running, paused, exited, … */
   readonly state: string;
   readonly exitCode: number;
+  /** True if its program has ended with an error, and was not stopped or killed. */
+  readonly hasFailed: boolean;
   readonly isOutOfMemory: boolean;
   /** In ms since 1970. */
   readonly startedAt: number;
@@ -91,6 +95,7 @@ function containerOf({ Id, State, Config, NetworkSettings }: Inspected): Service
     service: Config.Labels[SERVICE_LABEL] ?? '',
     state: State.Status,
     exitCode: State.ExitCode,
+    hasFailed: State.Status === 'exited' && State.ExitCode > 0 && State.ExitCode <= LAST_ERROR_CODE,
     isOutOfMemory: State.OOMKilled,
     startedAt: Date.parse(State.StartedAt),
     isConnected: Object.keys(NetworkSettings.Networks ?? {}).length > 0,

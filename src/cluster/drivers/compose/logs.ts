@@ -7,10 +7,11 @@
 
 import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
+import { visible } from '../../../lib/text.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { LogView } from '../driver.ts';
 import { tailLog } from '../log-files.ts';
-import { type LogLine, parseLogLine } from '../log-lines.ts';
+import { errorInLine, type LogLine, parseLogLine } from '../log-lines.ts';
 import { observeContainers } from './containers.ts';
 import { docker } from './docker.ts';
 import { findContainerId, type UserProject } from './user-project.ts';
@@ -58,6 +59,14 @@ export function viewProjectLogs({ name, containers }: UserProject, ids: readonly
   return viewOf(logs, count);
 }
 
+/** Returns the error with which the node of a failed container has ended; null if its log does not end with one. */
+export async function lastErrorOf(node: string, containerId: string): Promise<string | null> {
+  // Docker cannot read the logs of every logging driver.
+  const tail = await tailOf({ node, kept: [], containerId }, 1).catch(() => null);
+  const error = errorInLine(tail?.lines[0]?.text ?? '');
+  return error === null ? null : visible(error);
+}
+
 async function viewOf(logs: readonly ContainerLog[], count: number): Promise<LogView> {
   const now = new Date().toISOString();
   const tails = await Promise.all(logs.map((log) => tailOf(log, count)));
@@ -70,7 +79,7 @@ async function viewOf(logs: readonly ContainerLog[], count: number): Promise<Log
 }
 
 async function tailOf(
-  { node, kept, containerId }: ContainerLog,
+  { node, kept, containerId }: Omit<ContainerLog, 'findContainerId'>,
   count: number,
 ): Promise<{ lines: readonly LogLine[]; last: string | null }> {
   if (containerId === undefined) return { lines: kept, last: null };

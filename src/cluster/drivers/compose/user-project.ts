@@ -23,6 +23,7 @@ export interface NodeContainer {
   readonly containerId: string;
   readonly process: ProcessState;
   readonly exitCode: number;
+  readonly hasFailed: boolean;
   readonly hostname: string;
   /** In ms since 1970. */
   readonly startedAt: number;
@@ -61,10 +62,11 @@ function isOfFile({ [DIRECTORY_LABEL]: directory = '', [FILES_LABEL]: files = ''
   return paths.some((path) => existsSync(path) && realpathSync.native(path) === realpathSync.native(file));
 }
 
-function nodeOf({ id, service, state, exitCode, startedAt, hostname, environment, ports }: ServiceContainer): NodeContainer {
+function nodeOf({ id, service, state, exitCode, hasFailed, startedAt, hostname, environment, ports }: ServiceContainer): NodeContainer {
   const published = ports[`${environment.get('PORT')}/tcp`]?.find(({ HostIp }) => WITH_LOOPBACK.includes(HostIp));
   const url = published === undefined ? null : `http://127.0.0.1:${published.HostPort}`;
-  return { id: service, containerId: id, process: STATES[state] ?? 'stopped', exitCode, startedAt, hostname, url, environment };
+  const process = STATES[state] ?? 'stopped';
+  return { id: service, containerId: id, process, exitCode, hasFailed, startedAt, hostname, url, environment };
 }
 
 function commandOf(project: string, labels: Labels): string {
