@@ -138,7 +138,23 @@ test('status advises no purge while a node has its files', async () => {
 
   await succeed(home, 'kill', 'n2');
   rmSync(join(data, 'n3'), { recursive: true });
-  expect(await warningOfStatus()).toMatch(/`kvctl list --node n3 -o ndjson > keys.ndjson`\s+then get a leader.*`kvctl restart n2`/s);
+  const warning = await warningOfStatus();
+  const advice = /`kvctl list --node (n\d) -o ndjson > keys.ndjson`\s+then get a leader.*`kvctl restart n2`/s;
+  const [, source = ''] = advice.exec(warning) ?? expect.fail(warning);
+  expect(await succeed(home, 'list', '--node', source, '-o', 'ndjson')).toContain('"a"');
+});
+
+test('without a leader, status advises saving the keys of the most advanced node, and first resuming a paused one', async () => {
+  await up('--followers 2 --quorum 1');
+  await succeed(home, 'partition', 'n2');
+  await succeed(home, 'put', 'a', '1');
+  await succeed(home, 'kill', 'n1');
+  await succeed(home, 'pause', 'n3');
+  rmSync(join(home.path, 'clusters/default/data'), { recursive: true });
+  const warningOfStatus = async (): Promise<string> => (await runHere(home, ['status'])).stderr;
+  expect(await warningOfStatus()).toMatch(/first run `kvctl resume n3`, and `kvctl status` again\n$/);
+  await succeed(home, 'resume', 'n3');
+  await expect.poll(warningOfStatus).toContain('`kvctl list --node n3 -o ndjson > keys.ndjson`');
   expect(await succeed(home, 'list', '--node', 'n3', '-o', 'ndjson')).toContain('"a"');
 });
 

@@ -94,8 +94,3 @@ export function dayOf(date: Date): string {
 export function timeOfDay(date: Date): string {
   return `${part(date.getHours(), 2)}:${part(date.getMinutes(), 2)}:${part(date.getSeconds(), 2)}.${part(date.getMilliseconds(), 3)}`;
 }
-
-/** Returns the error if this is the line that a node prints last when it cannot start. */
-export function errorInLine(text: string): string | null {
-  return /^kvctl node: (.+)$/.exec(text)?.[1] ?? null;
-}

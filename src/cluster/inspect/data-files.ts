@@ -7,6 +7,7 @@ import { nameOption } from '../spec/names.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { realPath } from '../state/paths.ts';
 import type { Cluster } from './cluster-ref.ts';
+import { mostAdvancedOf } from './leader-rules.ts';
 import type { ClusterStatus } from './status.ts';
 
 /** Repeated from store/node/store/sqlite-format.ts, so that `kvctl status` need not load SQLite. */
@@ -31,15 +32,17 @@ export function lostFilesWarning(cluster: Cluster, { nodes, leader }: ClusterSta
   const lost = withoutFiles.filter(isAlive);
   if (lost.length === 0) return null;
   const option = nameOption(cluster.name);
-  const source = leader === null ? ` --node ${lost[0]}` : '';
+  const finding = `the data files of ${lost.join(', ')} are missing in ${cluster.data_root}, so a stop loses these data`;
+  const paused = nodes.filter(({ state }) => state === 'paused').map(({ node }) => node);
+  // Only a paused node may have the newest writes.
+  if (leader === null && paused.length > 0)
+    return `${finding}\nfirst run ${suggest(`resume ${paused.join(',')}`, option)}, and ${suggest('status', option)} again`;
+  const running = nodes.filter(({ state }) => state === 'running');
+  const source = leader === null ? ` --node ${mostAdvancedOf(running)?.node}` : '';
   const save = suggest(`list${source} -o ndjson > keys.ndjson`, option);
   const saveOthers = cluster.gateway === undefined ? '' : ", and your application's data with the database's own tools";
   const intact = nodes.filter(({ node }) => !withoutFiles.includes(node));
-  return [
-    `the data files of ${lost.join(', ')} are missing in ${cluster.data_root}, so a stop loses these data`,
-    `first save the keys with ${save}${saveOthers}`,
-    `then ${remedyFor(lost, intact, leader, option)}`,
-  ].join('\n');
+  return [finding, `first save the keys with ${save}${saveOthers}`, `then ${remedyFor(lost, intact, leader, option)}`].join('\n');
 }
 
 /** A purge is advised only if no node has files that it would delete. */

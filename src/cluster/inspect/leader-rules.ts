@@ -213,8 +213,10 @@ export function explainMissingMajority(left: number, quorum: number, followers: 
 }
 
 /** Returns the node that is the least behind, and among equals the first by name. */
-export function mostAdvancedOf(statuses: readonly NodeStatus[]): NodeStatus | null {
-  const versionOf = ({ watermark }: NodeStatus): Version => parseVersion(watermark) ?? ZERO;
+export function mostAdvancedOf<Node extends { readonly node: string; readonly watermark: string | null }>(
+  statuses: readonly Node[],
+): Node | null {
+  const versionOf = ({ watermark }: Node): Version => parseVersion(watermark ?? '') ?? ZERO;
   const byName = statuses.toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
   return byName.toSorted((a, b) => compareVersions(versionOf(b), versionOf(a)))[0] ?? null;
 }
