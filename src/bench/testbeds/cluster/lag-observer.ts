@@ -17,8 +17,9 @@ const LONGEST_INTERVAL_MS: Ms = 500;
 const GAP_MS: Ms = 1_000;
 
 /** Its time is on the clock of the run. */
-interface Observation extends LagPoll {
-  readonly isFollowing: boolean;
+export interface Observation extends LagPoll {
+  /** True if the follower is known to be down or cut off. A poll without a response does not show that. */
+  readonly isFaulty: boolean;
 }
 
 export class LagObserver {
@@ -61,7 +62,7 @@ export class LagObserver {
   polls(activeMs: Ms): LagPoll[] {
     const byNode = Map.groupBy(this.#observations, ({ node }) => node);
     const kept = [...byNode.values()].flatMap((own) => untilCaughtUp(own, this.#beganMs + activeMs));
-    const polls = kept.map(({ isFollowing: _, ...poll }) => ({ ...poll, atMs: Math.round(poll.atMs - this.#beganMs) }));
+    const polls = kept.map(({ isFaulty: _, ...poll }) => ({ ...poll, atMs: Math.round(poll.atMs - this.#beganMs) }));
     return polls.sort((a, b) => a.atMs - b.atMs);
   }
 
@@ -91,17 +92,23 @@ export class LagObserver {
     for (const { id: node } of followers) {
       const replica = response?.replicas.find((each) => each.node === node);
       const lagMs = replica === undefined ? null : knownLagMs(replica);
-      const isFollowing = replica?.is_up === true && !hasFault(context, node);
-      if (atMs - previousMs > GAP_MS) this.#observations.push({ node, atMs: askedMs, lagMs: null, isFollowing });
+      const isFaulty = replica?.is_up === false || hasFault(context, node);
+      if (atMs - previousMs > GAP_MS) this.#observations.push({ node, atMs: askedMs, lagMs: null, isFaulty });
       const unreachedIn = replica !== undefined && lagMs === null ? response?.epoch : undefined;
-      this.#observations.push({ node, atMs, lagMs: lagMs === null ? null : Math.round(lagMs), unreachedIn, isFollowing });
+      this.#observations.push({ node, atMs, lagMs: lagMs === null ? null : Math.round(lagMs), unreachedIn, isFaulty });
     }
   }
 }
 
-/** Ends the observations of a follower with the first one after `endMs` that shows a fault, or from which it stays in sync. */
-function untilCaughtUp(own: readonly Observation[], endMs: Ms): readonly Observation[] {
+/**
+ * Ends the observations of a follower with the first one after `endMs` that shows a fault, or from which it stays in sync. If the leader
+ * does not respond again, they end with the first one that it has missed.
+ */
+export function untilCaughtUp(own: readonly Observation[], endMs: Ms): readonly Observation[] {
   const lastBehind = own.findLastIndex(({ lagMs }) => (lagMs ?? 0) > 0);
-  const last = own.findIndex(({ atMs, isFollowing }, index) => atMs > endMs && (!isFollowing || index > lastBehind));
+  const lastKnown = own.findLastIndex(({ lagMs }) => lagMs !== null);
+  const isEnd = ({ lagMs, isFaulty }: Observation, index: number): boolean =>
+    isFaulty || (lagMs === 0 && index > lastBehind) || index > lastKnown;
+  const last = own.findIndex((observation, index) => observation.atMs > endMs && isEnd(observation, index));
   return last === -1 ? own : own.slice(0, last + 1);
 }
