@@ -170,7 +170,7 @@ export function termsIn<Entry extends Term>(text: string, vocabulary: readonly E
   return left?.words ? [left] : namesIn(comparison).flatMap((name) => termNamed(vocabulary, name) ?? []);
 }
 
-function namesIn(expression: Expression): string[] {
+export function namesIn(expression: Expression): string[] {
   switch (expression.type) {
     case 'Identifier':
       return [expression.name];

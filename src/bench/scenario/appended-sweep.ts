@@ -5,7 +5,7 @@
  * `all` does not bind it with a lower limit, or with a limit on the amount of writes. All other limits, such as `ok==n`, bind both.
  */
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
-import { judge, type Threshold, termsIn } from '../analysis/threshold.ts';
+import { judge, namesIn, type Threshold, termsIn } from '../analysis/threshold.ts';
 
 const AMOUNTS = ['n', 'ok', 'rate'];
 
@@ -15,7 +15,8 @@ export function isExemptFromAll(scenario: string, step: string, threshold: Thres
   if (!isAppended) return false;
   if (isMetWithoutFailures(threshold)) return false;
   const { left, operator } = threshold.comparison;
-  const isLowerLimit = operator.startsWith(left.type === 'Literal' ? '<' : '>');
+  const isLimitOnLeft = namesIn(left).every((name) => name === 'model');
+  const isLowerLimit = operator.startsWith(isLimitOnLeft ? '<' : '>');
   const limitsAmount = termsIn(threshold.text, ROW_METRICS).some(({ names }) => AMOUNTS.includes(names[0]));
   return isLowerLimit || limitsAmount;
 }

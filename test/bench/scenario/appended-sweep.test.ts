@@ -35,3 +35,7 @@ test('limits on failures and upper limits apply to both sweeps, however they are
   const { second } = planWith('expect.all=[failed<n*0.01,ok==n,ok/n>0.99,200>mean,2<mean,n-failed>=2500]');
   expect(second).toEqual(['failed<n*0.01', 'ok==n', 'ok/n>0.99', '200>mean']);
 });
+
+test('a limit that is computed from the model has the same direction as a number', () => {
+  expect(planWith('expect.all=[model+2<mean,mean>model+2,model+50>mean,mean<model+50]').second).toEqual(['model+50>mean', 'mean<model+50']);
+});
