@@ -12,6 +12,7 @@ import { readText } from '../../io/read-text.ts';
 import { tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Advice } from '../../lib/next-step.ts';
+import type { Ms } from '../../lib/units.ts';
 import {
   asJson,
   CAUGHT_UP_CHECK_MS,
@@ -66,6 +67,8 @@ const COUNTER = `${PREFIX}seq`;
 /** Redis accepts 10,000 clients by default; kvctl never needs that many. */
 const MAX_CONNECTIONS = 5_000;
 const CONTROL_CONNECT_MS = 1_000;
+/** A load opens many connections at once, which takes longer on a busy machine. */
+const POOL_CONNECT_MS = 4_000;
 /** How long a page of a list waits for the index. Filling it goes on afterwards. */
 const FILL_INDEX_MS = 2_000;
 /** How much later than its timeout the response of WAIT may come. The server counts that time itself, from when it gets the command. */
@@ -172,11 +175,13 @@ export class RedisEngine implements Engine {
 
   constructor(options: EngineOptions) {
     this.#options = options;
-    this.#trackers = options.ports.map((_, node) => new ReconnectingClient(() => new StampTracker(...this.#accessTo(node)).connect()));
+    this.#trackers = options.ports.map(
+      (_, node) => new ReconnectingClient(() => new StampTracker(...this.#accessTo(node, CONTROL_CONNECT_MS)).connect()),
+    );
     this.#logs = new Logs(options.dataRoot);
     this.#replaced = new ReplacedData(options, LOG_FILES);
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
-      openPooled: (node) => this.#connect(node),
+      openPooled: (node) => this.#connect(node, POOL_CONNECT_MS),
       openControl: (node) => this.#connectControl(node),
       identify: async (client) => `${(await infoOf(client, 'server'))?.get('run_id')}`,
       close: (client) => client.destroy(),
@@ -488,7 +493,7 @@ export class RedisEngine implements Engine {
   }
 
   async #connectControl(node: number): Promise<Client> {
-    const client = await this.#connect(node);
+    const client = await this.#connect(node, CONTROL_CONNECT_MS);
     await shareSettings(client, this.#options.password).catch((error: unknown) => {
       client.destroy();
       throw error;
@@ -496,18 +501,18 @@ export class RedisEngine implements Engine {
     return client;
   }
 
-  async #connect(node: number): Promise<Client> {
-    return (await clientOf(...this.#accessTo(node)).connect()) as Client;
+  async #connect(node: number, timeoutMs: Ms): Promise<Client> {
+    return (await clientOf(...this.#accessTo(node, timeoutMs)).connect()) as Client;
   }
 
-  #accessTo(node: number): [socket: object, options: Pick<RedisClientOptions, 'credentialsProvider'>] {
+  #accessTo(node: number, timeoutMs: Ms): [socket: object, options: Pick<RedisClientOptions, 'credentialsProvider'>] {
     const { ports, password } = this.#options;
     const credentials = async () => {
       requireManagedServer(this.#options, node);
       return { password };
     };
     const credentialsProvider = { type: 'async-credentials-provider', credentials } as const;
-    return [{ host: '127.0.0.1', port: ports[node], connectTimeout: CONTROL_CONNECT_MS }, { credentialsProvider }];
+    return [{ host: '127.0.0.1', port: ports[node], connectTimeout: timeoutMs }, { credentialsProvider }];
   }
 }
 
