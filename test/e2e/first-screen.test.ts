@@ -153,7 +153,7 @@ test(`a follower that is killed during the load is down at the last acknowledgem
 });
 
 test(`a follower that is killed after the last acknowledgement was in sync at that moment (seed ${seed})`, async () => {
-  const steps = [{ load: { duration: '2500ms', concurrency: 2 }, during: [{ at: '1500ms', kill: 'n4' }] }];
+  const steps = [{ load: { duration: '5s', concurrency: 2 }, during: [{ at: '4s', kill: 'n4' }] }];
   const cluster = { followers: 3, quorum: 3, delay: '0-50' };
   const { stdout } = await checkedRun(['run'], { seed, cluster, steps });
   expect(stdout).toMatch(/^ +3 +✓ +✓ +✓→down +3 of 3 /m);

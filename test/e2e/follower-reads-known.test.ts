@@ -22,11 +22,13 @@ test('stale reads and lag follow from the delays', () =>
       derivation: 'half of the intervals of 100 ms begin with a write, which n3 lacks for 80 ms: 40 %',
       steps: [{ quorum: 0, load: { ...HALF_READS, rate: 10, duration: '5s', keys: 1 } }],
       stale: [10, 70],
+      needsSchedule: true,
     },
     {
       derivation: 'n3 lacks the last 20 requests, of which each writes the key with a chance of 5 %: 1 - 0.95^20 = 64 %',
       steps: [{ network: { delay: 200 } }, { load: { ...HALF_READS, rate: 100, duration: '3s', keys: 10 } }],
       stale: [45, 80],
+      needsSchedule: true,
     },
     {
       derivation: 'a write takes 2 s to a follower, even if its load has ended',

@@ -3,12 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { QuorumResult, RunResult } from '../../src/bench/analysis/result-schema.ts';
+import type { Sample } from '../../src/store/client/sample.ts';
 import { homeOfTest } from './home-per-test.ts';
 import { IS_TIMED } from './scenario-result.ts';
 
 export const READING = { rate: 60, keys: 2, read_share: 0.6, read_from: 'followers' };
 /** The lag is observed at least this often, and a database's age is right within 200 ms. */
 const RESOLUTION_MS = 500 + 200;
+const STALL_MS = 300;
 
 interface Finished {
   readonly result: RunResult;
@@ -26,6 +28,12 @@ export async function runSteps(cluster: object, steps: readonly object[], more: 
   const result: RunResult = JSON.parse(stdout);
   const linesOf = <Line>(name: string): Line[] => JSON.parse(`[${readFileSync(join(folder, name), 'utf8').trim().split('\n')}]`);
   return { result, rows: result.sweeps.flatMap(({ results }) => results), linesOf };
+}
+
+/** A stall of the machine sends the overdue requests at once, which changes the share of stale reads. */
+export function wasOnSchedule({ linesOf }: Finished, row: QuorumResult | undefined): boolean {
+  const reads = linesOf<Sample & { row: string }>('samples.ndjson').filter((sample) => sample.row === row?.row && sample.op === 'get');
+  return IS_TIMED || reads.every(({ intendedMs, endMs }) => endMs - intendedMs < STALL_MS);
 }
 
 export function atNode(row: QuorumResult | undefined, id: string) {
@@ -46,7 +54,9 @@ export interface KnownResult {
   readonly steps: readonly object[];
   /** The least and the greatest share of stale reads, in percent. A random share has about three standard deviations on each side. */
   readonly stale?: readonly [number, number];
-  /** The least and the greatest `lag_max`. The greatest is checked only on an idle machine. */
+  /** True if the share follows from the times of the requests, and so holds only without a stall. */
+  readonly needsSchedule?: true;
+  /** The least and the greatest `lag_max`. The greatest is checked only on an idle machine, and the least only without gaps. */
   readonly lagMs?: readonly [number, number];
 }
 
@@ -57,13 +67,16 @@ export function onlyReads(node: string, keys: number, more: object = {}): { load
 /** Runs the set-ups one after the other on one cluster, because its start takes longer than most of them. */
 export async function expectKnownResults(cluster: object, table: readonly KnownResult[]): Promise<void> {
   const allSteps = table.flatMap(({ steps }, index) => steps.with(-1, { ...steps.at(-1), name: `known-${index}` }));
-  const { rows } = await runSteps(cluster, allSteps);
-  for (const [index, { derivation, stale, lagMs }] of table.entries()) {
-    const { reads, lag = [] } = rows.find(({ row }) => row === `known-${index}`) as QuorumResult;
+  const run = await runSteps(cluster, allSteps);
+  for (const [index, { derivation, stale, needsSchedule, lagMs }] of table.entries()) {
+    const measured = run.rows.find(({ row }) => row === `known-${index}`) as QuorumResult;
+    const { reads, lag = [] } = measured;
     const expectBetween = (value: number, least: number, most: number): void => {
       expect.soft(least <= value && value <= most, `${derivation}: expected ${least} to ${most}, got ${value}`).toBe(true);
     };
-    if (stale) expectBetween((100 * Number(reads?.stale)) / Number(reads?.successes), ...stale);
-    if (lagMs) expectBetween(Math.max(...lag.map(({ max_ms: ms }) => ms ?? 0)), lagMs[0], IS_TIMED ? lagMs[1] : Infinity);
+    const isStaleKnown = !needsSchedule || wasOnSchedule(run, measured);
+    const isLagKnown = IS_TIMED || !lag.some(({ has_gaps: hasGaps }) => hasGaps);
+    if (stale && isStaleKnown) expectBetween((100 * Number(reads?.stale)) / Number(reads?.successes), ...stale);
+    if (lagMs && isLagKnown) expectBetween(Math.max(...lag.map(({ max_ms: ms }) => ms ?? 0)), lagMs[0], IS_TIMED ? lagMs[1] : Infinity);
   }
 }

@@ -270,7 +270,8 @@ test.for(['redis', 'postgres'] as const)('%s: bookkeeping in the log is no lag, 
   await cutOff('n2');
   if (engine === 'redis') await rewriteFileOf('n3');
   else await sendTo(engine, 'n1', 'select pg_switch_wal()');
-  expect(await lagOfN2()).toMatchObject({ lag_records: 0 });
+  // n2 stays cut off, so only the bookkeeping can make this true.
+  await expect.poll(lagOfN2).toMatchObject({ lag_records: 0 });
   await sendTo(engine, 'n1', engine === 'redis' ? 'mset a 1 b 2' : 'create table t ()');
   await expect.poll(lagOfN2).toMatchObject({ is_behind: true });
 });

@@ -69,9 +69,9 @@ test('redis: force is advised after the restart of a replica, but not after it r
   await expect.poll(async () => JSON.parse(await kvctl('promote n2 --dry-run --json')).log.compared).toEqual(NODES);
   await kvctl('pause n3');
   await kvctl('kill n1');
-  expect(await kvctl('status')).toMatch(/`kvctl resume n3`\n.*`kvctl promote n2`/);
+  await expect.poll(() => kvctl('status')).toMatch(/`kvctl resume n3`\n.*`kvctl promote n2`/);
   await kvctl('resume n3');
   await kvctl('promote n2 --dry-run');
   await kvctl('kill n3');
-  expect(await kvctl('status')).toMatch(/`kvctl restart n3`\n.*`kvctl promote n2 --force`/);
+  await expect.poll(() => kvctl('status')).toMatch(/`kvctl restart n3`\n.*`kvctl promote n2 --force`/);
 });
