@@ -87,7 +87,10 @@ function meansOf(step: NextStep, place: Place): string | null {
   return text === null ? null : `with the step \`${text}\``;
 }
 
-function terminalMeans(step: NextStep, { option, hasProcesses, compose, removedNodes = [], failedNodes = [] }: CommandsFor): string | null {
+function terminalMeans(
+  step: NextStep,
+  { option, hasProcesses, compose, removedNodes = [], misconfiguredNodes = [] }: CommandsFor,
+): string | null {
   const ids = idsOfStep(step);
   if (hasProcesses || !['restart', 'resume', 'reseed', 'purge', 'accept', 'renew'].includes(step.kind)) {
     const commands = commandsOf(step).map((words) => suggest(words, option));
@@ -96,9 +99,12 @@ function terminalMeans(step: NextStep, { option, hasProcesses, compose, removedN
   if (step.kind === 'accept') return null;
   if (step.kind === 'reseed' || step.kind === 'purge' || step.kind === 'renew') return 'where it runs';
   if (ids.some((id) => removedNodes.includes(id))) return `by restoring the ${compose === undefined ? 'configuration' : 'Compose file'}`;
-  const failed = ids.filter((id) => failedNodes.includes(id)).join();
-  // `restart` would keep the variables that the node has refused.
-  if (failed !== '') return `with \`${compose} up -d\`, after correcting the error in ${suggest(`logs ${failed}`, option)}`;
+  const misconfigured = ids.filter((id) => misconfiguredNodes.includes(id));
+  // `restart` would keep the refused variables. Without names, `up` would also replace the containers that run.
+  if (misconfigured.length > 0) {
+    const logs = suggest(`logs ${misconfigured.join()}`, option);
+    return `with \`${compose} up -d ${ids.join(' ')}\`, after correcting the setting that ${logs} names`;
+  }
   if (compose !== undefined) return `with \`${compose} ${step.kind === 'resume' ? 'unpause' : 'restart'} ${ids.join(' ')}\``;
   // Without their processes, kvctl cannot tell nodes that are down from nodes that are cut off.
   return `if ${ids.length > 1 ? 'they are' : 'it is'} down`;

@@ -15,8 +15,8 @@ export interface CommandsFor {
   readonly compose?: string | undefined;
   /** The members that the configuration no longer names, so that no command can start them. */
   readonly removedNodes?: readonly string[] | undefined;
-  /** The nodes whose containers of `compose` have ended with an error. */
-  readonly failedNodes?: readonly string[] | undefined;
+  /** The nodes whose containers of `compose` have refused their variables. */
+  readonly misconfiguredNodes?: readonly string[] | undefined;
 }
 
 export interface Invocation {

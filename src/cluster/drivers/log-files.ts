@@ -8,7 +8,7 @@ import { parseJson } from '../../lib/text.ts';
 import { type DamageReport, damageReport } from '../../store/api/damage.ts';
 import { damageInOldMessage } from '../../store/api/older-messages.ts';
 import type { NodeState } from '../state/cluster-state.ts';
-import { errorInLine, type LogLine, parseLogLine } from './log-lines.ts';
+import { type LogLine, parseLogLine } from './log-lines.ts';
 
 export type LogSource = Pick<NodeState, 'id' | 'log'>;
 
@@ -49,11 +49,14 @@ export interface Failure {
 
 /** Returns why a node could not start, the last line of its log; null if it was stopped, or its log is not here. */
 export function refusalIn(source: LogSource): Failure | null {
-  const [last = '', before = ''] = tailLog(source, 2)
-    .lines.map(({ text }) => text)
-    .toReversed();
-  const message = errorInLine(last);
-  if (message === null) return null;
+  return refusalInLines(tailLog(source, 2).lines);
+}
+
+/** The same for the last two lines of a log. */
+export function refusalInLines(lines: readonly LogLine[]): Failure | null {
+  const [last = '', before = ''] = lines.map(({ text }) => text).toReversed();
+  const message = /^kvctl node: (.+)$/.exec(last)?.[1];
+  if (message === undefined) return null;
   const reported = (parseJson(before) as { readonly damage?: unknown } | null | undefined)?.damage;
   return { message, damage: damageReport.safeParse(reported).data ?? damageInOldMessage(message) };
 }

@@ -16,6 +16,7 @@ import { describeMemberChange, type MemberChange } from '../../store/api/members
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
+import type { NodeContainer } from '../drivers/compose/user-project.ts';
 import { nameOption } from '../spec/names.ts';
 import { specFailoverMs } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
@@ -58,8 +59,8 @@ export interface RemoteCluster {
     /** When the oldest running container was started, by Date.now(). */
     readonly startedAt: number;
     readonly processes: ReadonlyMap<string, ProcessState>;
-    /** By node, the ids of the containers that have ended with an error. */
-    readonly failedContainers: ReadonlyMap<string, string>;
+    /** The containers that have ended with an error. */
+    readonly failed: readonly Pick<NodeContainer, 'id' | 'containerId' | 'hasRefusedSetting'>[];
   };
 }
 
@@ -162,8 +163,8 @@ export function commandsFor(cluster: Cluster): CommandsFor {
   const option = optionOf(cluster);
   if (cluster.target !== 'remote') return { option, hasProcesses: true };
   const { compose, memberChange } = cluster;
-  const failedNodes = compose && [...compose.failedContainers.keys()];
-  return { option, hasProcesses: false, compose: compose?.command, removedNodes: memberChange?.removed, failedNodes };
+  const misconfiguredNodes = compose?.failed.filter(({ hasRefusedSetting }) => hasRefusedSetting).map(({ id }) => id);
+  return { option, hasProcesses: false, compose: compose?.command, removedNodes: memberChange?.removed, misconfiguredNodes };
 }
 
 /** Returns a warning if the configured members differ from the stored ones. kvctl itself never changes those of a cluster. */

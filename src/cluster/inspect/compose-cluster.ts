@@ -196,7 +196,7 @@ export async function findComposeCluster(directory: string | null, query: Compos
       command,
       startedAt: Math.min(...running.map(({ startedAt }) => startedAt)),
       processes: new Map(containers.map(({ id, url, process }) => [id, url === null ? 'stopped' : process])),
-      failedContainers: new Map(containers.filter(({ hasFailed }) => hasFailed).map(({ id, containerId }) => [id, containerId])),
+      failed: containers.filter(({ hasFailed }) => hasFailed),
     },
   };
 }

@@ -13,8 +13,6 @@ import { isRunning } from './liveness.ts';
 
 /** Older versions pass an empty default on as text. */
 const OLDEST_PODMAN_COMPOSE = '1.6';
-/** The exit code of a node that refuses its variables. */
-const INVALID_SETTING = 2;
 
 /** Returns the error of the first node that has failed, and what to do. Returns null if none has failed. */
 export async function explainFailure(project: UserProject): Promise<string | null> {
@@ -22,7 +20,7 @@ export async function explainFailure(project: UserProject): Promise<string | nul
   const failed = containers.find(({ hasFailed }) => hasFailed);
   if (failed === undefined) return null;
   const finding = `${failed.id} of Compose project "${name}" has failed`;
-  const isRefusal = failed.exitCode === INVALID_SETTING;
+  const isRefusal = failed.hasRefusedSetting;
   if (isRefusal && version !== null && !isAtLeast(version, OLDEST_PODMAN_COMPOSE)) {
     const advice = `Install ${OLDEST_PODMAN_COMPOSE} or newer, and run \`${command} up -d --force-recreate\`.`;
     return `${finding}, because podman-compose ${version} is too old for this Compose file.\n${advice}`;

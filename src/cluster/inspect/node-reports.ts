@@ -36,7 +36,7 @@ export async function inspectNodes(cluster: Cluster): Promise<readonly Inspected
       process: remoteProcessOf(cluster, node.id),
       pid: null,
       isDisconnected: false,
-      failedContainer: cluster.compose?.failedContainers.get(node.id) ?? null,
+      failedContainer: cluster.compose?.failed.find(({ id }) => id === node.id)?.containerId ?? null,
       data_dir: null,
     }));
   const observed = await observeNodes(cluster);

@@ -50,7 +50,7 @@ function composeCluster(urls: readonly string[], ageMs: number): RemoteCluster {
       command: 'docker compose',
       startedAt: Date.now() - ageMs,
       processes: new Map(IDS.map((id) => [id, 'running'])),
-      failedContainers: new Map(),
+      failed: [],
     },
   };
 }

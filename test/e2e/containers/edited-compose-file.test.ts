@@ -108,7 +108,7 @@ test('status shows why one container has failed, and the advised command starts 
   writeFileSync(file, readFileSync(file, 'utf8').replace(/debug\n$/, 'loud\n'));
   await type('docker compose up -d');
   const status = async (): Promise<string> => (await kvctl('status')).stdout;
-  await expect.poll(status).toMatch(/n3 could not start: .*LOG_LEVEL.*start n3 again with `[^`]+ up -d`/s);
+  await expect.poll(status).toMatch(/n3 could not start: .*LOG_LEVEL.*start n3 again with `[^`]+ up -d n3`/s);
   const [, command = ''] = /start n3 again with `([^`]+)`/.exec(await status()) ?? [];
   writeComposeFile(3);
   await type(command);

@@ -10,8 +10,8 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { visible } from '../../../lib/text.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { LogView } from '../driver.ts';
-import { tailLog } from '../log-files.ts';
-import { errorInLine, type LogLine, parseLogLine } from '../log-lines.ts';
+import { refusalInLines, tailLog } from '../log-files.ts';
+import { type LogLine, parseLogLine } from '../log-lines.ts';
 import { observeContainers } from './containers.ts';
 import { docker } from './docker.ts';
 import { findContainerId, type UserProject } from './user-project.ts';
@@ -62,9 +62,10 @@ export function viewProjectLogs({ name, containers }: UserProject, ids: readonly
 /** Returns the error with which the node of a failed container has ended; null if its log does not end with one. */
 export async function lastErrorOf(node: string, containerId: string): Promise<string | null> {
   // Docker cannot read the logs of every logging driver.
-  const tail = await tailOf({ node, kept: [], containerId }, 1).catch(() => null);
-  const error = errorInLine(tail?.lines[0]?.text ?? '');
-  return error === null ? null : visible(error);
+  const tail = await tailOf({ node, kept: [], containerId }, 2).catch(() => null);
+  const refusal = refusalInLines(tail?.lines ?? []);
+  // The node advises deleting damaged data without knowing whether other nodes have them.
+  return refusal === null ? null : visible(refusal.damage?.finding ?? refusal.message);
 }
 
 async function viewOf(logs: readonly ContainerLog[], count: number): Promise<LogView> {

@@ -24,6 +24,8 @@ export interface NodeContainer {
   readonly process: ProcessState;
   readonly exitCode: number;
   readonly hasFailed: boolean;
+  /** True if the node has failed because of its variables. */
+  readonly hasRefusedSetting: boolean;
   readonly hostname: string;
   /** In ms since 1970. */
   readonly startedAt: number;
@@ -34,6 +36,8 @@ export interface NodeContainer {
 
 const DIRECTORY_LABEL = `${PROJECT_LABEL}.working_dir`;
 const FILES_LABEL = `${PROJECT_LABEL}.config_files`;
+/** The exit code of a node that refuses its variables. */
+const INVALID_SETTING = 2;
 /** The published addresses that include 127.0.0.1. Podman 4 has an empty text for all addresses. */
 const WITH_LOOPBACK = ['127.0.0.1', '0.0.0.0', ''];
 
@@ -65,8 +69,9 @@ function isOfFile({ [DIRECTORY_LABEL]: directory = '', [FILES_LABEL]: files = ''
 function nodeOf({ id, service, state, exitCode, hasFailed, startedAt, hostname, environment, ports }: ServiceContainer): NodeContainer {
   const published = ports[`${environment.get('PORT')}/tcp`]?.find(({ HostIp }) => WITH_LOOPBACK.includes(HostIp));
   const url = published === undefined ? null : `http://127.0.0.1:${published.HostPort}`;
+  const hasRefusedSetting = hasFailed && exitCode === INVALID_SETTING;
   const process = STATES[state] ?? 'stopped';
-  return { id: service, containerId: id, process, exitCode, hasFailed, startedAt, hostname, url, environment };
+  return { id: service, containerId: id, process, exitCode, hasFailed, hasRefusedSetting, startedAt, hostname, url, environment };
 }
 
 function commandOf(project: string, labels: Labels): string {
