@@ -26,6 +26,11 @@ const kvctl = (line: string): Promise<Ran> => runHere(home, line.split(' '));
 async function type(line: string): Promise<string> {
   const [command = '', file] = line.replace(/^docker compose/, `${composeCommand()?.join(' ')}`).split(' > ');
   const [program = '', ...words] = command.replace(/^npx /, '').split(' ');
+  // docker-compose 1.29 cannot replace a container on a current engine (docs/troubleshooting.md).
+  if (program === 'docker-compose' && words.includes('up')) {
+    const services = words.filter((word) => /^n\d$/.test(word));
+    await execa(program, ['rm', '--stop', '--force', ...services], { cwd: home.path });
+  }
   if (program !== 'kvctl') return (await execa(program, words, { cwd: home.path })).stdout;
   const { exitCode, stdout, stderr } = await home.kvctl(words);
   expect(exitCode, `${line}\n${stderr}`).toBe(0);
