@@ -34,7 +34,7 @@ export function lostFilesWarning(cluster: Cluster, { nodes, leader }: ClusterSta
   const option = nameOption(cluster.name);
   const finding = `the data files of ${lost.join(', ')} are missing in ${cluster.data_root}, so a stop loses these data`;
   const paused = nodes.filter(({ state }) => state === 'paused').map(({ node }) => node);
-  // Only a paused node may have the newest writes.
+  // A paused node may be the only one with the newest writes.
   if (leader === null && paused.length > 0)
     return `${finding}\nfirst run ${suggest(`resume ${paused.join(',')}`, option)}, and ${suggest('status', option)} again`;
   const running = nodes.filter(({ state }) => state === 'running');
