@@ -25,21 +25,16 @@ const GRADING = 'test/grader/e2e/check-*.test.ts';
 // as those of containers do in the second. There are more workers than cores, because tests also wait for processes and timers.
 const FIRST_GROUP = { maxWorkers: availableParallelism() + 2, hookTimeout: 30_000, sequence: { groupOrder: 1 } };
 const SECOND_GROUP = { maxWorkers: 4, hookTimeout: 120_000, sequence: { groupOrder: 2 } };
-const OF_NPM_TEST = { ...FIRST_GROUP, setupFiles: ['test/support/only-node.ts'] };
+// A timeout only ends a test that hangs, so it leaves room for a slow and busy machine.
+const OF_NPM_TEST = { ...FIRST_GROUP, setupFiles: ['test/support/only-node.ts'], testTimeout: 120_000 };
 const END_TO_END = { ...SECOND_GROUP, env: { KVCTL_WARM_UP_WRITES: '100' }, testTimeout: 120_000 };
 
 /** In each group, the projects with the longest files come first, so that in the end no core idles until one of them is done. */
 const PROJECTS = [
   { ...FIRST_GROUP, name: 'slow', include: [SLOW], exclude: [...BROWSER, ...DATABASES], testTimeout: 180_000 },
   { ...FIRST_GROUP, name: 'browser', include: BROWSER, testTimeout: 180_000, hookTimeout: 120_000 },
-  { ...OF_NPM_TEST, name: 'integration', include: [INTEGRATION], testTimeout: 60_000 },
-  {
-    ...OF_NPM_TEST,
-    name: 'unit',
-    include: ['test/**/*.test.ts'],
-    exclude: [INTEGRATION, SLOW, ...E2E, 'test/prerelease/**'],
-    testTimeout: 30_000,
-  },
+  { ...OF_NPM_TEST, name: 'integration', include: [INTEGRATION] },
+  { ...OF_NPM_TEST, name: 'unit', include: ['test/**/*.test.ts'], exclude: [INTEGRATION, SLOW, ...E2E, 'test/prerelease/**'] },
   // A whole grading takes minutes, and several times that on a busy machine.
   { ...SECOND_GROUP, name: 'grading', include: [GRADING], maxConcurrency: 4, testTimeout: 900_000 },
   { ...END_TO_END, name: 'containers', include: CONTAINERS, exclude: [GRADING] },

@@ -38,7 +38,7 @@ goldenTests(import.meta, async () => {
   };
 });
 
-test('no follower receives a write before its delay is over', { timeout: 120_000 }, async () => {
+test('no follower receives a write before its delay is over', async () => {
   const home = homeOfTest();
   await succeed(home, 'up', '--followers', '2', '--port', `${await freePorts(3)}`);
   const { result, linesOf } = await watch(home, benchWith('--quorums 1,2 --delay 5-10 --writes 20'.split(' ')));

@@ -9,7 +9,7 @@ import { TOKEN } from '../support/real-node.ts';
 import { runHere } from './here.ts';
 import { Home } from './kvctl.ts';
 
-test('--runs keeps each run in a directory of its own, and reports their spread', { timeout: 120_000 }, async () => {
+test('--runs keeps each run in a directory of its own, and reports their spread', async () => {
   using home = new Home();
   await using cluster = await startHere({ followers: 1, quorum: 1 });
   const leader = ['--leader', cluster.leader.url];

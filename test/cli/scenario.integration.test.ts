@@ -49,7 +49,7 @@ expect:
   late after=0ms: [gap<=1]
 `;
 
-test('a run shows its marks, rows and unmet expectations, and its raw data give the same figures again', { timeout: 120_000 }, async () => {
+test('a run shows its marks, rows and unmet expectations, and its raw data give the same figures again', async () => {
   const home = homeOfTest();
   const [file, folder] = [join(home.path, 'mine.yaml'), join(home.path, 'run')];
   writeFileSync(file, SCENARIO);

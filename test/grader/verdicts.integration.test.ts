@@ -250,7 +250,7 @@ async function verdictsOf(servers: Servers, checks: readonly Check[], hasFigures
   return findings;
 }
 
-test('the verdicts on servers with a known mistake, and on correct ones just beside them', { timeout: 120_000 }, async () => {
+test('the verdicts on servers with a known mistake, and on correct ones just beside them', async () => {
   const checksOf = (servers: Servers): Check[] => (servers.outage === undefined ? TIMED : OUTAGE);
   const correct = await verdictsOf({}, [...TIMED, ...OUTAGE], false);
   expect(new Set([...correct.values()].map(({ verdict }) => verdict))).toEqual(new Set(['pass']));
@@ -288,7 +288,7 @@ function changesOf(numbers: readonly number[], verdictAt: (n: number) => { reado
   return [`0 ${kindAt(0)}`, ...between(0, numbers.length - 1)].join(', ');
 }
 
-test('how many writes a judge needs, and how much it forgives', { timeout: 120_000 }, async () => {
+test('how many writes a judge needs, and how much it forgives', async () => {
   const upTo = (last: number, step = 1) => Array.from({ length: last / step + 1 }, (_, index) => index * step);
   const mistakes = ['none', 'waits for all', 'counts itself', 'one by one', 'shared delay'] as const;
   const [right = [], late = [], early = [], serial = [], shared = []] = mistakes.map((mistake) => writesOf({ mistake, fixedAt: 3 }));

@@ -28,7 +28,7 @@ import { surface } from './surface.ts';
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 const runs = join(testdata, 'runs');
 
-test('every verb, option, choice, member, error and scenario field is still there', { timeout: 120_000 }, async () => {
+test('every verb, option, choice, member, error and scenario field is still there', async () => {
   const released = readFileSync(join(testdata, 'surface.txt'), 'utf8').trimEnd().split('\n');
   expect(released.length).toBeGreaterThan(1_000);
   const today = new Set(await surface());

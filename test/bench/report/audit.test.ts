@@ -119,7 +119,7 @@ test(`no sentence about ${RUNS} random runs contradicts their data, and every ki
   }
   expect(failures.slice(0, 5)).toEqual([]);
   if (HAS_ALL_SEEDS) expect(CLAIM_NAMES.filter((name) => !confirmed.has(name))).toEqual([]);
-}, 120_000);
+});
 
 const TWO_FAST_FOLLOWERS: DrawnLab = { followers: 5, quorums: [1, 2, 3, 4, 5], delay: '50,n4=900,n5=900,n6=900' };
 

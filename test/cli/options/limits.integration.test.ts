@@ -12,7 +12,7 @@ const home = sharedHome();
 test.each([
   { option: '--expect', exitCode: 99, warns: false },
   { option: '--fail-on', exitCode: 0, warns: true },
-])('$option "p(95)<20" exits with $exitCode for writes of 30 ms', { timeout: 120_000 }, async ({ option, exitCode, warns }) => {
+])('$option "p(95)<20" exits with $exitCode for writes of 30 ms', async ({ option, exitCode, warns }) => {
   await using cluster = await startHere({ followers: 1, quorum: 1 });
   const words = ['bench', '--leader', cluster.leader.url, '--delay', '30', '--writes', '5', '--out', join(home.path, option.slice(2))];
   const ran = await runHere(home, [...words, '-q', option, 'p(95)<20'], { env: { KVCTL_WARM_UP_WRITES: '1', KVCTL_TOKEN: TOKEN } });

@@ -9,7 +9,7 @@ import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { freePorts } from '../sandbox.ts';
 
-test('a promotion warns if another command holds the lock of the state file', { timeout: 120_000 }, async () => {
+test('a promotion warns if another command holds the lock of the state file', async () => {
   const home = new Home();
   onTestFinished(async () => {
     await down('lab', { home: home.path });

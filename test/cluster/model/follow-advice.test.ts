@@ -179,7 +179,7 @@ class SimulatedTerminal implements Terminal {
 }
 
 test('the advice leads to a successful write, without a circle, without needless force, and without a loss that it did not announce', {
-  timeout: 30_000 + 300 * SEEDS.length,
+  timeout: 120_000 + 300 * SEEDS.length,
 }, async () => {
   const advised = new Set<string>();
   for (const seed of SEEDS) {

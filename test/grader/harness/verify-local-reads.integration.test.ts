@@ -60,7 +60,7 @@ test.each([
   ['that ask the leader are read as their sources say', { isForwarding: true, delays: 'before' }, SOURCES, '/local_read', undefined],
   ['that ask the leader, and have no other read, are not read', { isForwarding: true, delays: 'before' }, [], undefined, true],
   ['that respond late show their own data', { delays: 'after' }, SOURCES, undefined, undefined],
-] as const)('followers %s', { timeout: 30_000 }, async (_what, kind, texts, path, asksLeader) => {
+] as const)('followers %s', async (_what, kind, texts, path, asksLeader) => {
   const { servers, control, found, signal } = await start(kind);
   const subject = new SystemUnderTest({ ...servers, mapping: USUAL }, control, signal);
   const witnesses = await verifyLocalReads(subject, texts);

@@ -13,7 +13,6 @@ import { service, startDocker } from '../small-programs.ts';
 import { pass, stopClock, USUAL } from '../small-store.ts';
 
 const FILE = 'kvctl-mapping.yaml';
-const SLOW = { timeout: 120_000 };
 /** Every node accepts writes, and none is singled out. */
 const PEERS = 'ROLE: leader, ODD: lies, PEERS: "n1,n2"';
 
@@ -28,7 +27,7 @@ async function handIn(variables: string, files: Readonly<Record<string, string>>
   return { root, docker, kvctl, out: join(home.path, 'run') };
 }
 
-test('one refusal names all that is missing, and one edit of the draft solves it', SLOW, async () => {
+test('one refusal names all that is missing, and one edit of the draft solves it', async () => {
   const { root, docker, kvctl } = await handIn(`${PEERS}, ACKS: 1, WORKERS: 1, SPAN: 0-30`);
   const refused = await kvctl('bench');
   expect(refused.exitCode).toBe(2);
@@ -50,7 +49,7 @@ test('one refusal names all that is missing, and one edit of the draft solves it
   expect(report.seconds, 'includes the time before the first check').toBeGreaterThanOrEqual(1_000);
 });
 
-test('the only candidates for the leader and the quorum are taken, and the report says so', SLOW, async () => {
+test('the only candidates for the leader and the quorum are taken, and the report says so', async () => {
   const { kvctl, out } = await handIn(`${PEERS}, HEAD: n2, ACKS: 1, TIMEOUT: 1, PYTHONUNBUFFERED: 1`);
   const { stdout } = await kvctl('bench', '--writes', '5', '-o', 'json', '--out', out);
   const { lab } = JSON.parse(stdout);
@@ -58,12 +57,12 @@ test('the only candidates for the leader and the quorum are taken, and the repor
   expect(lab.remarks.join(' ')).toMatch(/assumed that n2 is the leader, because HEAD names it.*assumed that ACKS sets/);
 });
 
-test('an assumed leader that refuses writes is asked for', SLOW, async () => {
+test('an assumed leader that refuses writes is asked for', async () => {
   const { kvctl } = await handIn('HEAD: n2', { [FILE]: JSON.stringify(USUAL) });
   expect(await kvctl('check')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('HEAD names n2, but no write confirmed') });
 });
 
-test('--mapping comes before the file of the submission, and the draft keeps its parts', SLOW, async () => {
+test('--mapping comes before the file of the submission, and the draft keeps its parts', async () => {
   const other = { leader: 'n1', followers: ['n2'], quorum: null, delay: { min: 'LOW', max: 'HIGH', unit: 's' } };
   const { root, kvctl } = await handIn(`${PEERS}, ACKS: 1, LOW: 0, HIGH: 1`, { [FILE]: 'leader: n3', 'other.json': JSON.stringify(other) });
   const refused = await kvctl('parity');
@@ -81,7 +80,7 @@ test('a link in place of the mapping file is not followed', async () => {
   await expect(readLab(root, { isTrusted: false, signal: new AbortController().signal })).rejects.toThrow('is not a regular file');
 });
 
-test.for(['bench', 'parity', 'check'] as const)('%s shows a response and the log if all writes fail', SLOW, async (command) => {
+test.for(['bench', 'parity', 'check'] as const)('%s shows a response and the log if all writes fail', async (command) => {
   const { kvctl, out } = await handIn('ROLE: leader, PEERS: "n1,n2"', { [FILE]: JSON.stringify({ leader: 'n1', ...USUAL }) });
   stopClock();
   const options = { bench: ['--quorums', '1', '--writes', '5', '--out', out], parity: [], check: ['--only', 'round-trip'] };

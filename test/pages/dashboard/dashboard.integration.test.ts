@@ -63,7 +63,7 @@ function textOf({ leader, isForced, lost, quorum, rate, nodes }: ShownCluster): 
 
 const writesOf = (lines: readonly DashboardLine[]) => lines.flatMap((line) => (line.kind === 'writes' ? line.writes : []));
 
-test('the stream shows what each action has done, and the saved page has it, too', { timeout: 120_000 }, async () => {
+test('the stream shows what each action has done, and the saved page has it, too', async () => {
   const home = new Home();
   onTestFinished(async () => {
     await down('lab', { home: home.path });

@@ -151,7 +151,7 @@ test('Docker and Compose are told no path, because they may see other files than
   expect(docker.calls.map((call) => call.command)).toContain(`build ${tags} --build-arg NPM_CONFIG_REGISTRY=https://registry.test/ -`);
   expect(docker.calls.flatMap(({ words }) => words).filter((word) => word.startsWith('/'))).toEqual([]);
   expect(docker.calls.find((call) => call.command.startsWith('compose up'))?.stdin).toContain('"image": "kvctl-node:');
-}, 120_000);
+});
 
 test('down keeps a cluster that the engine does not list only if a node proves that it belongs to this cluster', async () => {
   using home = new Home();

@@ -28,7 +28,7 @@ const arrival = fc
 const RUNS = { memory: 60, 'sqlite inline': 10, sqlite: 1 };
 
 describe.each(STORES)('a %s store', (kind) => {
-  test('answers like a sorted map, whatever the order in which versions arrive', { timeout: 60_000 }, async () => {
+  test('answers like a sorted map, whatever the order in which versions arrive', async () => {
     const range = fc.record({
       since: fc.record({ epoch: fc.nat(3), seq: fc.nat(60) }),
       until: fc.record({ epoch: fc.nat(4), seq: fc.nat(60) }),
