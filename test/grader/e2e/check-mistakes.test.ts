@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { CAUSES } from '../../../src/grader/harness/failure-hints.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { requireDocker } from '../../support/require.ts';
-import { WHOLE } from '../grade.ts';
+import { verdictsText, WHOLE } from '../grade.ts';
 import { correct, keepTwoFollowers, replaceIn, SAMPLE } from '../sample.ts';
 
 const DELAY = 'MIN_DELAY_MS + Math.random() * (MAX_DELAY_MS - MIN_DELAY_MS)';
@@ -26,5 +26,6 @@ test.for([
   replaceIn(lab, 'server.js', right, wrong);
   const { stdout, stderr } = await home.kvctl(['check', lab, '--only', id, '-o', 'json']);
   expect(stdout, stderr).not.toBe('');
-  expect(JSON.parse(stdout).checks).toMatchObject([{ id, verdict: 'fail', usual_cause: CAUSES[cause] }]);
+  const { checks } = JSON.parse(stdout);
+  expect(checks, verdictsText(checks)).toMatchObject([{ id, verdict: 'fail', usual_cause: CAUSES[cause] }]);
 });
