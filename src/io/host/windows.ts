@@ -2,6 +2,7 @@
 import { lstatSync, promises, symlinkSync, unlinkSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { visible } from '../../lib/text.ts';
 import { outputOf } from './program-output.ts';
 import type { Host, PortOwner } from './types.ts';
 import { findProcesses, register, signal } from './windows-processes.ts';
@@ -66,9 +67,15 @@ function unavailable(): never {
  * for PowerShell, which also treats typographic quotes as quotes.
  */
 function quoteForShell(word: string): string {
+  if (visible(word) !== word) return `"${Array.from(word, escapeInDoubleQuotes).join('')}"`;
   // PowerShell splits a word like -a.b into two arguments.
   if (/^[\w+=:./\\-]+$/.test(word) && !/^-\w.*[.:]/.test(word)) return word;
   return /[$`"%“-„]|\\$/.test(word) ? singleQuoted(word) : `"${word}"`;
+}
+
+/** A control character cannot be shown, and PowerShell 5.1 has no escape for most of them, so it becomes an expression. */
+function escapeInDoubleQuotes(character: string): string {
+  return visible(character) === character ? character.replace(/[$`"“-„]/, '`$&') : `$([char]${character.charCodeAt(0)})`;
 }
 
 function singleQuoted(word: string): string {

@@ -17,10 +17,10 @@ import { examples, integer, pagePort, path, usage } from '../../cli/options/pars
 import { portTaken } from '../../cluster/drivers/ports.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { requirePrivateHome, stateHome } from '../../cluster/state/paths.ts';
+import { host } from '../../io/host/host.ts';
 import { replaceFile } from '../../io/private-files.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { shellWord } from '../../lib/text.ts';
 import { PLAYGROUND_FILE } from '../playground-file.ts';
 import { WHY_NO_READS } from './actions.ts';
 import { chooseCluster, type PreparedLesson } from './choose-cluster.ts';
@@ -143,7 +143,7 @@ async function prepareLesson(nameOrFile: string, { out, signal }: Context): Prom
   const lesson = await readLesson(nameOrFile, signal);
   if (lesson.steps.some((step) => step.do.some(isRead)))
     throw usage(
-      `--lesson: this lesson reads at a follower. ${WHY_NO_READS}: run ${suggest(`playground --lesson ${shellWord(nameOrFile)}`, '')}`,
+      `--lesson: this lesson reads at a follower. ${WHY_NO_READS}: run ${suggest(`playground --lesson ${host.quoteForShell(nameOrFile)}`, '')}`,
     );
   for (const warning of lessonWarnings(lesson)) out.warn(warning);
   const { followers, quorum, delays, seed, failoverMs, rate } = clusterOf(lesson);

@@ -13,7 +13,9 @@ test.each([
   ['@a', '"@a"'],
   ["it's $5", "'it''s $5'"],
   ['“a’', "'“a’’'"],
-])('%s is written as %s for PowerShell', (word, quoted) => {
+  ["a'\rb", `"a'$([char]13)b"`],
+  ['$a\n`”', '"`$a$([char]10)```”"'],
+])('%j is written as %s for PowerShell', (word, quoted) => {
   expect(windows.quoteForShell(word)).toBe(quoted);
 });
 
