@@ -21,6 +21,8 @@ export interface CliFixture extends Fixture {
 }
 
 const READS = ['get', 'list', 'logs', 'ls', 'parity', 'status'];
+/** Any command may print this line if the machine stalls. */
+const WAIT_FOR_RESPONSE = /^! waiting for a response from .*\n/gm;
 
 function terminalOf(size: string | undefined): { columns: number; rows: number } | undefined {
   if (size === undefined) return undefined;
@@ -36,7 +38,7 @@ function kvctlCommand(home: Home, env: Readonly<Record<string, string>>): Comman
     run: async ({ rest: words, variables: { STDIN: stdin, TERMINAL: size, ...variables }, headLines }) => {
       const ran = await runHere(home, words, { env: { ...env, ...variables }, stdin, terminal: terminalOf(size), lines: headLines });
       expectSound(words, ran);
-      return { status: ran.exitCode === 0 ? null : `exit ${ran.exitCode}`, text: ran.marked };
+      return { status: ran.exitCode === 0 ? null : `exit ${ran.exitCode}`, text: ran.marked.replace(WAIT_FOR_RESPONSE, '') };
     },
   });
 }
