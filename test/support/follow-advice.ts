@@ -17,8 +17,8 @@ export interface Terminal {
   /** Gives the nodes time to react, and returns true if a write then succeeds. */
   isWritable(): Promise<boolean>;
   hasLostWrites(): Promise<boolean>;
-  /** True if every node that has lost its data responds. One plan of `status` must then be enough. */
-  isEveryLossVisible?(): boolean;
+  /** True if `status` can tell which nodes have lost their data, and name one with the newest epoch. One plan must then be enough. */
+  isStateVisible?(): boolean;
 }
 
 /** How often the operator may have to ask for advice. */
@@ -72,10 +72,10 @@ export async function followAdvice(terminal: Terminal, prng: Prng, questions: re
     const plan = pick(prng, plans);
     expect(followed.map(commandsIn), `the advice goes in a circle\n${story.join('\n')}`).not.toContainEqual(commandsIn(plan));
     followed.push(plan);
-    mustBeWritable = question === 'status' && terminal.isEveryLossVisible?.() === true;
+    mustBeWritable = question === 'status' && terminal.isStateVisible?.() === true;
     for (const line of commandsIn(plan)) {
-      // A forced refill is no promotion, and does not have these words.
-      if (/^promote \S+ --force$/.test(line) && plan.includes('may lose acknowledged writes')) {
+      // Only force makes a leader fill other nodes. Its dry run would succeed, because it already leads.
+      if (/^promote \S+ --force$/.test(line) && plan.includes('may lose acknowledged writes') && !plan.includes('fill the others')) {
         const plain = await type(line.replace('--force', '--dry-run'));
         expect(plain.isOk, `force is advised, but not needed\n${story.join('\n')}`).toBe(false);
       }

@@ -33,6 +33,10 @@ function isBlank(node: CoreNode): boolean {
   return processOf(node) === 'running' && node.replica.follower.isBlank;
 }
 
+function epochOf(node: CoreNode): number {
+  return node.store.position().watermark.epoch;
+}
+
 class SimulatedTerminal implements Terminal {
   readonly nodes: readonly string[];
   readonly #cluster: TimedCluster;
@@ -40,8 +44,7 @@ class SimulatedTerminal implements Terminal {
   /** The directions that are cut, like `n1 n2`. The page's own action cuts whole nodes, and the command line links. */
   readonly #cuts = new Set<string>();
   /** What the state file records. */
-  #recorded = { leader: 'n1', quorum: 1 };
-  #promoted = 'n1';
+  readonly #recorded = { leader: 'n1', quorum: 1 };
 
   constructor(followers: number, seed: number) {
     const delays = { all: { kind: 'uniform', min: 0, max: 200 }, perNode: new Map() } as const;
@@ -62,7 +65,7 @@ class SimulatedTerminal implements Terminal {
       const node = core.node(selector);
       if (processOf(node) !== 'running') return { isOk: false, text: '' };
       const result = this.#promote(node, line.includes('--force'), line.includes('--dry-run'));
-      if (result.ok && !line.includes('--dry-run')) this.#promoted = node.id;
+      if (result.ok && !line.includes('--dry-run')) this.#recorded.leader = node.id;
       if (result.ok) return { isOk: true, text: '' };
       const next = refinePlans(result.next ?? [], this.#conditions());
       return { isOk: false, text: formatAdvice({ finding: result.finding ?? result.message, next }, COMMANDS) };
@@ -103,8 +106,14 @@ class SimulatedTerminal implements Terminal {
     return this.#cluster.lost.length > 0;
   }
 
-  isEveryLossVisible(): boolean {
-    return this.#cluster.core.nodes.every((node) => processOf(node) === 'running' || !node.replica.follower.isBlank);
+  isStateVisible(): boolean {
+    const { nodes } = this.#cluster.core;
+    const silent = nodes.filter((node) => processOf(node) !== 'running');
+    const newestEpoch = Math.max(...nodes.map(epochOf));
+    const newest = nodes.filter((node) => epochOf(node) === newestEpoch);
+    const isNewestKnown =
+      newest.some((node) => !silent.includes(node) || node.id === this.#recorded.leader) || newest.length === silent.length;
+    return isNewestKnown && silent.every((node) => !node.replica.follower.isBlank);
   }
 
   #act(line: string): Typed {
@@ -119,7 +128,7 @@ class SimulatedTerminal implements Terminal {
   #await<T>(result: () => T | undefined): T {
     while (result() === undefined) this.#cluster.next(Number.POSITIVE_INFINITY);
     const { leader } = this.#cluster;
-    if (leader?.replica.leader) this.#recorded = { leader: leader.id, quorum: leader.replica.leader.quorum };
+    if (leader?.replica.leader) this.#recorded.quorum = leader.replica.leader.quorum;
     return result() as T;
   }
 
@@ -161,7 +170,7 @@ class SimulatedTerminal implements Terminal {
     const { core, leader } = this.#cluster;
     const nodes = this.#conditions().map((seen) => {
       const node = core.node(seen.id);
-      return { ...seen, candidacy: this.#candidacyOf(node), isBlank: isBlank(node), isNotedLeader: node.id === this.#promoted };
+      return { ...seen, candidacy: this.#candidacyOf(node), isBlank: isBlank(node), isNotedLeader: node.id === this.#recorded.leader };
     });
     const running = core.nodes.filter((node) => processOf(node) === 'running');
     const kMins = running.flatMap(({ replica }) => replica.leader?.kMin ?? replica.follower.position.kMin ?? []);
@@ -210,4 +219,15 @@ test.each(['kill', 'pause', 'partition'])('no plan needs force after the death o
     advised.push(...(await followAdvice(terminal, new Prng(seed), ['status'], [`seed ${seed}`])));
   }
   expect(advised).toContain('promote n2');
+});
+
+test('a leader fills a purged follower by force if too few other nodes respond', async () => {
+  const advised: string[] = [];
+  for (const seed of [1, 2, 3, 4]) {
+    const terminal = new SimulatedTerminal(4, seed);
+    for (const line of ['quorum 3', 'put', 'kill n5', 'pause n2', 'restart n4 --purge']) await terminal.type(line);
+    expect(await terminal.isWritable()).toBe(false);
+    advised.push(...(await followAdvice(terminal, new Prng(seed), ['status'], [`seed ${seed}`])));
+  }
+  expect(advised).toContain('promote n1 --force');
 });
