@@ -17,7 +17,7 @@ export interface Terminal {
   /** Gives the nodes time to react, and returns true if a write then succeeds. */
   isWritable(): Promise<boolean>;
   hasLostWrites(): Promise<boolean>;
-  /** True if `status` can tell which nodes have lost their data, and name one with the newest epoch. One plan must then be enough. */
+  /** True if `status` can name the last leader, the nodes that lost data, and a node of the newest epoch. One plan must then be enough. */
   isStateVisible?(): boolean;
 }
 
@@ -74,7 +74,7 @@ export async function followAdvice(terminal: Terminal, prng: Prng, questions: re
     followed.push(plan);
     mustBeWritable = question === 'status' && terminal.isStateVisible?.() === true;
     for (const line of commandsIn(plan)) {
-      // Only force makes a leader fill other nodes. Its dry run would succeed, because it already leads.
+      // A refill always needs force. A dry run cannot show that, because the node already leads.
       if (/^promote \S+ --force$/.test(line) && plan.includes('may lose acknowledged writes') && !plan.includes('fill the others')) {
         const plain = await type(line.replace('--force', '--dry-run'));
         expect(plain.isOk, `force is advised, but not needed\n${story.join('\n')}`).toBe(false);

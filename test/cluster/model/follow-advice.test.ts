@@ -112,8 +112,9 @@ class SimulatedTerminal implements Terminal {
     const newestEpoch = Math.max(...nodes.map(epochOf));
     const newest = nodes.filter((node) => epochOf(node) === newestEpoch);
     const isNewestKnown =
-      newest.some((node) => !silent.includes(node) || node.id === this.#recorded.leader) || newest.length === silent.length;
-    return isNewestKnown && silent.every((node) => !node.replica.follower.isBlank);
+      newest.some((node) => !silent.includes(node) || node.id === this.#lastLeader()) || silent.every((node) => newest.includes(node));
+    const namesReplacedLeader = this.#cluster.leader === null && this.#lastLeader() !== this.#recorded.leader;
+    return isNewestKnown && !namesReplacedLeader && silent.every((node) => !node.replica.follower.isBlank);
   }
 
   #act(line: string): Typed {
@@ -166,6 +167,14 @@ class SimulatedTerminal implements Terminal {
     return withPartitions(nodes, leader?.id ?? null, this.#cuts);
   }
 
+  /** As in `status`, the responses count before the state file. So nodes that have missed a promotion name the replaced leader. */
+  #lastLeader(): string {
+    const { core, leader } = this.#cluster;
+    const running = core.nodes.filter((node) => processOf(node) === 'running');
+    const newest = running.toSorted((a, b) => a.replica.epoch - b.replica.epoch).at(-1);
+    return leader?.id ?? newest?.replica.leaderId ?? this.#recorded.leader;
+  }
+
   #advice(): string {
     const { core, leader } = this.#cluster;
     const nodes = this.#conditions().map((seen) => {
@@ -177,7 +186,7 @@ class SimulatedTerminal implements Terminal {
     const seen = {
       nodes,
       leader: leader?.id ?? null,
-      lastLeader: this.#recorded.leader,
+      lastLeader: this.#lastLeader(),
       quorum: this.#recorded.quorum,
       kMin: kMins.length === 0 ? this.#recorded.quorum : Math.min(...kMins),
       store: 'sqlite',
