@@ -23,16 +23,16 @@ const GRADING = 'test/grader/e2e/check-*.test.ts';
 
 // The projects run in two groups. The browser is in the first, because it breaks off what it loads when a network of the machine appears,
 // as those of containers do in the second. There are more workers than cores, because tests also wait for processes and timers.
-const FIRST_GROUP = { maxWorkers: availableParallelism() + 2, hookTimeout: 30_000, sequence: { groupOrder: 1 } };
-const SECOND_GROUP = { maxWorkers: 4, hookTimeout: 120_000, sequence: { groupOrder: 2 } };
-// A timeout only ends a test that hangs, so it leaves room for a slow and busy machine.
+const FIRST_GROUP = { maxWorkers: availableParallelism() + 2, sequence: { groupOrder: 1 } };
+const SECOND_GROUP = { maxWorkers: 4, sequence: { groupOrder: 2 } };
+// The timeout is long enough for a busy machine, because it only has to end a test that hangs.
 const OF_NPM_TEST = { ...FIRST_GROUP, setupFiles: ['test/support/only-node.ts'], testTimeout: 120_000 };
 const END_TO_END = { ...SECOND_GROUP, env: { KVCTL_WARM_UP_WRITES: '100' }, testTimeout: 120_000 };
 
 /** In each group, the projects with the longest files come first, so that in the end no core idles until one of them is done. */
 const PROJECTS = [
   { ...FIRST_GROUP, name: 'slow', include: [SLOW], exclude: [...BROWSER, ...DATABASES], testTimeout: 180_000 },
-  { ...FIRST_GROUP, name: 'browser', include: BROWSER, testTimeout: 180_000, hookTimeout: 120_000 },
+  { ...FIRST_GROUP, name: 'browser', include: BROWSER, testTimeout: 180_000 },
   { ...OF_NPM_TEST, name: 'integration', include: [INTEGRATION] },
   { ...OF_NPM_TEST, name: 'unit', include: ['test/**/*.test.ts'], exclude: [INTEGRATION, SLOW, ...E2E, 'test/prerelease/**'] },
   // A whole grading takes minutes, and several times that on a busy machine.
@@ -63,6 +63,7 @@ export default defineConfig({
     watchTriggerPatterns: [{ pattern: /\/(golden|testdata)\//, testsToRun: ownersOf }],
     // Node before 24.15 would warn of its SQLite in each worker.
     execArgv: ['--disable-warning=ExperimentalWarning'],
+    hookTimeout: 120_000,
     teardownTimeout: 30_000,
     slowTestThreshold: 2_000,
     // All test files of a worker share the modules that they import, which halves the processor time of those that only compute. So a module that tests have in

@@ -97,7 +97,7 @@ test.each<[string, Partial<NodeStatus>, string[]?, object?]>([
     error = await failureOf(waitFor([answer], { wanted, timeoutMs: 1 }, { link }));
     return error.message;
   };
-  await expect.poll(attempt, { timeout: 10_000 }).toContain(why);
+  await expect.poll(attempt).toContain(why);
   const { code, message, detail } = error!;
   expect(message).toBe(
     `expected ${wanted.join(', ')} to be ready within 0.001 s (--wait-timeout), but ${why}; its log ${detail['log']} is empty`,

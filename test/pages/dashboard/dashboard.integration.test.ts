@@ -96,7 +96,7 @@ test('the stream shows what each action has done, and the saved page has it, too
       expect(`${command}${rest.ok ? '' : `: ${rest.message}`}`.replace(/^kvctl (\w+) -n lab/, '$1')).toBe(answer);
       if (rest.ok && rest.version !== null)
         await until('the write is shown', () => writesOf(lines).some(({ version }) => version === rest.version));
-      await expect.poll(() => textOf(cluster() as ShownCluster), { timeout: 30_000 }).toBe(after);
+      await expect.poll(() => textOf(cluster() as ShownCluster)).toBe(after);
       shown = after;
     }
     const body = JSON.stringify({ command: 'network --delay 0' });

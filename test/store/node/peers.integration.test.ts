@@ -44,5 +44,5 @@ test('a stream that a proxy has refused is requested again', async () => {
     await new Promise((resolve) => peers.call('n2', HEARTBEAT, resolve));
     return proxy.seen.filter(({ headers }) => headers.upgrade !== undefined).length;
   };
-  await expect.poll(upgradesAfterHeartbeat, { timeout: 10_000 }).toBeGreaterThan(1);
+  await expect.poll(upgradesAfterHeartbeat).toBeGreaterThan(1);
 });
