@@ -73,7 +73,7 @@ function quoteForShell(word: string): string {
   return /[$`"%“-„]|\\$/.test(word) ? singleQuoted(word) : `"${word}"`;
 }
 
-/** A control character cannot be shown, and PowerShell 5.1 has no escape for most of them, so it becomes an expression. */
+/** Writes a control character as an expression, because PowerShell 5.1 has escapes for only a few. */
 function escapeInDoubleQuotes(character: string): string {
   return visible(character) === character ? character.replace(/[$`"“-„]/, '`$&') : `$([char]${character.charCodeAt(0)})`;
 }
