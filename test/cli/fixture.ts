@@ -21,7 +21,7 @@ export interface CliFixture extends Fixture {
 }
 
 const READS = ['get', 'list', 'logs', 'ls', 'parity', 'status'];
-/** Any command may print this line if the machine stalls. */
+/** The search for the leader prints this line if the machine stalls. */
 const WAIT_FOR_RESPONSE = /^! waiting for a response from .*\n/gm;
 
 function terminalOf(size: string | undefined): { columns: number; rows: number } | undefined {

@@ -231,6 +231,7 @@ test('the nodes of the reads take turns, and one that does not respond delays on
   const reads = (await load).samples.filter(({ op }) => op === 'get');
   // If the machine stalls, a read may time out while it waits for a connection. No node receives such a read.
   expect(reads.filter(({ ok, startMs, endMs }) => !ok && endMs - startMs < READ_TIMEOUT_MS)).toEqual([]);
+  expect([paused, running].flatMap(dataCalls)).toHaveLength(reads.filter(({ ok }) => ok).length);
   expect(dataCalls(paused).length).toBeLessThanOrEqual(Math.ceil(reads.length / 2));
   expect(dataCalls(running).length).toBeLessThanOrEqual(Math.floor(reads.length / 2));
 });

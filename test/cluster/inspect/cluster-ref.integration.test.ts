@@ -3,7 +3,7 @@
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { partial } from 'zod/mini';
@@ -12,6 +12,8 @@ import type { RemoteCluster } from '../../../src/cluster/inspect/cluster-ref.ts'
 import { nodeStatus } from '../../../src/store/api/api.ts';
 import { changeClusterState, noteRunning, writeStateOfServers } from '../../cli/cluster-state.ts';
 import { cliFixture } from '../../cli/fixture.ts';
+import { runHere } from '../../cli/here.ts';
+import { Home } from '../../cli/kvctl.ts';
 import { answerJson, knowing, type Script, scriptedPeer } from '../../store/client/scripted-peer.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -170,4 +172,17 @@ goldenTests(import.meta, async () => {
   fixture.names['http://balancer'] = await balancer(urls);
   fixture.names['http://closed'] = `http://127.0.0.1:${await freePorts(1)}`;
   return fixture;
+});
+
+// Golden files omit this line.
+test('a command names the node whose response it waits for', async () => {
+  let statusRequests = 0;
+  const leader = await scriptedPeer(({ target }, response) => {
+    if (target !== '/status') return answerJson(response, 404, { error: 'not_found', message: 'no such key', definite: true });
+    if (++statusRequests > 1) answerJson(response, 200, { ...FOLLOWS, node: 'n1', role: 'leader', phase: 'open', leader: 'n1' });
+  });
+  onTestFinished(() => leader.close());
+  using home = new Home();
+  writeStateOfServers(home.path, [leader.url], { quorum: 0 });
+  expect((await runHere(home, ['get', 'a', '--timeout', '60s'])).stderr).toContain('waiting for a response from n1\n');
 });
