@@ -26,7 +26,8 @@ test.for(ENGINES)('on %s, a replica that is cut off returns stale reads, and its
     expect(stale).toBeGreaterThan((requests * (2_500 - partitionedMs)) / 2_500 / 2);
     expect(atNode(rows[0], 'n2').stale).toBeLessThan(stale);
   }
-  expectLag(rows[0], 'n3', 2_500 - partitionedMs);
+  // The polls observe the lag until the leader is killed. Stale reads prove that it grows for the remaining 500 ms.
+  expectLag(rows[0], 'n3', 2_500 - partitionedMs, { moreMs: 500 });
 });
 
 test('on Redis, stale reads and lag follow from the set-up', async (context) => {
