@@ -6,6 +6,7 @@ import { PROMOTION_MUTANTS } from './promotion-mutants.ts';
 import { SETTINGS_MUTANTS } from './settings-mutants.ts';
 
 const SEEDS = 200;
+const LONG_SEARCH = 10;
 /** Where the search begins for mistakes that few seeds show. For the others it begins with 1. */
 const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'what comes while the candidate stores what it has is taken for stored': 48,
@@ -17,14 +18,14 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'who promised an epoch to the one who lost refuses the one who won it': 101,
   'a write after a forced lower quorum reports no risk': 16,
   'another incarnation is not forgotten': 49,
-  'a stranger keeps a blank node from being filled': 49,
+  'a stranger keeps a blank node from being filled': 149,
   'one responder fewer is taken for enough': 84,
-  'a node has no commit mark': 27,
+  'a node has no commit mark': 43,
   'the smallest need is forgotten at the opening': 84,
   'what is above the boundary is rolled back, not what the lineage lacks': 116,
   'a node takes over although the others hear the leader': 15,
   'a leader that shuts down waits until every follower has everything': 140,
-  'a change that some nodes have stored is reported as refused for certain': 35,
+  'a change that some nodes have stored is reported as refused for certain': 56,
 };
 const OPTIONS = { events: DEFAULT_EVENTS, followers: null, faults: null };
 
@@ -35,9 +36,14 @@ test.each([...MUTANTS, ...PROMOTION_MUTANTS, ...FAILOVER_MUTANTS, ...SETTINGS_MU
     const repair = apply();
     try {
       let failure: SimFailure | null = null;
-      for (let seed = first; failure === null && seed < first + SEEDS; seed += 1) failure = simulate(seed, OPTIONS).failure;
+      let seed = first;
+      for (; seed < first + SEEDS; seed += 1) {
+        failure = simulate(seed, OPTIONS).failure;
+        if (failure !== null) break;
+      }
       expect(failure, `${name}: not caught within ${SEEDS} seeds from ${first} on`).not.toBeNull();
       expect(failure?.isCrash, `${name}: expected a violation, got ${failure?.message}`).toBe(false);
+      if (seed >= first + LONG_SEARCH) console.log(`To save this search, give "${name}" the seed ${seed} in FIRST_SEEDS.`);
     } finally {
       repair();
     }
