@@ -14,6 +14,8 @@ import { expectPromisesKept, IS_TIMED } from './scenario-result.ts';
 interface Case {
   readonly scenario: string;
   readonly shorter: readonly string[];
+  /** The number of thresholds that the run must check. */
+  readonly thresholds?: number;
   /** A program of test/support/broken, and the exit code with it: 99 if an expectation failed, and 3 if a replica is wrong. */
   readonly broken?: { readonly entry: string; readonly exitCode: 99 | 3 };
 }
@@ -63,6 +65,7 @@ const CASES: readonly Case[] = [
   { scenario: 'anomalies', shorter: [] },
   { scenario: 'lost-writes', shorter: [] },
   { scenario: 'split-brain', shorter: [] },
+  { scenario: 'failover', shorter: ['steps.leader.load.rate=20', 'steps.and-follower.load.rate=20'], thresholds: 20 },
   // On a busy machine, a short failover timeout also replaces a healthy leader.
   { scenario: 'frozen-leader', shorter: IS_TIMED ? [] : ['cluster.failover=3s'] },
   {
@@ -94,12 +97,10 @@ function account(ran: Ran): string {
   return `${ran.stderr}\n${JSON.stringify(unmet)}\n${JSON.stringify(result?.steps.filter(({ status }) => status !== 'done'))}`;
 }
 
-/** Waits more than it works, so it runs beside other tests. */
-const ELSEWHERE = ['failover'];
-
-test.for(CASES)('$scenario shows what it promises', async (each, context) => {
+test.for(CASES)('$scenario shows what it promises', { timeout: 400_000 }, async (each, context) => {
   const home = homeOfTest();
-  await expectPromisesKept(await runScenario(home, each), context);
+  const { expectations } = await expectPromisesKept(await runScenario(home, each), context);
+  if (each.thresholds !== undefined) expect(expectations).toHaveLength(each.thresholds);
   expect(listNames(home.path)).toEqual([]);
 });
 
@@ -136,5 +137,5 @@ test('a missed threshold is inconclusive only if the scenario allows that, and a
 
 test('every scenario that ships is among these', () => {
   const files = readdirSync(join(packageRoot, 'scenarios')).filter((file) => file.endsWith('.yaml'));
-  expect(files.map((file) => file.replace('.yaml', '')).sort()).toEqual([...ELSEWHERE, ...CASES.map(({ scenario }) => scenario)].sort());
+  expect(files.map((file) => file.replace('.yaml', '')).sort()).toEqual(CASES.map(({ scenario }) => scenario).sort());
 });
