@@ -238,12 +238,19 @@ test('redis: a replica that was writable gets no promise, and status advises ano
 /** Returns when the node has a new append-only file, and the gateway's mark is in it. */
 async function rewriteFileOf(id: string): Promise<void> {
   const directory = join(loadState('default', home.path).data_root, id);
-  const firstMark = async (): Promise<number> => (await readAppendOnlyFile(directory, new Set()))?.sections[0]?.serial ?? 0;
+  const lastMark = async (): Promise<number> => (await readAppendOnlyFile(directory, new Set()))?.sections.at(-1)?.serial ?? 0;
   const server = await redisOf(id);
-  await expect.poll(() => server.info('persistence')).toMatch(/aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
+  const untilRewritten = () => expect.poll(() => server.info('persistence')).toMatch(/aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
+  await untilRewritten();
   const beganAt = Date.now();
-  await server.bgRewriteAof().finally(() => server.destroy());
-  await expect.poll(firstMark).toBeGreaterThanOrEqual(beganAt);
+  try {
+    await server.bgRewriteAof();
+    await untilRewritten();
+  } finally {
+    server.destroy();
+  }
+  // The new file can begin with an earlier mark, which was still being replicated.
+  await expect.poll(lastMark).toBeGreaterThanOrEqual(beganAt);
 }
 
 test.for([
