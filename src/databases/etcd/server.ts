@@ -47,6 +47,8 @@ export function etcdOptions(node: ServerNode, all: readonly ServerNode[], isFirs
     '--quota-backend-bytes=8589934592',
     // Longer than any delay of the labs, so that followers do not take a slow leader for a dead one.
     '--election-timeout=2500',
+    // The default since etcd 3.5. Without it, a follower that returns with a higher term makes a healthy leader step down.
+    '--pre-vote=true',
   ];
 }
 

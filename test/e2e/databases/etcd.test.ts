@@ -51,6 +51,20 @@ test('a member can be read for the first time when it is cut off, also after its
   await expectStaleRead('b');
 });
 
+test('a follower that returns after its election timeout causes no election', async () => {
+  const { run, port } = await startCluster();
+  const engine = new EtcdEngine({ ports: [port + 3, port + 4, port + 5], linkPorts: [], password: (await run('token')).trim() });
+  onTestFinished(() => engine.close());
+  const { electedIn } = await engine.status(0);
+  assert(electedIn !== undefined);
+  await expect.poll(() => engine.status(2)).toMatchObject({ isStreaming: true });
+  await run('partition', 'n3');
+  await expect.poll(() => engine.status(2)).toMatchObject({ isStreaming: false });
+  await run('heal');
+  await expect.poll(() => engine.status(2)).toMatchObject({ isStreaming: true });
+  expect(await engine.status(0)).toMatchObject({ electedIn });
+});
+
 test('a leader without a majority serves local reads, and reports its status to a new gateway', async () => {
   const { run, port } = await startCluster();
   await run('put', 'a', '1');
