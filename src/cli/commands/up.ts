@@ -17,7 +17,7 @@ import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, specFailoverMs } from '../../cluster/spec/spec.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
-import { quorumCaveat, quorumLimit } from '../../databases/traits.ts';
+import { quorumCaveat, quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { encodePlans } from '../../lib/next-step.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
@@ -158,6 +158,8 @@ function describeOutcome(
 }
 
 function suggestedQuorums({ store, followers }: ClusterSpec): string {
+  const { onlyQuorum } = traitsOf(store);
+  if (onlyQuorum !== null) return `${onlyQuorum(followers)}`;
   const { most } = quorumLimit(store, followers);
   if (most < followers) return `0-${most}`;
   return followers > 1 ? `1-${followers}` : `${followers}`;

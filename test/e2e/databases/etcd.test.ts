@@ -32,9 +32,16 @@ async function startCluster() {
     home[Symbol.dispose]();
   });
   const port = await freePorts(12);
-  await run('up', '--engine', 'etcd', '--followers', '2', '--delay', '0', '--port', `${port}`);
-  return { home, run, port };
+  const outputOfUp = await run('up', '--engine', 'etcd', '--followers', '2', '--delay', '0', '--port', `${port}`);
+  return { home, run, port, outputOfUp };
 }
+
+test('bench accepts the quorum that up suggests', async () => {
+  const { run, outputOfUp } = await startCluster();
+  const suggested = /kvctl (bench .*)/.exec(outputOfUp)?.[1];
+  assert(suggested !== undefined);
+  await run(...suggested.split(' '), '--dry-run');
+});
 
 test('a member can be read for the first time when it is cut off, also after its restart', async () => {
   const { run } = await startCluster();
