@@ -14,7 +14,7 @@ export function formatAdvice({ finding, next }: Advice, place: Place): string {
 
 export function formatPlans(plans: Plans, place: Place): string {
   return possiblePlans(plans, place)
-    .map((steps) => steps.join(' and '))
+    .map((steps) => steps.reduce((text, step) => `${text}${text.includes(', which ') ? ',' : ''} and ${step}`))
     .join(', or ');
 }
 

@@ -53,6 +53,14 @@ test('a page names only its buttons', () => {
   expect(formatPlans(PLANS, 'page')).not.toMatch(/force|`/);
 });
 
+test('a comma separates the risk of a step from the next step', () => {
+  const promote: NextStep = { kind: 'promote', nodes: ['n2'], isForced: true, isAlone: false };
+  const restart: NextStep = { kind: 'restart', nodes: ['n1'] };
+  const place = { option: '', hasProcesses: true };
+  expect(formatPlans([[promote, restart]], place)).toContain('which may lose acknowledged writes, and start n1');
+  expect(formatPlans([[restart, promote]], place)).toContain('restart n1` and make');
+});
+
 test('a node accepts the bodies of the requests', () => {
   const requests = encodePlans(PLANS).flatMap(([step]) => (step?.request?.body ? step.request : []));
   expect(requests).toHaveLength(7);
