@@ -62,8 +62,9 @@ test('a follower that returns after its election timeout causes no election', as
   const { run, port } = await startCluster();
   const engine = new EtcdEngine({ ports: [port + 3, port + 4, port + 5], linkPorts: [], password: (await run('token')).trim() });
   onTestFinished(() => engine.close());
+  // Since etcd 3.5.28, the status has the term only after the engine has signed in.
+  await expect.poll(() => engine.status(0)).toMatchObject({ electedIn: expect.any(Number) });
   const { electedIn } = await engine.status(0);
-  assert(electedIn !== undefined);
   await expect.poll(() => engine.status(2)).toMatchObject({ isStreaming: true });
   await run('partition', 'n3');
   await expect.poll(() => engine.status(2)).toMatchObject({ isStreaming: false });
