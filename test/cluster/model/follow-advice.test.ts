@@ -113,7 +113,8 @@ class SimulatedTerminal implements Terminal {
     const newest = nodes.filter((node) => epochOf(node) === newestEpoch);
     const isNewestKnown =
       newest.some((node) => !silent.includes(node) || node.id === this.#lastLeader()) || silent.every((node) => newest.includes(node));
-    const namesReplacedLeader = this.#cluster.leader === null && this.#lastLeader() !== this.#recorded.leader;
+    const hasMissedPromotion = newest.every((node) => silent.includes(node));
+    const namesReplacedLeader = hasMissedPromotion && this.#cluster.leader === null && this.#lastLeader() !== this.#recorded.leader;
     return isNewestKnown && !namesReplacedLeader && silent.every((node) => !node.replica.follower.isBlank);
   }
 
