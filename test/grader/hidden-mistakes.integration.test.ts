@@ -64,7 +64,12 @@ const after = (ms: number): Replicate => {
   };
 };
 
-async function minimumOf(replicate: Replicate, minMs: number, maxMs: number, refusesMinimum = false) {
+async function minimumOf(
+  replicate: Replicate,
+  minMs: number,
+  maxMs: number,
+  { refusesMinimum = false, possibleOverheadMs = 0, measuredOverheadMs = 0 } = {},
+) {
   const starts: unknown[] = [];
   const setDelays: NodeControl['setDelays'] = async ({ MIN }) => {
     starts.push(MIN);
@@ -72,7 +77,8 @@ async function minimumOf(replicate: Replicate, minMs: number, maxMs: number, ref
   };
   const delays = { delayValues: { MIN: '0' }, raisedMinimum: { minMs, maxMs, values: { MIN: `${minMs}` } } };
   const subject = await start(replicate, delays, { stop: async () => {}, start: async () => {}, setDelays });
-  const finding = await checkMinimum(subject, pass('It fits.'));
+  subject.pace = { ...subject.pace, overheadMs: possibleOverheadMs };
+  const finding = await checkMinimum(subject, pass('It fits.'), measuredOverheadMs);
   expect(starts, 'later checks get the usual delays').toEqual([`${minMs}`, '0']);
   return finding;
 }
@@ -90,6 +96,21 @@ test('delays far above the maximum fail', async () => {
   expect(await minimumOf(async () => passTime(50_000), 1, 2)).toMatchObject({ verdict: 'fail', cause: CAUSES['added minimum'] });
 });
 
+test('late messages that a busy machine may explain are unclear', async () => {
+  stopClock();
+  const finding = await minimumOf(async () => passTime(50_000), 1, 2, { possibleOverheadMs: 1e6 });
+  expect(finding).toMatchObject({ verdict: 'unknown', isUnclear: true, why: expect.stringContaining('6 of 6 messages') });
+});
+
+test('late messages that the measured overhead explains pass', async () => {
+  stopClock();
+  const finding = await minimumOf(async () => passTime(50_000), 1, 2, { possibleOverheadMs: 1e6, measuredOverheadMs: 1e6 });
+  expect(finding).toEqual(pass('It fits.'));
+});
+
 test('servers that refuse the minimum pass, and the reason says that it was not tested', async () => {
-  expect(await minimumOf(after(0), 20, 30, true)).toMatchObject({ verdict: 'pass', why: expect.stringContaining('not start with MIN=20') });
+  expect(await minimumOf(after(0), 20, 30, { refusesMinimum: true })).toMatchObject({
+    verdict: 'pass',
+    why: expect.stringContaining('not start with MIN=20'),
+  });
 });

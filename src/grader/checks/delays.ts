@@ -147,7 +147,7 @@ export const DELAY_RANGE: Check = {
     switch (range.kind) {
       case 'in-range': {
         const why = `What the followers needed fits delays of ${stated}, with about ${range.overheadMs.toFixed(0)} ms on top for everything else.`;
-        return checkMinimum(subject, pass(why, figures));
+        return checkMinimum(subject, pass(why, figures), range.overheadMs);
       }
       case 'other':
         if (subject.isDelayGuessed) return unknown(`The delays are not the ${stated} that this run asked for. ${GUESSED}`, figures);

@@ -1,12 +1,13 @@
 /**
  * The second part of the check delay-range. All other measurements have a minimum delay of 0, which hides every mistake with it.
  *
- * A follower that returns a write before the minimum is a proof on any machine. A late one counts only beyond what the machine may add.
+ * A follower that returns a write before the minimum is a proof on any machine. A late one is a proof only beyond what the machine
+ * may add. Below that, late messages make the result unclear.
  */
 import { assignments, type LabExchange } from '../../labs/api/exchange.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type CheckFinding, failed } from '../harness/check.ts';
+import { type CheckFinding, failed, unclear } from '../harness/check.ts';
 import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import { type WatchedWrite, watchWrite } from '../harness/watch-write.ts';
 
@@ -21,12 +22,14 @@ const EARLY_SHARE = 0.1;
 const LATE_SHARE = 1 / 3;
 /** A write reaches a follower by two requests. Each may take twice as long as the slowest read meanwhile. */
 const READS_PER_ARRIVAL = 4;
+/** A wrong formula exceeds the maximum by up to the minimum. This share of the minimum is tolerated, because the overhead varies. */
+const TOLERATED_SHARE = 0.1;
 
 /**
  * Returns `passed`, the finding for a minimum of 0, unless the servers are wrong with another minimum. Writes must reach all followers at
- * the quorum that is in force.
+ * the quorum that is in force. `measuredOverheadMs` is what the servers added to the delays with a minimum of 0.
  */
-export async function checkMinimum(subject: SystemUnderTest, passed: CheckFinding): Promise<CheckFinding> {
+export async function checkMinimum(subject: SystemUnderTest, passed: CheckFinding, measuredOverheadMs: Ms): Promise<CheckFinding> {
   const { raisedMinimum } = subject.target;
   if (raisedMinimum === undefined || subject.isDelayGuessed) return passed;
   const { minMs, maxMs, values } = raisedMinimum;
@@ -35,6 +38,8 @@ export async function checkMinimum(subject: SystemUnderTest, passed: CheckFindin
   if (writes === null)
     return { ...passed, why: `${passed.why} The minimum was not tested, because the servers do not start with ${settings}.` };
   const messages = writes.length * subject.followers.length;
+  const describe = (wrong: number, what: string): string =>
+    `The delays fit with a minimum of 0. But with ${settings}, ${wrong} of ${messages} messages to followers ${what}.`;
   const outside = [
     {
       cause: 'no minimum',
@@ -46,17 +51,18 @@ export async function checkMinimum(subject: SystemUnderTest, passed: CheckFindin
       cause: 'added minimum',
       share: LATE_SHARE,
       what: `had not arrived well after ${maxMs} ms`,
-      readsOf: (write: WatchedWrite) => lateReads(write, maxMs + subject.pace.overheadMs),
+      readsOf: (write: WatchedWrite) => lateReads(write, maxMs + subject.pace.overheadMs + READS_PER_ARRIVAL * slowestReadMs(write)),
     },
   ] as const;
   for (const { cause, share, what, readsOf } of outside) {
     const wrong = writes.flatMap(readsOf).length;
     const example = writes.findLast((write) => readsOf(write).length > 0);
     if (example === undefined || wrong <= share * messages) continue;
-    const why = `The delays fit with a minimum of 0. But with ${settings}, ${wrong} of ${messages} messages to followers ${what}.`;
-    return failed(cause, why, [example.reply, ...readsOf(example)]);
+    return failed(cause, describe(wrong, what), [example.reply, ...readsOf(example)]);
   }
-  return passed;
+  const late = writes.flatMap((write) => lateReads(write, maxMs + measuredOverheadMs + TOLERATED_SHARE * minMs)).length;
+  if (late <= LATE_SHARE * messages) return passed;
+  return unclear(describe(late, `had not arrived after ${maxMs} ms`), subject);
 }
 
 /** Sends one write at a time, so that none waits for another. */
@@ -73,9 +79,11 @@ function earlyReads({ reply, reads }: WatchedWrite, limitMs: Ms): LabExchange[] 
   return reads.flatMap(({ first }) => first ?? []).filter(({ endMs }) => endMs - reply.sentMs < limitMs);
 }
 
-/** Returns the reads that lacked the value after this time, and after what a machine that has become busy adds to it. */
+/** Returns the reads that still lacked the value this long after the write was sent. */
 function lateReads({ reply, reads }: WatchedWrite, limitMs: Ms): LabExchange[] {
-  const lacking = reads.flatMap(({ last }) => last ?? []);
-  const slowestReadMs = Math.max(...lacking.map(({ sentMs, endMs }) => endMs - sentMs));
-  return lacking.filter(({ sentMs }) => sentMs - reply.sentMs > limitMs + READS_PER_ARRIVAL * slowestReadMs);
+  return reads.flatMap(({ last }) => last ?? []).filter(({ sentMs }) => sentMs - reply.sentMs > limitMs);
+}
+
+function slowestReadMs({ reads }: WatchedWrite): Ms {
+  return Math.max(...reads.map(({ last }) => (last === null ? 0 : last.endMs - last.sentMs)));
 }
