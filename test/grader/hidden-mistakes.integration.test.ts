@@ -102,6 +102,14 @@ test('late messages that a busy machine may explain are unclear', async () => {
   expect(finding).toMatchObject({ verdict: 'unknown', isUnclear: true, why: expect.stringContaining('6 of 6 messages') });
 });
 
+test.each([
+  [1.05, 'pass'],
+  [1.15, 'unknown'],
+])('messages that take %f times the delay on a busy machine give the verdict %s', async (factor, verdict) => {
+  stopClock();
+  expect(await minimumOf(async () => passTime(factor * 1e8), 1e8, 1e8, { possibleOverheadMs: 1e8 })).toMatchObject({ verdict });
+});
+
 test('late messages that the measured overhead explains pass', async () => {
   stopClock();
   const finding = await minimumOf(async () => passTime(50_000), 1, 2, { possibleOverheadMs: 1e6, measuredOverheadMs: 1e6 });

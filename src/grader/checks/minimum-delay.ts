@@ -20,6 +20,8 @@ const TIMER_MS = 5;
 /** The check fails if more than this share of the messages are too early, or too late. */
 const EARLY_SHARE = 0.1;
 const LATE_SHARE = 1 / 3;
+/** Lower than LATE_SHARE, because with delays of whole seconds a wrong formula makes only half of a few messages late. */
+const UNCLEAR_SHARE = 0.2;
 /** A write reaches a follower by two requests. Each may take twice as long as the slowest read meanwhile. */
 const READS_PER_ARRIVAL = 4;
 /** A wrong formula exceeds the maximum by up to the minimum. This share of the minimum is tolerated, because the overhead varies. */
@@ -61,8 +63,8 @@ export async function checkMinimum(subject: SystemUnderTest, passed: CheckFindin
     return failed(cause, describe(wrong, what), [example.reply, ...readsOf(example)]);
   }
   const late = writes.flatMap((write) => lateReads(write, maxMs + measuredOverheadMs + TOLERATED_SHARE * minMs)).length;
-  if (late <= LATE_SHARE * messages) return passed;
-  return unclear(describe(late, `had not arrived after ${maxMs} ms`), subject);
+  if (late <= UNCLEAR_SHARE * messages) return passed;
+  return unclear(describe(late, `had not arrived after ${maxMs} ms`), subject, passed.figures);
 }
 
 /** Sends one write at a time, so that none waits for another. */
