@@ -1,6 +1,6 @@
 /**
  * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. Its runs and its cluster in `testdata` were written by that release,
- * except the run "timelines", which eb9cb45 wrote, and the run "lag" and the series, which ce82732 wrote. The cluster is opened by test/e2e/released.test.ts.
+ * except the run "timelines", which eb9cb45 wrote, the run "lag" and "series", which ce82732 wrote, and "series-3cc10c6". The cluster is opened by test/e2e/released.test.ts.
  */
 
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -113,6 +113,11 @@ test('the lag that a run of ce82732 recorded has every sample', async () => {
 
 test('the series that ce82732 wrote has both of its runs', async () => {
   expect(await readSeries(join(testdata, 'series'))).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
+});
+
+test.each(['numbered', 'listed/20270102T124806Z-bench-series'])('the series %s that 3cc10c6 wrote has both of its runs', async (folder) => {
+  const series = await readSeries(join(testdata, 'series-3cc10c6', folder));
+  expect(series).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
 });
 
 test.each(readdirSync(runs))('a run of the kind "%s" opens whole', async (name) => {
