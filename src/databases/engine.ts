@@ -10,6 +10,14 @@ import { parseJson } from '../lib/text.ts';
 import type { Ms } from '../lib/units.ts';
 import { formatVersion, type Version } from '../store/core/version.ts';
 
+/** The server takes no writes because it does not lead, or no requests because it starts or ends. */
+export type Refusal = 'not_leader' | 'unreachable';
+
+/** A sign-in that is valid for any number of connections. */
+export interface Session {
+  token: string | null;
+}
+
 export interface EngineOptions {
   /** The port at which each node takes clients. */
   readonly ports: readonly number[];
@@ -17,6 +25,8 @@ export interface EngineOptions {
   readonly linkPorts: readonly number[];
   /** Password of the engine, where it has one: the cluster's token. */
   readonly password: string;
+  /** Shares the sign-in with other engines. All of them must ask only the leader, because a member that lags may lack the token. */
+  readonly session?: Session | undefined;
   /** Returns false if an unrelated program listens on the node's port. Neither the password nor a value is then sent there. */
   readonly isManagedServer?: ((node: number) => boolean) | undefined;
   /** The directory with the data directories of the nodes. The engine keeps its records there. Without it, they last as long as it does. */
@@ -334,6 +344,10 @@ export interface Engine {
   flush?(primary: number): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */
   isServerError(error: unknown): boolean;
+  /** Returns what an error of the server says about its role or its state; null if it is about the request or the storage. */
+  refusalIn?(error: unknown): Refusal | null;
+  /** Makes a request that needs a sign-in, and signs in if necessary. Absent if a connection signs in when it is opened. */
+  signIn?(node: number): Promise<void>;
   /**
    * Returns why a replica will never catch up by itself, and what repairs it; null if it will, or if that is unknown.
    *

@@ -38,18 +38,28 @@ interface ConnectionSettings {
   readonly onlyReads?: boolean;
 }
 
-type Target = Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'nodes' | 'leader'>;
+interface Opening {
+  /** True if the leader reaches too few followers for a write. */
+  readonly lacksQuorum?: boolean;
+}
+
+type Target = Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'nodes' | 'leader'> & Partial<Pick<ExperimentCluster, 'session'>>;
 
 /** Returns the present leader of the cluster as a target. */
-export async function connectorOf(cluster: Target, settings: ConnectionSettings): Promise<Connect> {
+export async function connectorOf(cluster: Target, settings: ConnectionSettings, opening: Opening = {}): Promise<Connect> {
   const { leader } = cluster;
-  const toDatabase = await databaseConnectorOf(cluster, leader, settings);
+  const toDatabase = await databaseConnectorOf(cluster, leader, settings, opening);
   return toDatabase === null ? toNode(leader.url) : viaGatewayIfWeakened(cluster, toDatabase, toNode(leader.url));
 }
 
 /** Returns null for kvctl's own store. */
-async function databaseConnectorOf(cluster: Target, node: NodeAddress, settings: ConnectionSettings): Promise<Connect | null> {
-  const { name, store, access, nodes } = cluster;
+async function databaseConnectorOf(
+  cluster: Target,
+  node: NodeAddress,
+  settings: ConnectionSettings,
+  opening: Opening = {},
+): Promise<Connect | null> {
+  const { name, store, access, nodes, session } = cluster;
   const { engine } = traitsOf(store);
   if (engine === null) return null;
   const ports = nodes.map(({ url }) => databasePortOf(Number(new URL(url).port), nodes.length));
@@ -57,8 +67,8 @@ async function databaseConnectorOf(cluster: Target, node: NodeAddress, settings:
   const DatabaseEngine = await DATABASES[engine].engine();
   const owns = ownersIn(clusterPaths(name).stateFile);
   const isManagedServer = (index: number) => owns(index, ports[index] as number);
-  return () =>
-    new DatabaseConnection(new DatabaseEngine({ ports, linkPorts: [], password: access.token ?? '', isManagedServer }), server, settings);
+  const options = { ports, linkPorts: [], password: access.token ?? '', session, isManagedServer };
+  return () => new DatabaseConnection(new DatabaseEngine(options), server, settings, opening);
 }
 
 export function toNode(url: string): Connect {
@@ -125,20 +135,33 @@ class DatabaseConnection implements LoadClient {
   readonly #engine: Engine;
   readonly #server: number;
   readonly #settings: ConnectionSettings;
+  readonly #opening: Opening;
   #cutOff = (): void => undefined;
 
-  constructor(engine: Engine, server: number, settings: ConnectionSettings) {
+  constructor(engine: Engine, server: number, settings: ConnectionSettings, opening: Opening) {
+    this.#opening = opening;
     this.#server = server;
     this.#engine = engine;
     this.#settings = settings;
   }
 
   /**
-   * Deletes or reads a key that cannot exist, because the first request of a connection is slower: PostgreSQL reads its catalogues and
-   * prepares the statement.
+   * Signs in, or else deletes and reads a key that cannot exist, because the first request of each kind is slower: PostgreSQL reads its
+   * catalogues and prepares the statement. A failure is ignored here, because the measured requests will show it.
    */
   async open(): Promise<void> {
-    await (this.#settings.onlyReads ? this.get('') : this.put('', null, 0));
+    if (this.#engine.signIn !== undefined) return this.#signIn();
+    const isResponding = this.#settings.onlyReads || (await this.put('', null, 0)).ok;
+    if (isResponding) await this.get('');
+  }
+
+  /** Without the quorum, a sign-in would delay the load until it has timed out. */
+  async #signIn(): Promise<void> {
+    if (this.#opening.lacksQuorum) return;
+    await this.#time(async () => {
+      await this.#engine.signIn?.(this.#server);
+      return { error: null, ...NOTHING };
+    });
   }
 
   put(key: string, value: string | null, requested: number | null): Promise<LoadResponse> {
@@ -170,7 +193,13 @@ class DatabaseConnection implements LoadClient {
     return quorum > delays.length ? null : expectedKth(delays, quorum);
   }
 
-  /** Errors have the names that the gateway gives them. */
+  /** Returns the code that a node of kvctl would give in the same case. */
+  #codeOf(error: unknown): string {
+    if (error instanceof KvctlError) return error.code;
+    if (!this.#engine.isServerError(error)) return 'unreachable';
+    return this.#engine.refusalIn?.(error) ?? 'storage_failed';
+  }
+
   #time(ask: () => Promise<ConnectionOutcome>): Promise<LoadResponse> {
     return new Promise((resolve) => {
       const startMs = performance.now();
@@ -181,7 +210,7 @@ class DatabaseConnection implements LoadClient {
       };
       this.#cutOff = () => settle({ error: 'unreachable', ...NOTHING });
       const timer = setTimeout(this.#cutOff, this.#settings.onlyReads ? READ_TIMEOUT_MS : GIVE_UP_MS);
-      ask().then(settle, (error) => settle({ error: error instanceof KvctlError ? error.code : 'storage_failed', ...NOTHING }));
+      ask().then(settle, (error) => settle({ error: this.#codeOf(error), ...NOTHING }));
     });
   }
 }

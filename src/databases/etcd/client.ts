@@ -2,6 +2,7 @@
 import { Pool } from 'undici';
 import { parseJson, visible } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { Session } from '../engine.ts';
 
 /** An error that etcd reported, with its gRPC status code. */
 export class EtcdError extends Error {
@@ -19,6 +20,7 @@ interface Options {
   readonly password: string;
   /** How long a response may take to begin. */
   readonly timeoutMs: Ms;
+  readonly session?: Session | undefined;
   readonly connect?: Pool.Options['connect'];
 }
 
@@ -38,7 +40,7 @@ export const PROBE = { key: encode('\0'), count_only: true };
 export class EtcdClient {
   readonly #pool: Pool;
   readonly #options: Options;
-  #token: string | null = null;
+  readonly #session: Session;
   /** Until this time, the token counts as valid without a check. */
   #trustedUntil: Ms = 0;
   #isSigningIn = false;
@@ -46,6 +48,7 @@ export class EtcdClient {
   constructor(origin: string, options: Options) {
     const { connect, timeoutMs } = options;
     this.#options = options;
+    this.#session = options.session ?? { token: null };
     this.#pool = new Pool(origin, { ...(connect === undefined ? {} : { connect }), headersTimeout: timeoutMs, bodyTimeout: timeoutMs });
     // The member may have restarted.
     this.#pool.on('connect', () => {
@@ -57,24 +60,24 @@ export class EtcdClient {
     const { user, password } = this.#options;
     if (user === null) return;
     // Without a token, because etcd rejects every request with an old one, also this one.
-    this.#token = (await this.#send<{ token: string }>('auth/authenticate', { name: user, password }, null)).token;
+    this.#session.token = (await this.#send<{ token: string }>('auth/authenticate', { name: user, password }, null)).token;
   }
 
   /** Throws EtcdError with the message of etcd, and the error of the connection. Signs in again if the token has expired. */
   async call<T>(path: string, body: object = {}, signal?: AbortSignal): Promise<T> {
     try {
-      return await this.#send<T>(path, body, this.#token, signal);
+      return await this.#send<T>(path, body, this.#session.token, signal);
     } catch (error) {
       if (this.#options.user === null || !isExpired(error as NodeJS.ErrnoException, path)) throw error;
       await this.signIn();
-      return this.#send<T>(path, body, this.#token, signal);
+      return this.#send<T>(path, body, this.#session.token, signal);
     }
   }
 
   /** Like `call`, but returns null instead of signing in, which waits for a majority. */
   async callIfAuthorized<T>(path: string, body: object = {}): Promise<T | null> {
     try {
-      return await this.#send<T>(path, body, this.#token);
+      return await this.#send<T>(path, body, this.#session.token);
     } catch (error) {
       if (!isExpired(error as NodeJS.ErrnoException, path)) throw error;
       this.#trustedUntil = 0;
@@ -85,7 +88,7 @@ export class EtcdClient {
   /** Returns true if the member accepts the token. Regular calls keep it from expiring, even without a majority. */
   async staySignedIn(): Promise<boolean> {
     if (performance.now() < this.#trustedUntil) return true;
-    if (this.#token === null || (await this.callIfAuthorized('kv/range', { ...PROBE, serializable: true })) === null) return false;
+    if (this.#session.token === null || (await this.callIfAuthorized('kv/range', { ...PROBE, serializable: true })) === null) return false;
     this.#trustedUntil = performance.now() + REFRESH_MS;
     return true;
   }

@@ -98,6 +98,7 @@ export class EtcdEngine implements Engine {
         user: ROOT,
         password: options.password,
         timeoutMs: RESPONSE_TIMEOUT_MS,
+        session: options.session,
         connect,
       });
     });
@@ -168,6 +169,11 @@ export class EtcdEngine implements Engine {
       if (nodes.some((node) => peerURLs.includes(urlOf(node)))) await this.#call(viaNode, 'cluster/member/remove', { ID });
     }
     for (const node of nodes) await this.#call(viaNode, 'cluster/member/add', { peerURLs: [urlOf(node)] });
+  }
+
+  /** The read needs no other member, but a new sign-in needs a majority. */
+  async signIn(node: number): Promise<void> {
+    await this.#call(node, 'kv/range', { ...PROBE, serializable: true });
   }
 
   async write(node: number, write: EngineWrite): Promise<WriteOutcome> {

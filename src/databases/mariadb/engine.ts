@@ -30,6 +30,7 @@ import {
   type Origins,
   type PrimaryControl,
   type ReadOptions,
+  type Refusal,
   type Roles,
   requireManagedServer,
   SCAN_ROWS,
@@ -43,7 +44,7 @@ import { Connections } from '../gateway/connections.ts';
 import { ReplacedData } from '../replaced-data.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { Applier } from './applier.ts';
-import { Connection, isRejected, ServerError } from './connection.ts';
+import { Connection, hasErrno, isRejected, ServerError } from './connection.ts';
 import { readFilters, SettingsReader } from './drift.ts';
 import { Gaps } from './gaps.ts';
 import { blockingSessions } from './locks.ts';
@@ -99,6 +100,9 @@ interface StoredRow {
   readonly value: Buffer | null;
   readonly seq: number;
 }
+
+/** ER_OPTION_PREVENTS_STATEMENT, which a write gets while `read_only` is on. */
+const READ_ONLY_SERVER = 1290;
 
 export class MariadbEngine implements Engine {
   /** Readers at the primary see a commit that still waits for a replica. */
@@ -283,6 +287,11 @@ export class MariadbEngine implements Engine {
 
   async sampleLog(primary: number): Promise<LogSample> {
     return { position: await this.#connections.withControl(primary, lastLoggedBy) };
+  }
+
+  refusalIn(error: unknown): Refusal | null {
+    if (hasErrno(error, READ_ONLY_SERVER)) return 'not_leader';
+    return isRejected(error) ? null : 'unreachable';
   }
 
   isServerError(error: unknown): boolean {

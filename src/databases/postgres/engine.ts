@@ -32,6 +32,7 @@ import {
   type MaintenanceHooks,
   type PrimaryControl,
   type ReadOptions,
+  type Refusal,
   type Roles,
   requireManagedServer,
   SCAN_ROWS,
@@ -133,6 +134,10 @@ select pg_terminate_backend(pid) from pg_stat_activity
 where backend_type = 'client backend' and pid <> pg_backend_pid() and backend_start <= $1::timestamptz`;
 /** Larger than any LSN here. A position is `epoch * this + LSN`, so that positions order by epoch first. */
 const POSITIONS_PER_EPOCH = 2 ** 40;
+
+const READ_ONLY_TRANSACTION = '25006';
+/** The codes of a server that starts or shuts down, or that ends a session, begin so. */
+const STARTS_OR_ENDS = '57P';
 
 export class PostgresEngine implements Engine {
   /** A commit that no standby has becomes visible when its wait is canceled, its session ends or the server restarts. */
@@ -354,6 +359,12 @@ export class PostgresEngine implements Engine {
     const { rows } = await this.#connections.use(primary, ({ client }) => client.query<{ key: string; stamp: string }>(text, [keys]));
     const stamps = new Map(rows.map(({ key, stamp }) => [key, stamp]));
     return keys.map((key) => stamps.get(key) ?? '');
+  }
+
+  refusalIn(error: unknown): Refusal | null {
+    const code = error instanceof DatabaseError ? (error.code ?? '') : '';
+    if (code === READ_ONLY_TRANSACTION) return 'not_leader';
+    return code.startsWith(STARTS_OR_ENDS) ? 'unreachable' : null;
   }
 
   isServerError(error: unknown): boolean {

@@ -30,6 +30,7 @@ import {
   type MaintenanceHooks,
   type PrimaryControl,
   type ReadOptions,
+  type Refusal,
   type Roles,
   requireManagedServer,
   type ScanResult,
@@ -141,6 +142,9 @@ return rows`;
 
 /** By default, a replica connects again if its primary is silent for a minute. This is a year. */
 const NO_TIMEOUT = ['CONFIG', 'SET', 'repl-timeout', '31536000'];
+
+/** By the first word of an error. */
+const REFUSALS: Readonly<Record<string, Refusal>> = { READONLY: 'not_leader', LOADING: 'unreachable' };
 
 export class RedisEngine implements Engine {
   readonly hidesPending = false;
@@ -475,6 +479,11 @@ export class RedisEngine implements Engine {
     this.#sentMarks += 1;
     this.#lastSerial = Math.max(this.#lastSerial + 1, Date.now());
     return ['EVAL', MARK, '0', markText({ epoch, serial: this.#lastSerial })];
+  }
+
+  refusalIn(error: unknown): Refusal | null {
+    const [code = ''] = error instanceof ErrorReply ? error.message.split(' ', 1) : [];
+    return REFUSALS[code] ?? null;
   }
 
   isServerError(error: unknown): boolean {

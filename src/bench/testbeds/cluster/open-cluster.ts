@@ -22,6 +22,7 @@ import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
+import type { Session } from '../../../databases/engine.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
@@ -32,6 +33,8 @@ import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
+  /** The sign-in at a database that the connections of all loads share. */
+  readonly session: Session;
   /** How the nodes run on this machine; `unknown` for those of --leader. */
   readonly place: 'processes' | 'containers' | 'unknown';
   /**
@@ -159,9 +162,10 @@ function placeOf(cluster: Cluster): ExperimentCluster['place'] {
 }
 
 /** Adds `followers`, which changes whenever another node becomes the leader. */
-function withFollowers(parts: Omit<ExperimentCluster, 'followers'>): ExperimentCluster {
+function withFollowers(parts: Omit<ExperimentCluster, 'followers' | 'session'>): ExperimentCluster {
   return {
     ...parts,
+    session: { token: null },
     get followers() {
       return this.nodes.filter(({ id }) => id !== this.leader.id);
     },
