@@ -39,6 +39,9 @@ const reads = requests.extend({
   span_ms: number.optional(),
 });
 
+const olderValues = z.enum(['fault', 'no_warmup', 'failed_writes']);
+export type OlderValues = z.infer<typeof olderValues>;
+
 /** What happened in a load as a whole. All rows of a split load have the same record. */
 const load = z.object({
   /** The name of the step that ran it. It is also that of its row, unless the load was split. */
@@ -49,6 +52,10 @@ const load = z.object({
   has_new_leader: z.boolean(),
   /** True if the leader could not be read after the last response, so that no follower was compared with it. */
   ended_without_leader: z.boolean(),
+  /** How many keys the default warm-up has filled; present only if the load reads more keys. */
+  filled_keys: count.optional(),
+  /** In a sweep of the value size with reads: why the keys were not written again, and so kept values of other sizes. */
+  older_values: olderValues.optional(),
 });
 
 /** One row of a table: the writes under one quorum. Latencies are those of successful writes, as the client saw them. */

@@ -37,6 +37,7 @@ import {
 import { clusterConditions, foundConditions, injectedFaults, settingsCondition, workloadConditions } from '../analysis/row-conditions.ts';
 import { overlappingQuorums } from '../analysis/row-reliability.ts';
 import { conclude, type Ending } from '../analysis/run-verdict.ts';
+import type { OlderValues } from '../analysis/sweep-schema.ts';
 import { judge, termsIn } from '../analysis/threshold.ts';
 import { type Finding, failedRequests, findingAt, wholeStep } from '../analysis/verdict/finding.ts';
 import { describeStages, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
@@ -67,6 +68,8 @@ export interface RowMeasurements extends RowEvidence {
   readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
   readonly hasNewLeader?: boolean;
   readonly endedWithoutLeader?: boolean;
+  readonly filledKeys?: number | undefined;
+  readonly olderValues?: OlderValues | undefined;
 }
 
 /** A segment begins when its change of the settings does, so its first requests may still have the old settings. */
@@ -363,6 +366,8 @@ function tableRow(
     has_actions: step.during.length > 0,
     has_new_leader: whole.hasNewLeader ?? false,
     ended_without_leader: whole.endedWithoutLeader ?? false,
+    ...(whole.filledKeys !== undefined && { filled_keys: whole.filledKeys }),
+    ...(whole.olderValues !== undefined && { older_values: whole.olderValues }),
   };
   const earlyFails = row.fails - (afterChange?.row ?? row).fails;
   const early = earlyFails > 0 && { fails_before_change: earlyFails };

@@ -12,6 +12,8 @@ interface MixSpec extends Pick<LoadOptions, 'keys' | 'valueBytes' | 'readShare'>
   readonly label: string;
   /** The beginning of the name of each key. */
   readonly keyPrefix?: string;
+  /** Makes the requests take the keys in turn, from the one with this number on. */
+  readonly firstKey?: number | null;
 }
 
 type PlannedRequest =
@@ -48,8 +50,10 @@ export class RequestMix {
   /** Returns request number `index`, an integer from 0. The same index always gives the same request. */
   at(index: number): PlannedRequest {
     const isWrite = this.isWrite(index);
-    const keys = isWrite ? this.#keys : this.#readKeys;
-    const key = `${this.#spec.keyPrefix ?? ''}${keyOf(index, this.#spec.keys, keys)}`;
+    const { keyPrefix = '', firstKey = null, keys: count } = this.#spec;
+    const draws = isWrite ? this.#keys : this.#readKeys;
+    const name = firstKey === null ? keyOf(index, count, draws) : keyNamed((firstKey + index) % count);
+    const key = keyPrefix + name;
     if (!isWrite) return { op: 'get', key };
     return { op: 'put', key, valueText: valueTextOf(this.#spec.label, index, this.#spec.valueBytes) };
   }
@@ -60,7 +64,11 @@ export class RequestMix {
  * same key are concurrent.
  */
 export function keyOf(index: number, count: number, keys: Prng): string {
-  return `key${keys.fork(`${index}`).int(count)}`;
+  return keyNamed(keys.fork(`${index}`).int(count));
+}
+
+function keyNamed(number: number): string {
+  return `key${number}`;
 }
 
 /**

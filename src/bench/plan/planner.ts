@@ -143,6 +143,7 @@ export class Planner {
     const { quorum, network } = set;
     const delayCheck = network?.delay ? this.checkDelays(network.delay) : ok(null);
     if (!delayCheck.ok) return delayCheck;
+    const earlierSettlingMs = this.settlingMs();
     const changes: Action[] = [];
     if (quorum !== null) changes.push({ kind: 'quorum', quorum });
     if (network !== null) changes.push({ kind: 'network', change: network });
@@ -159,9 +160,11 @@ export class Planner {
     const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
     const settlingMs = Math.max(0, this.settlingMs() - delayMs);
-    const warmUpMs = (load.warmup / load.concurrency) * latencyMs;
+    const warmUpMs = load.warmup === 0 ? 0 : (load.warmup / load.concurrency) * latencyMs + settlingMs;
     const untilLastActionMs = Math.max(loadMs, ...during.map(({ atMs }) => atMs));
-    const expectedMs = ROW_OVERHEAD_MS + warmUpMs + untilLastActionMs + settlingMs;
+    const waitsForOlderMessages = traitsOf(this.#store).hasGateway && this.settlingMs() < earlierSettlingMs;
+    const olderMessagesMs = waitsForOlderMessages ? earlierSettlingMs : 0;
+    const expectedMs = ROW_OVERHEAD_MS + olderMessagesMs + warmUpMs + untilLastActionMs + settlingMs;
     this.#rowStart = { condition: this.condition, isLeaderKnown: this.#isLeaderKnown };
     for (const { atMs, action } of during) {
       this.#warnIfInapplicable(action, ` at ${formatMs(atMs)}`);

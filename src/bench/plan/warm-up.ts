@@ -1,6 +1,8 @@
 /**
  * Plans the initial warm-up: writes before the first step that are not measured. Without them, the first row is slower than the
  * others, because code is not yet compiled and pages of the store are not yet allocated (`npm run bench warm-up`).
+ *
+ * The same writes have a second job if a row reads: they fill its keys, so that its reads find values.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -12,8 +14,10 @@ import { describeEnd, planRehearsal, type Rehearsal, ROUND_WRITES } from './rehe
 
 export interface WarmUpPlan {
   readonly writes: number;
-  /** The load whose keys and values they have. */
+  /** The load whose values they have, and whose keys unless they fill some. */
   readonly load: LoadOptions;
+  /** The writes take this many keys in turn, so that reads find values; 0 if no row reads. */
+  readonly filledKeys: number;
   /** True if the delays stay as they are, as on a cluster that other clients use. Otherwise they are shortened meanwhile. */
   readonly keepsDelays: boolean;
   /** Follows the writes. */
@@ -22,9 +26,20 @@ export interface WarmUpPlan {
   readonly maxWrites: number;
 }
 
+/** The writes before a row that reads in a sweep of the value size. They give the filled keys values of the row's size. */
+export interface Refill {
+  /** 0 if the warm-up is off. */
+  readonly keys: number;
+  readonly valueBytes: number;
+  /** True if the keys may have values of another size without these writes. */
+  readonly followsOtherSize: boolean;
+}
+
 export const DEFAULT_WARM_UP_WRITES = { temporary: 1_500, withDelays: 2_000, existingDatabase: 5 } as const;
 /** Large values get fewer writes, because their time goes into copying bytes, which a warm-up does not make faster. */
 const MAX_DEFAULT_BYTES = 16 * 2 ** 20;
+/** The default warm-up grows up to these limits to fill the keys. */
+const MAX_FILL = { keys: 1_500, bytes: 256 * 2 ** 20 } as const;
 
 /** Returns the warm-up of the plan's first cluster, or of the cluster that the step `rebuild` starts. */
 export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = null): WarmUpPlan {
@@ -33,10 +48,52 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const keepsDelays = testbed.kind === 'running' || traitsOf(rebuild?.store ?? storeOfCluster(testbed)).hasGateway;
   const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
   const byDefault = measuresTime ? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'] : 0;
-  const load = rowsOf(plan)[0]?.load ?? LAB_LOAD;
-  const writes = initialWarmUp ?? Math.min(byDefault, Math.ceil(MAX_DEFAULT_BYTES / load.valueBytes));
-  const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rowsOfCluster(plan, rebuild), load.keys);
-  return { writes, load, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
+  const rows = rowsOfCluster(plan, rebuild);
+  const load = (rows.some(reads) ? rows : rowsOf(plan))[0]?.load ?? LAB_LOAD;
+  const filledKeys = countFilledKeys(plan, rows, load);
+  const warmingWrites = Math.min(byDefault, Math.ceil(MAX_DEFAULT_BYTES / load.valueBytes));
+  const writes = initialWarmUp ?? Math.max(warmingWrites, filledKeys);
+  const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rows, load.keys);
+  return { writes, load, filledKeys, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
+}
+
+/** The largest value that the keys will get limits their number, so that the order of a sweep does not decide which reads find a value. */
+function countFilledKeys(plan: ClusterExperiment, rows: readonly MeasureStep[], ofWarmUp: LoadOptions): number {
+  const { initialWarmUp } = plan;
+  const readKeys = Math.max(0, ...rows.filter(reads).map(({ load }) => load.keys));
+  const refillSizes = rows.filter((row) => needsRefill(plan, row)).map(({ load }) => load.valueBytes);
+  const sizes = initialWarmUp === undefined ? [ofWarmUp.valueBytes, ...refillSizes] : refillSizes;
+  const fittingKeys = Math.floor(MAX_FILL.bytes / Math.max(0, ...sizes));
+  return Math.min(readKeys, initialWarmUp ?? MAX_FILL.keys, fittingKeys);
+}
+
+function reads({ load }: MeasureStep): boolean {
+  return load.readShare > 0;
+}
+
+function needsRefill({ sweeps }: ClusterExperiment, row: MeasureStep): boolean {
+  const sweep = row.sweep === null ? undefined : sweeps[row.sweep];
+  return reads(row) && (sweep?.parameter === 'value_bytes' || sweep?.fixed?.value_bytes !== undefined);
+}
+
+/** What the keys need so that the reads of a row find its values. */
+export interface Filling {
+  readonly refill: Refill | null;
+  /** The number of filled keys, if the row reads more keys than the default warm-up can fill. */
+  readonly limitedTo: number | undefined;
+}
+
+export function fillingOf(plan: ClusterExperiment, row: MeasureStep): Filling {
+  const earlierSteps = plan.steps.slice(0, plan.steps.indexOf(row));
+  const rebuild = earlierSteps.findLast((step) => step.kind === 'cluster') ?? null;
+  const { filledKeys } = warmUpOf(plan, rebuild);
+  const { keys, valueBytes } = row.load;
+  const isLimited = reads(row) && plan.initialWarmUp === undefined && filledKeys < keys;
+  const limitedTo = isLimited ? filledKeys : undefined;
+  if (!needsRefill(plan, row)) return { refill: null, limitedTo };
+  const rows = rowsOfCluster(plan, rebuild);
+  const followsOtherSize = rows.slice(0, rows.indexOf(row)).some(({ load }) => load.valueBytes !== valueBytes);
+  return { refill: { keys: Math.min(keys, filledKeys), valueBytes, followsOtherSize }, limitedTo };
 }
 
 function rowsOfCluster({ steps }: ClusterExperiment, rebuild: RebuildStep | null): readonly MeasureStep[] {
@@ -70,5 +127,6 @@ export function describeWarmUp(plan: ClusterExperiment): string {
   const condition = describeEnd(warmUps.map(({ rehearsal }) => rehearsal));
   const amount = [...sizes, count(most, 'unmeasured write')].join(' or ');
   const scope = warmUps.length === 1 ? '' : ' per cluster';
-  return `warm-up   ${condition}${amount}${scope} (--initial-warmup 0 turns it off)`;
+  const refills = rowsOf(plan).some((row) => needsRefill(plan, row)) ? ', and the keys again in each value size' : '';
+  return `warm-up   ${condition}${amount}${scope}${refills} (--initial-warmup 0 turns it off)`;
 }

@@ -3,7 +3,7 @@ import { greatestLag } from '../analysis/lag.ts';
 import { isDisturbed } from '../analysis/loads.ts';
 import type { QuorumResult, RunResult, Workload } from '../analysis/result-schema.ts';
 import { followersOf, hasOnlyReads } from '../analysis/row-figures.ts';
-import { AT_LEADER } from '../analysis/sweep-schema.ts';
+import { AT_LEADER, type OlderValues } from '../analysis/sweep-schema.ts';
 import { explainCaveats } from './explain/load.ts';
 import { factsOf } from './sweep-analysis.ts';
 
@@ -25,13 +25,32 @@ export function distortionNotes({ sweeps, kind, compares_engines: comparesEngine
   const isScenario = kind === 'run' && !comparesEngines;
   const option = (name: string): string => (isScenario ? `\`${name}\`` : `--${name}`);
   const rows = sweeps.flatMap(({ results, workload }) => results.map((row) => ({ row, workload, option })));
-  const notes = [absentKeysNote, shortLoadNote, ownWritesNote].flatMap((noteOn) => rows.flatMap((row) => noteOn(row) ?? []));
+  const notes = [absentKeysNote, olderValuesNote, shortLoadNote, ownWritesNote].flatMap((noteOn) =>
+    rows.flatMap((row) => noteOn(row) ?? []),
+  );
   return [...new Set(notes)];
 }
 
-function absentKeysNote({ row: { reads }, option }: ReadingRow): string | null {
-  if (reads === null || (reads.without_value ?? 0) <= reads.successes / 2) return null;
+function absentKeysNote({ row: { reads, load }, option }: ReadingRow): string | null {
+  if (!reads?.without_value) return null;
+  if (load.filled_keys !== undefined) {
+    const advice = `use fewer ${option('keys')}, or fill all with --initial-warmup`;
+    return `The warm-up filled only ${load.filled_keys} keys, so reads of others found no value, and count as fresh: ${advice}.`;
+  }
+  if (reads.without_value <= reads.successes / 2) return null;
   return `Most reads of a load found no value, and so count as fresh: use fewer ${option('keys')}, or write them with ${option('warmup')}.`;
+}
+
+const WHY_OLDER_VALUES: Readonly<Record<OlderValues, string>> = {
+  fault: 'a fault was in force',
+  no_warmup: 'the warm-up was off',
+  failed_writes: 'some of these writes failed',
+};
+
+function olderValuesNote({ row: { reads, load } }: ReadingRow): string | null {
+  const hasFoundValues = reads !== null && reads.successes > (reads.without_value ?? 0);
+  if (load.older_values === undefined || !hasFoundValues) return null;
+  return `A row read older values of another size: kvctl did not write its keys in its size first, because ${WHY_OLDER_VALUES[load.older_values]}.`;
 }
 
 function shortLoadNote({ row, workload, option }: ReadingRow): string | null {

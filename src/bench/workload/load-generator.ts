@@ -24,8 +24,8 @@ import { RequestMix } from '../plan/mix.ts';
 import { type Pace, Pacer, type Ramp, rampAt } from '../plan/pacer.ts';
 import type { RequestLimit } from '../plan/request-limit.ts';
 import type { Connect } from './connect.ts';
-import { ConnectionPool } from './connection-pool.ts';
-import { ReadNode } from './read-node.ts';
+import { closingAfter, LoadConnections } from './load-connections.ts';
+import type { ReadNode } from './read-node.ts';
 
 export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
   /** The quorum to record in the samples. The caller must have set it. */
@@ -35,6 +35,8 @@ export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
   readonly phase: Sample['phase'];
   /** The beginning of the name of each key. */
   readonly keyPrefix?: string;
+  /** Makes the writes take the keys in turn, from the one with this number on. Otherwise, their keys are random. */
+  readonly firstKey?: number | null;
   /** The number of writes, to which reads are added; null means that only the duration ends the load. */
   readonly writes: number | null;
   readonly durationMs?: Ms | null;
@@ -98,6 +100,7 @@ const STALL_CHECK_INTERVAL_MS = 100;
 /** A closed loop of writes, which ask for the quorum of the cluster. */
 const DEFAULTS = {
   keyPrefix: '',
+  firstKey: null,
   requestQuorum: null,
   durationMs: null,
   limit: null,
@@ -105,18 +108,28 @@ const DEFAULTS = {
   inFlight: null,
   isShareFixed: false,
   readShare: 0,
-  readNodes: [],
 } as const;
 
+/** A load on connections that are open already. */
+export type OpenLoadSpec = Omit<LoadSpec, 'connections' | 'readNodes'>;
+
+/** Opens the connections of the load, and sends it. */
 export async function runLoad(spec: LoadSpec, connect: Connect, hooks: LoadHooks): Promise<LoadOutcome> {
-  const load = new Load(spec, connect, hooks);
-  return load.run();
+  const connections = new LoadConnections(spec.connections, connect, spec.readNodes);
+  return closingAfter(connections, hooks.signal, async () => {
+    await connections.open();
+    return new Load(spec, connections, hooks).run();
+  });
+}
+
+/** Sends the load, and closes the connections. */
+export function runLoadOn(connections: LoadConnections, spec: OpenLoadSpec, hooks: LoadHooks): Promise<LoadOutcome> {
+  return closingAfter(connections, hooks.signal, () => new Load(spec, connections, hooks).run());
 }
 
 class Load {
-  readonly #spec: Required<LoadSpec>;
-  readonly #leader: ConnectionPool;
-  readonly #readNodes: readonly ReadNode[];
+  readonly #spec: Required<OpenLoadSpec>;
+  readonly #connections: LoadConnections;
   readonly #hooks: LoadHooks;
   readonly #mix: RequestMix;
   readonly #pacer: Pacer;
@@ -129,15 +142,14 @@ class Load {
   #reads = 0;
   #isAtLimit = false;
 
-  constructor(spec: LoadSpec, connect: Connect, hooks: LoadHooks) {
+  constructor(spec: OpenLoadSpec, connections: LoadConnections, hooks: LoadHooks) {
     this.#spec = { ...DEFAULTS, ...spec };
-    this.#leader = new ConnectionPool(connect);
-    this.#readNodes = this.#spec.readNodes.map((each) => new ReadNode(each));
+    this.#connections = connections;
     this.#hooks = hooks;
     const prng = new Prng(spec.seed).fork(spec.phase);
-    const { keyPrefix, keys, valueBytes, readShare, durationMs, rate } = this.#spec;
+    const { keyPrefix, firstKey, keys, valueBytes, readShare, durationMs, rate } = this.#spec;
     this.#mix = new RequestMix(
-      { label: `${spec.phase === 'warmup' ? 'w' : 'q'}${spec.quorum}`, keyPrefix, keys, valueBytes, readShare },
+      { label: `${spec.phase === 'warmup' ? 'w' : 'q'}${spec.quorum}`, keyPrefix, firstKey, keys, valueBytes, readShare },
       prng,
     );
     this.#pacer = new Pacer({
@@ -151,27 +163,18 @@ class Load {
 
   async run(): Promise<LoadOutcome> {
     const { signal } = this.#hooks;
-    const closeOnAbort = () => void this.#close();
-    signal.addEventListener('abort', closeOnAbort);
-    try {
-      const { connections } = this.#spec;
-      await Promise.all([this.#leader, ...this.#readNodes].map((target) => target.open(connections)));
-      const before = performance.eventLoopUtilization();
-      const stopStallWatch = watchStalls();
-      this.#originMs = performance.now();
-      this.#hooks.onBegin?.(this.#originMs);
-      await (this.#spec.rate === null ? this.#closedLoop() : this.#openLoop());
-      const { active, idle } = performance.eventLoopUtilization(before);
-      const longestStallMs = stopStallWatch();
-      const elapsedMs = this.#samples.reduce((last, { endMs }) => Math.max(last, endMs), 0);
-      const busy = active + idle === 0 ? 0 : Math.max(0, active - this.#busyWaitMs) / (active + idle);
-      if (this.#isAtLimit) this.#spec.limit?.onReached();
-      const { offeredMs } = this.#pacer;
-      return { samples: this.#samples, busy, longestStallMs, elapsedMs, offeredMs, dropped: this.#dropped, isInterrupted: signal.aborted };
-    } finally {
-      signal.removeEventListener('abort', closeOnAbort);
-      await this.#close();
-    }
+    const before = performance.eventLoopUtilization();
+    const stopStallWatch = watchStalls();
+    this.#originMs = performance.now();
+    this.#hooks.onBegin?.(this.#originMs);
+    await (this.#spec.rate === null ? this.#closedLoop() : this.#openLoop());
+    const { active, idle } = performance.eventLoopUtilization(before);
+    const longestStallMs = stopStallWatch();
+    const elapsedMs = this.#samples.reduce((last, { endMs }) => Math.max(last, endMs), 0);
+    const busy = active + idle === 0 ? 0 : Math.max(0, active - this.#busyWaitMs) / (active + idle);
+    if (this.#isAtLimit) this.#spec.limit?.onReached();
+    const { offeredMs } = this.#pacer;
+    return { samples: this.#samples, busy, longestStallMs, elapsedMs, offeredMs, dropped: this.#dropped, isInterrupted: signal.aborted };
   }
 
   async #closedLoop(): Promise<void> {
@@ -197,12 +200,13 @@ class Load {
         if (response.status === 0 || NOT_LEADING_ERRORS.has(response.error)) await sleep(FAILURE_BACKOFF_MS, signal);
       }
     };
-    await Promise.all(Array.from({ length: this.#spec.connections }, (_, index) => work(index)));
+    await Promise.all(Array.from({ length: this.#connections.count }, (_, index) => work(index)));
   }
 
   /** Returns the number of writes that the connection with this index may make. */
   #writeQuota(connectionIndex: number): number {
-    const { isShareFixed, writes, connections } = this.#spec;
+    const { isShareFixed, writes } = this.#spec;
+    const connections = this.#connections.count;
     if (!isShareFixed || writes === null) return Number.POSITIVE_INFINITY;
     return Math.floor(writes / connections) + (connectionIndex < writes % connections ? 1 : 0);
   }
@@ -229,7 +233,7 @@ class Load {
         this.#busyWaitMs += await sleepUntil(performance.now() + pace.ms, signal);
         continue;
       }
-      if (this.#leader.inUse >= MAX_OPEN_LOOP_REQUESTS && this.#isForLeader(pace.index)) {
+      if (this.#connections.leader.inUse >= MAX_OPEN_LOOP_REQUESTS && this.#isForLeader(pace.index)) {
         this.#dropped += 1;
         if (this.#dropped === 1) this.#hooks.onSample?.(this.#samples.length, 1);
         continue;
@@ -250,11 +254,12 @@ class Load {
   }
 
   #isForLeader(index: number): boolean {
-    return this.#readNodes.length === 0 || this.#mix.isWrite(index);
+    return this.#connections.readNodes.length === 0 || this.#mix.isWrite(index);
   }
 
   #nextReadNode(): ReadNode {
-    return this.#readNodes[this.#reads++ % this.#readNodes.length] as ReadNode;
+    const { readNodes } = this.#connections;
+    return readNodes[this.#reads++ % readNodes.length] as ReadNode;
   }
 
   async #send(pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
@@ -262,7 +267,7 @@ class Load {
     const request = this.#mix.at(pace.index);
     const ask = (connection: LoadClient): Promise<LoadResponse> =>
       request.op === 'put' ? connection.put(request.key, request.valueText, this.#spec.requestQuorum) : connection.get(request.key);
-    const response = await (this.#isForLeader(pace.index) ? this.#leader : this.#nextReadNode()).send(ask);
+    const response = await (this.#isForLeader(pace.index) ? this.#connections.leader : this.#nextReadNode()).send(ask);
     if (this.#hooks.signal.aborted) return response;
     const startMs = response.startMs - this.#originMs;
     this.#samples.push({
@@ -278,10 +283,6 @@ class Load {
     });
     this.#hooks.onSample?.(this.#samples.length, this.#dropped);
     return response;
-  }
-
-  async #close(): Promise<void> {
-    await Promise.all([this.#leader, ...this.#readNodes].map((target) => target.close()));
   }
 
   #nowMs(): Ms {

@@ -28,7 +28,7 @@ export async function viaGatewayIfWeakened(
     const database = toDatabase();
     const gateway = toGateway();
     return {
-      open: () => database.open(),
+      open: async () => void (await Promise.all([database.open(), isWeakened && gateway.open()])),
       get: (key) => database.get(key),
       put: (...write) => {
         if (performance.now() >= dueMs) void poll();

@@ -24,6 +24,9 @@ const JSON_HEADERS = [...HEADERS, 'content-type', 'application/json'];
  */
 const MAX_BYTES = 2 * 2 ** 20;
 
+/** Nothing writes this key. */
+const ABSENT_KEY = 'kvctl_bench_absent';
+
 /** The largest number of requests in flight in an open loop. Each needs a socket here and at the node. */
 export const MAX_OPEN_LOOP_REQUESTS = 2_000;
 
@@ -69,9 +72,12 @@ export class LoadConnection implements LoadClient {
     };
   }
 
-  /** A failure is ignored here, because the measured requests will show it. */
+  /**
+   * A connection for reads makes one, because a gateway connects to its database only then. A failure is ignored here, because the
+   * measured requests will show it.
+   */
   async open(): Promise<void> {
-    await this.send('GET', '/health', null);
+    await (this.#readQuery === '' ? this.send('GET', '/health', null) : this.get(ABSENT_KEY));
   }
 
   /** Writes a key, which must need no encoding. The value is JSON text; a quorum of null is that of the cluster. */

@@ -1,7 +1,7 @@
 /**
  * Measures one row of a table, in this order:
  * 1. Read the write quorum and the network from the leader. The row's model uses the delays that are really in force.
- * 2. Warm up, and send the load while the planned actions happen and the lag of the followers is observed.
+ * 2. Prepare the row (prepare-row.ts), and send the load while the planned actions happen and the lag of the followers is observed.
  * 3. Compare the replicas at once, and again when they are in sync (row-parity.ts).
  * 4. Fetch the leader's trace, and compute the row from the samples and the trace.
  *
@@ -30,7 +30,9 @@ import { parityFromTrace } from '../../analysis/trace-parity.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, nameSegment } from '../../plan/plan.ts';
+import type { Filling } from '../../plan/warm-up.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
+import type { LoadConnections } from '../../workload/load-connections.ts';
 import { countLost, type Losses } from './count-lost.ts';
 import { followerFigures, forgetLostWrites } from './follower-figures.ts';
 import { LagObserver } from './lag-observer.ts';
@@ -38,16 +40,15 @@ import { lateActions, lateFaults } from './late-actions.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { ownTrace } from './other-clients.ts';
+import { FAILOVER_TIMEOUT_MS, type PreparedRow, prepareRow } from './prepare-row.ts';
 import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
-import { changesSince, type RowSettings, readRowSettings, settingsFor } from './row-settings.ts';
+import { changesSince, type Delays, type RowSettings, readRowSettings, settingsFor } from './row-settings.ts';
 import { detectSlowDisk } from './slow-disk.ts';
 import { forcesQuorum, hasFault, isBeyondModel, type StepContext } from './step-context.ts';
-import { type ChangedSettings, prepareForActions, runTimedLoad, type TimedLoad, warmUp } from './timed-load.ts';
+import { type ChangedSettings, connectionsFor, prepareForActions, runTimedLoad, type TimedLoad } from './timed-load.ts';
 
 /** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
 const IDLE_WATCH_INTERVAL_MS: Ms = 500;
-/** How long to wait for a failover before the load. */
-const FAILOVER_TIMEOUT_MS: Ms = 10_000;
 /** How long to wait for the leader to reach a follower before the load. Its probes are up to 1.5 s apart. */
 const RECONNECT_TIMEOUT_MS: Ms = 5_000;
 const STATUS_TIMEOUT_MS: Ms = 5_000;
@@ -89,8 +90,15 @@ interface StateAfter {
   readonly busy: { readonly leaderBusy: number | null; readonly othersBusy: number | null };
 }
 
+/** What the earlier rows and the warm-up have left for a row. */
+export interface RowPast extends Filling {
+  /** The delays before each change that the sweep has made since its previous row. */
+  readonly earlierDelays: readonly Delays[];
+}
+
 /** Everything that was observed for a row. */
 interface Observations {
+  readonly prepared: PreparedRow;
   readonly settings: RowSettings;
   /** The nodes that have led since the warm-up began, in order. */
   readonly leaders: readonly string[];
@@ -106,22 +114,24 @@ interface Observations {
  * Returns the figures of the whole load, or null if the run was interrupted before any write was acknowledged. The raw data are
  * stored even if a later phase fails.
  */
-export async function measureRow(context: StepContext, step: MeasureStep): Promise<RowFigures | null> {
-  const measurement = new RowMeasurement(context, step);
+export async function measureRow(context: StepContext, step: MeasureStep, past: RowPast): Promise<RowFigures | null> {
+  const measurement = new RowMeasurement(context, step, past);
   const watching = new AbortController();
   try {
     return await measurement.measure(watching.signal);
   } finally {
     watching.abort();
-    await measurement.lagObserver.stop();
+    await measurement.close();
     for (const data of measurement.rawData()) await context.keep(data);
   }
 }
 
 class RowMeasurement {
-  readonly lagObserver: LagObserver;
+  readonly #lagObserver: LagObserver;
   readonly #context: StepContext;
   readonly #step: MeasureStep;
+  readonly #past: RowPast;
+  #connections: LoadConnections | null = null;
   /** The requests of the warm-up and of the load. */
   #samples: readonly Sample[] = [];
   #trace: readonly WriteTrace[] = [];
@@ -130,28 +140,35 @@ class RowMeasurement {
   #segments: readonly RowData[] = [];
   #isBeyondModel = false;
 
-  constructor(context: StepContext, step: MeasureStep) {
+  constructor(context: StepContext, step: MeasureStep, past: RowPast) {
+    this.#past = past;
     this.#context = context;
     this.#step = step;
-    this.lagObserver = new LagObserver(context);
+    this.#lagObserver = new LagObserver(context);
+  }
+
+  async close(): Promise<void> {
+    await this.#connections?.close();
+    await this.#lagObserver.stop();
   }
 
   /** @param watching ends the watch for new leaders, which continues after the load */
   async measure(watching: AbortSignal): Promise<RowFigures | null> {
     const context = this.#context;
     const step = this.#step;
-    const { cluster, control } = context;
+    const { cluster } = context;
     const settings = await readSettingsWhenConnected(context);
     // `leaders` is live: a watcher appends each new leader to it.
     const { connect, leaders } = await connectToLeader(context, step, settings, watching);
 
     await prepareForActions(context, step, settings);
-    this.#samples = await warmUp(context, step, settings.quorum, connect);
-    context.writtenKeys.add(this.#samples);
-    if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
+    const connections = await connectionsFor(context, step.load, settings, connect);
+    this.#connections = connections;
+    const prepared = await prepareRow(context, { ...this.#past, settings, warmUp: { load: step.load, target: connect }, connections });
+    this.#samples = prepared.samples;
     const before = await reseedAndReadState(context, settings);
     if (step.load.readShare > 0) await forgetLostWrites(context, before.status.epoch);
-    const load = await runTimedLoad(context, step, settings, { target: connect, lag: this.lagObserver });
+    const load = await runTimedLoad(context, step, settings, { connections, lag: this.#lagObserver });
     this.#samples = [...this.#samples, ...load.samples];
     this.#isBeyondModel = isBeyondModel(context, settings);
     if (load.isInterrupted) {
@@ -163,7 +180,7 @@ class RowMeasurement {
     const hasNewLeader = leaders.length > 1;
     let after: StateAfter;
     try {
-      after = await readStateAfter(context, step, { settings, leaders, before, load }).finally(() => this.lagObserver.stop());
+      after = await readStateAfter(context, step, { settings, leaders, before, load }).finally(() => this.#lagObserver.stop());
       this.#trace = await traceSince(cluster, before.status.head);
     } finally {
       await this.#addFollowers(load, before);
@@ -186,12 +203,12 @@ class RowMeasurement {
 
     // An action can replace the leader after the last response.
     const isReplacedByAction = step.during.length > 0 && leaders.length > 1;
-    return this.#record({ settings, leaders, hasNewLeader: hasNewLeader || isReplacedByAction, load, after, parity, lost });
+    return this.#record({ prepared, settings, leaders, hasNewLeader: hasNewLeader || isReplacedByAction, load, after, parity, lost });
   }
 
   /** Adds the lag and the staleness of each read to the raw data. Both need the times of the actions. */
   async #addFollowers(load: TimedLoad, before: StateBefore): Promise<void> {
-    const observed = { load, firstLeader: before.leader.id, observer: this.lagObserver, trace: this.#trace };
+    const observed = { load, firstLeader: before.leader.id, observer: this.#lagObserver, trace: this.#trace };
     const { samples, lag } = await followerFigures(this.#context, observed);
     const ofWarmUp = this.#samples.filter(({ phase }) => phase === 'warmup');
     this.#samples = [...ofWarmUp, ...samples];
@@ -252,7 +269,9 @@ class RowMeasurement {
       };
     });
     const leadership = { hasNewLeader: observed.hasNewLeader, endedWithoutLeader: after.readings.first.isWithoutLeader };
-    this.#context.recorder.recordRow(step, { ...shared, ...leadership, ...writeLatencies(this.#samples), row, trace: this.#trace }, parts);
+    const keys = { filledKeys: this.#past.limitedTo, olderValues: observed.prepared.olderValues };
+    const whole = { ...shared, ...leadership, ...keys, ...writeLatencies(this.#samples), row, trace: this.#trace };
+    this.#context.recorder.recordRow(step, whole, parts);
     return row;
   }
 
@@ -369,7 +388,7 @@ async function connectToLeader(
     delays: [],
   };
   const initial = hasActions ? changing : { quorum, delays: [...up.values()] };
-  const target = new MovingTarget(await connectorOf(cluster, initial), cluster.leader.id);
+  const target = new MovingTarget(await connectorOf(cluster, initial, { lacksQuorum: up.size < quorum }), cluster.leader.id);
   if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leaders: [] };
   const leaders = [cluster.leader.id];
   const onChange = async ({ id }: NodeAddress, isFailover: boolean) => {

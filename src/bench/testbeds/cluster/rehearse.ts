@@ -2,9 +2,11 @@
 import type { StepProgress } from '../../execute/execute-plan.ts';
 import { Recorder } from '../../execute/recorder.ts';
 import { isSteady, type Rehearsal } from '../../plan/rehearsal.ts';
-import { applySettings, measureRow } from './measure-step.ts';
+import { applySettings, measureRow, type RowPast } from './measure-step.ts';
 import type { StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
+
+const NO_PAST: RowPast = { earlierDelays: [], refill: null, limitedTo: undefined };
 
 /** Leaves the cluster in the condition in which it was. `earlierWrites` are those of the warm-up so far. */
 export async function rehearse(context: StepContext, { round, maxRounds }: Rehearsal, earlierWrites: number): Promise<void> {
@@ -18,7 +20,7 @@ export async function rehearse(context: StepContext, { round, maxRounds }: Rehea
   const unrecorded = { ...context, recorder: new Recorder(context.plan), keep: async () => {}, warn: () => {}, progress };
   while (rates.length < maxRounds && !isSteady(rates) && !context.signal.aborted) {
     await applySettings(unrecorded, round);
-    const row = await measureRow(unrecorded, round);
+    const row = await measureRow(unrecorded, round, NO_PAST);
     if (row === null) break;
     writes += row.requests;
     rates.push(row.writes_per_s);

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { lossInForce } from '../../../cluster/model/settings-in-force.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
+import { traitsOf } from '../../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
@@ -10,13 +11,16 @@ import { downCondition } from '../../analysis/row-conditions.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 
+/** Simulated delays by follower. */
+export type Delays = ReadonlyMap<string, Distribution>;
+
 /** The settings in force, according to the leader. */
 export interface RowSettings {
   readonly quorum: number;
   readonly facts: ClusterFacts;
   /** The simulated delays of all followers, by node id. */
-  readonly delays: ReadonlyMap<string, Distribution>;
-  readonly up: ReadonlyMap<string, Distribution>;
+  readonly delays: Delays;
+  readonly up: Delays;
 }
 
 /**
@@ -55,6 +59,14 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
     conditions: { down: downCondition(silent), loss: lossInForce(network.nodes), failover },
   };
   return { quorum, facts, delays, up };
+}
+
+/** Returns the delays in force; none if the leader does not respond. */
+export async function readDelays({ client, leader, store }: ExperimentCluster, down: ReadonlySet<string>): Promise<Delays> {
+  // A gateway responds for a database that is down.
+  if (down.has(leader.id) && !traitsOf(store).hasGateway) return new Map();
+  const network = await client.network(leader.url).catch(() => null);
+  return new Map([...decodeLinks(network?.nodes ?? {})].map(([id, { delay }]) => [id, delay]));
 }
 
 /** Returns what another user has changed since these settings were in force. `down` is as for `readRowSettings`. */

@@ -16,7 +16,9 @@ import { type StaleRead, stalePoints } from '../../analysis/stale-reads.ts';
 import { ReadJudge } from '../../analysis/staleness.ts';
 import { staleFindings } from '../../analysis/verdict/stale-findings.ts';
 import type { StaleStep } from '../../plan/plan.ts';
+import { closingAfter } from '../../workload/load-connections.ts';
 import { traceSince } from './measure-step.ts';
+import { prepareRow } from './prepare-row.ts';
 import { settleTimeoutMs } from './row-parity.ts';
 import { readRowSettings } from './row-settings.ts';
 import { isBeyondModel, type StepContext } from './step-context.ts';
@@ -33,28 +35,29 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   const isOfDatabase = traitsOf(cluster.store).hasGateway;
   // PostgreSQL has one quorum for all writes.
   if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(quorum);
-  await cluster.client.setNetwork(cluster.leader.url, { seed: plan.seed });
-  const before = await cluster.client.status(cluster.leader.url);
+  const clients = Array.from({ length: writersOf(step) }, (_, place) => staleClient(context, step, place, quorum));
+  const connections = {
+    open: () => Promise.all(clients.map((client) => client.open())),
+    close: () => Promise.all(clients.map((client) => client.close())),
+  };
   const reads: StaleRead[] = [];
   let next = 0;
   let failed = 0;
-  const writer = async (place: number) => {
-    const client = staleClient(context, step, place, quorum);
-    const cutOff = () => void client.close();
-    signal.addEventListener('abort', cutOff);
-    try {
-      while (next < step.writes && !signal.aborted) {
-        const made = await client.writeAndRead(next++);
-        if (made === null) failed++;
-        else reads.push(...made);
-        context.progress({ phase: 'load', done: reads.length });
-      }
-    } finally {
-      signal.removeEventListener('abort', cutOff);
-      await client.close();
+  const write = async (client: StaleClient): Promise<void> => {
+    while (next < step.writes && !signal.aborted) {
+      const made = await client.writeAndRead(next++);
+      if (made === null) failed++;
+      else reads.push(...made);
+      context.progress({ phase: 'load', done: reads.length });
     }
   };
-  await Promise.all(Array.from({ length: writersOf(step) }, (_, place) => writer(place)));
+  const before = await closingAfter(connections, signal, async () => {
+    await prepareRow(context, { settings: found, connections });
+    await cluster.client.setNetwork(cluster.leader.url, { seed: plan.seed });
+    const status = await cluster.client.status(cluster.leader.url);
+    await Promise.all(clients.map(write));
+    return status;
+  });
   await tryCheckParity(cluster, { withinMs: settleTimeoutMs(found.delays), signal, gone: control.faults.unableToFollow });
   if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(found.quorum);
   const trace = isOfDatabase
@@ -89,8 +92,18 @@ function constantTrace(version: string, need: number, up: ReadonlyMap<string, Di
   return { version, need, storedMs: null, followers: Object.fromEntries(followers) };
 }
 
+interface StaleClient {
+  open(): Promise<void>;
+  /**
+   * Makes write number `index` of the step and returns its reads, all at one follower, which `index` determines. Returns null if the
+   * write failed.
+   */
+  writeAndRead(index: number): Promise<StaleRead[] | null>;
+  close(): Promise<void>;
+}
+
 /** One writer, with a connection to the leader, and to each follower one per read time, because the reads of a write overlap. */
-function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: number, quorum: number) {
+function staleClient({ cluster, control, signal }: StepContext, step: StaleStep, place: number, quorum: number): StaleClient {
   // There are never more writers than keys, so every writer has a key.
   const own = Array.from({ length: step.keys }, (_, index) => index).filter((index) => index % writersOf(step) === place);
   const leader = new LoadConnection(cluster.leader.url, GIVE_UP_MS);
@@ -100,10 +113,11 @@ function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: n
   }));
   let made = 0;
   return {
-    /**
-     * Makes write number `index` of the step and returns its reads, all at one follower, which `index` determines. Returns null if the
-     * write failed.
-     */
+    open: async (): Promise<void> => {
+      // A paused node would delay the whole step.
+      const responsive = followers.filter(({ id }) => !control.faults.isPaused(id));
+      await Promise.all([leader, ...responsive.flatMap(({ connections }) => connections)].map((connection) => connection.open()));
+    },
     writeAndRead: async (index: number): Promise<StaleRead[] | null> => {
       const key = `stale${own[made++ % own.length]}`;
       const written = await leader.put(key, `${index}`, quorum);

@@ -12,7 +12,7 @@ import { AT_LEADER } from '../../analysis/sweep-schema.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { Condition } from '../../plan/condition.ts';
 import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
-import { warmUpOf } from '../../plan/warm-up.ts';
+import { fillingOf, warmUpOf } from '../../plan/warm-up.ts';
 import { runChaosStep } from './chaos-step.ts';
 import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
 import { runDurabilityStep } from './durability-step.ts';
@@ -21,7 +21,7 @@ import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
 import { requireReadNodes } from './read-nodes.ts';
 import { rehearse } from './rehearse.ts';
-import { readRowSettings } from './row-settings.ts';
+import { type Delays, readDelays, readRowSettings } from './row-settings.ts';
 import { runStaleStep } from './stale-reads-step.ts';
 import { noteBadNetwork, runActStep, type StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
@@ -44,6 +44,8 @@ export class ClusterTestbed implements Testbed {
   #run: PlanRun | null = null;
   /** The condition in which the load of the last row began. */
   #rowStart: Condition | null = null;
+  /** The delays before each change that a sweep has made since its last row. */
+  readonly #earlierDelays: Delays[] = [];
   /** What could not be removed of clusters that were replaced. */
   readonly #failures: string[] = [];
   #writtenKeys = new WrittenKeys();
@@ -112,12 +114,16 @@ export class ClusterTestbed implements Testbed {
   async #runStep(step: Exclude<Step, RebuildStep>, context: StepContext): Promise<StepOutcome | null> {
     switch (step.kind) {
       case 'measure': {
+        assert(isOnCluster(context.plan), 'only a plan for a cluster opens one');
+        if (step.set.network?.delay) await this.#rememberDelays(context);
         await applySettings(context, step);
         this.#rowStart = conditionOf(context);
-        const row = await measureRow(context, step);
+        const past = { ...fillingOf(context.plan, step), earlierDelays: this.#earlierDelays.splice(0) };
+        const row = await measureRow(context, step, past);
         return done(row && `${row.successes} of ${row.requests} writes acknowledged`);
       }
       case 'undo':
+        await this.#rememberDelays(context);
         return done(await runUndoStep(context, this.#rowStart as Condition));
       case 'stale-reads':
         return done(await runStaleStep(context, step));
@@ -138,6 +144,10 @@ export class ClusterTestbed implements Testbed {
         context.progress({ phase: 'acting', text: step.title });
         return runActStep(context, step);
     }
+  }
+
+  async #rememberDelays({ cluster, control }: StepContext): Promise<void> {
+    this.#earlierDelays.push(await readDelays(cluster, control.faults.unavailable));
   }
 
   async close(hasFailed: boolean): Promise<readonly string[]> {

@@ -5,13 +5,13 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
-import type { Sample } from '../../../store/client/sample.ts';
 import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep } from '../../plan/plan.ts';
 import { requestLimitOf } from '../../plan/request-limit.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import type { Connect } from '../../workload/connect.ts';
-import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
+import { LoadConnections } from '../../workload/load-connections.ts';
+import { type LoadOutcome, runLoadOn } from '../../workload/load-generator.ts';
 import type { LagObserver } from './lag-observer.ts';
 import { connectToReadNodes } from './read-nodes.ts';
 import { type RowSettings, readRowSettings } from './row-settings.ts';
@@ -39,14 +39,15 @@ function openRateOf(load: LoadOptions): number | LoadOptions | null {
   return load.stages.length > 0 ? load : load.rate;
 }
 
-export async function warmUp(context: StepContext, step: MeasureStep, quorum: number, target: Connect): Promise<readonly Sample[]> {
-  const { load } = step;
-  if (load.warmup === 0) return [];
-  const { warmup: writes, concurrency: connections, keys, valueBytes } = load;
-  const { keyPrefix } = context.cluster;
-  const spec = { quorum, phase: 'warmup', writes, connections, keyPrefix, keys, valueBytes, seed: context.plan.seed } as const;
-  const onSample = (done: number) => context.progress({ phase: 'warmup', done });
-  return (await runLoad(spec, target, { signal: context.signal, onSample })).samples;
+/** Returns the connections of the load, which are not open yet. */
+export async function connectionsFor(
+  context: StepContext,
+  load: LoadOptions,
+  { quorum, up }: RowSettings,
+  target: Connect,
+): Promise<LoadConnections> {
+  const latencyMs = REQUEST_OVERHEAD_MS + quantileKth([...up.values()], Math.min(quorum, up.size), 0.95);
+  return new LoadConnections(connectionsOf(load, latencyMs), target, await connectToReadNodes(context, load));
 }
 
 /**
@@ -64,8 +65,8 @@ export async function prepareForActions(context: StepContext, { during }: Measur
 export async function runTimedLoad(
   context: StepContext,
   step: MeasureStep,
-  { quorum, up }: RowSettings,
-  { target, lag }: { readonly target: Connect; readonly lag: LagObserver },
+  { quorum }: RowSettings,
+  { connections, lag }: { readonly connections: LoadConnections; readonly lag: LagObserver },
 ): Promise<TimedLoad> {
   const { load } = step;
   const failure = new AbortController();
@@ -92,14 +93,12 @@ export async function runTimedLoad(
     durationMs: durationOf(load),
     limit: requestLimitOf(context, step),
     rate: openRateOf(load),
-    connections: connectionsOf(load, REQUEST_OVERHEAD_MS + quantileKth([...up.values()], Math.min(quorum, up.size), 0.95)),
     inFlight: load.executor === 'ramping-vus' ? load : null,
     isShareFixed: load.executor === 'per-vu-iterations',
     keyPrefix: context.cluster.keyPrefix,
     keys: load.keys,
     valueBytes: load.valueBytes,
     readShare: load.readShare,
-    readNodes: await connectToReadNodes(context, load),
     seed: context.plan.seed,
   } as const;
   let isWarned = false;
@@ -112,7 +111,7 @@ export async function runTimedLoad(
     }
     context.progress({ phase: 'load', done, dropped });
   };
-  const outcome = await runLoad(spec, target, { signal, onBegin, onSample });
+  const outcome = await runLoadOn(connections, spec, { signal, onBegin, onSample });
   lag.observeNow();
   const lastMs = outcome.samples.reduce((last, { ok, startMs, endMs }) => Math.max(last, ok ? endMs : startMs), 0);
   // The clients of a closed loop may wait for responses until its time is over.

@@ -26,17 +26,17 @@ const ROUNDS = [
 /** V8 optimises a function after a number of calls, and a node handles all writes of a batch in one call. So few in flight are better. */
 const CONNECTIONS = 10;
 /** With the delays of the cluster each write takes longer, so more of them are in flight. */
-const CONNECTIONS_WITH_DELAYS = 32;
+export const CONNECTIONS_WITH_DELAYS = 32;
 
 type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
 
 /** Returns the requests that were made, when all followers have their writes and the delays are as before. */
 export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, warmUp: WarmUpPlan): Promise<readonly Sample[]> {
   const { plan, signal } = run;
-  const { writes, keepsDelays } = warmUp;
+  const { writes, filledKeys, keepsDelays } = warmUp;
   if (writes === 0) return [];
   run.progress({ phase: 'warmup', done: 0 });
-  const { concurrency, keys, valueBytes } = warmUp.load;
+  const { concurrency, valueBytes } = warmUp.load;
   const { client, leader, keyPrefix } = cluster;
   const { delays, quorum } = await readRowSettings(cluster);
   const before = withoutPartitions(await client.network(leader.url));
@@ -44,7 +44,16 @@ export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, wa
   let samples: readonly Sample[] = [];
   const onSample = (done: number): void => run.progress({ phase: 'warmup', done: samples.length + done });
   const send: SendWrites = async (load) => {
-    const spec = { phase: 'warmup', keyPrefix, keys, valueBytes, seed: plan.seed, quorum: load.requestQuorum ?? quorum, ...load } as const;
+    const keys = filledKeys === 0 ? { keys: warmUp.load.keys } : { keys: filledKeys, firstKey: samples.length };
+    const spec = {
+      phase: 'warmup',
+      keyPrefix,
+      ...keys,
+      valueBytes,
+      seed: plan.seed,
+      quorum: load.requestQuorum ?? quorum,
+      ...load,
+    } as const;
     const sent = await runLoad(spec, connect, { signal, onSample });
     samples = samples.concat(sent.samples);
   };

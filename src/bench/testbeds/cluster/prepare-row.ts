@@ -1,0 +1,122 @@
+/**
+ * Prepares a row, of a load or of stale reads, so that it measures neither what the previous row of its sweep has left nor kvctl's own
+ * preparation. When `prepareRow` returns:
+ * 1. the messages that were queued before the sweep lowered a delay have left;
+ * 2. the followers without a fault have the unmeasured writes of the row;
+ * 3. each connection has made a request, unless a fault keeps its node from responding.
+ *
+ * A row without a lowered delay and without unmeasured writes waits for no follower, because a scenario may want to measure right after
+ * its previous step.
+ */
+import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { sleep } from '../../../io/wait.ts';
+import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+import type { OlderValues } from '../../analysis/sweep-schema.ts';
+import type { LoadOptions } from '../../plan/load.ts';
+import type { Refill } from '../../plan/warm-up.ts';
+import { type Connect, connectorOf } from '../../workload/connect.ts';
+import { runLoad } from '../../workload/load-generator.ts';
+import { settleTimeoutMs } from './row-parity.ts';
+import type { Delays, RowSettings } from './row-settings.ts';
+import type { StepContext } from './step-context.ts';
+import { CONNECTIONS_WITH_DELAYS } from './warm-up.ts';
+
+/** How long to wait for a failover before the row. */
+export const FAILOVER_TIMEOUT_MS: Ms = 10_000;
+
+interface Connections {
+  open(): Promise<unknown>;
+  close(): Promise<unknown>;
+}
+
+interface RowNeeds {
+  readonly settings: RowSettings;
+  /** The delays before each change that the sweep has made since its previous row. */
+  readonly earlierDelays?: readonly Delays[];
+  readonly refill?: Refill | null;
+  /** A load whose `warmup` is sent to the target. */
+  readonly warmUp?: { readonly load: LoadOptions; readonly target: Connect };
+  /** The connections of the row. The caller closes them. */
+  readonly connections: Connections;
+}
+
+export interface PreparedRow {
+  /** The requests of the load's `warmup`. */
+  readonly samples: readonly Sample[];
+  /** Why keys still have values of another size, although the row needed a refill. */
+  readonly olderValues: OlderValues | undefined;
+}
+
+export async function prepareRow(context: StepContext, needs: RowNeeds): Promise<PreparedRow> {
+  const { cluster, control } = context;
+  const { settings, earlierDelays = [], refill = null, warmUp, connections } = needs;
+  await letOlderMessagesLeave(context, settings, earlierDelays);
+  const obstacle = refill === null ? undefined : await refillKeys(context, settings, refill);
+  const samples = warmUp === undefined ? [] : await sendWarmUp(context, settings, warmUp.load, warmUp.target);
+  if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
+  // This comes last, because a node closes a connection that is idle for some seconds.
+  await openUnlessAborted(connections, context.signal);
+  return { samples, olderValues: refill?.followsOtherSize ? obstacle : undefined };
+}
+
+async function letOlderMessagesLeave(context: StepContext, settings: RowSettings, earlierDelays: readonly Delays[]): Promise<void> {
+  const longestOf = (delay: Distribution): Ms => quantileOf(delay, 0.9999);
+  const isLowered = ([id, earlier]: readonly [string, Distribution]): boolean => {
+    const present = settings.up.get(id);
+    return present !== undefined && longestOf(present) < longestOf(earlier);
+  };
+  const lowered = earlierDelays.flatMap((delays) => [...delays]).filter(isLowered);
+  if (lowered.length === 0) return;
+  context.progress({ phase: 'settling', text: 'waiting for the messages that have the earlier delay' });
+  // The stream of a database keeps its order, and has messages without data, which no comparison of the replicas shows.
+  if (traitsOf(context.cluster.store).hasGateway) await sleep(Math.max(...lowered.map(([, delay]) => longestOf(delay))), context.signal);
+  else await letFollowersCatchUp(context, settings, new Map(lowered));
+}
+
+/** Writes each key once in the size of the row. Returns what has prevented that. */
+async function refillKeys(context: StepContext, settings: RowSettings, { keys, valueBytes }: Refill): Promise<OlderValues | undefined> {
+  const { cluster, control, plan, signal, writtenKeys } = context;
+  const { quorum, up, delays, facts } = settings;
+  if (keys === 0) return 'no_warmup';
+  // The writes would change what the fault leaves for the row to measure, such as the lag of a follower that is cut off.
+  const isFaultInForce = up.size < delays.size || control.settings.isDiskSlow || Boolean(facts.conditions?.faults);
+  if (isFaultInForce) return 'fault';
+  const writes = { writes: keys, keys, valueBytes, keyPrefix: cluster.keyPrefix, firstKey: 0, seed: plan.seed };
+  const spec = { ...writes, phase: 'warmup', quorum: 0, requestQuorum: 0, connections: Math.min(keys, CONNECTIONS_WITH_DELAYS) } as const;
+  const onSample = (done: number): void => context.progress({ phase: 'warmup', done });
+  const { samples } = await runLoad(spec, await connectorOf(cluster, { quorum, delays: [] }), { signal, onSample });
+  writtenKeys.add(samples);
+  await letFollowersCatchUp(context, settings);
+  return samples.every(({ ok }) => ok) ? undefined : 'failed_writes';
+}
+
+async function sendWarmUp(context: StepContext, settings: RowSettings, load: LoadOptions, target: Connect): Promise<readonly Sample[]> {
+  const { cluster, plan, signal, writtenKeys } = context;
+  const { warmup: writes, concurrency: connections, keys, valueBytes } = load;
+  if (writes === 0) return [];
+  const { quorum } = settings;
+  const spec = { quorum, phase: 'warmup', writes, connections, keyPrefix: cluster.keyPrefix, keys, valueBytes, seed: plan.seed } as const;
+  const onSample = (done: number): void => context.progress({ phase: 'warmup', done });
+  const { samples } = await runLoad(spec, target, { signal, onSample });
+  writtenKeys.add(samples);
+  await letFollowersCatchUp(context, settings);
+  return samples;
+}
+
+/** `delays` are those that the messages on their way have. */
+async function letFollowersCatchUp(context: StepContext, settings: RowSettings, delays: Delays = settings.delays): Promise<void> {
+  const { cluster, control, signal } = context;
+  const unreached = [...settings.delays.keys()].filter((id) => !settings.up.has(id));
+  const gone = new Set([...control.faults.unableToFollow, ...unreached]);
+  await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays), signal, gone });
+}
+
+async function openUnlessAborted(connections: Connections, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return;
+  const cutOff = (): void => void connections.close();
+  signal.addEventListener('abort', cutOff);
+  await connections.open().finally(() => signal.removeEventListener('abort', cutOff));
+}
