@@ -23,6 +23,11 @@ export function hasOnlyReads({ requests, reads }: RowFigures): boolean {
   return requests === 0 && reads !== null;
 }
 
+/** Returns true if Ctrl-C ended the load of this row early, so that its slowest writes may be missing. */
+export function isFragment({ caveats }: Pick<RowFigures, 'caveats'>): boolean {
+  return caveats.some(({ code }) => code === 'interrupted');
+}
+
 export function hasOnlyFailures({ requests, successes }: RowFigures): boolean {
   return requests > 0 && successes === 0;
 }

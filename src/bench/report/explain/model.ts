@@ -1,6 +1,6 @@
 /** Sentences about the model: how far the measured latency is from it, and why. */
 import type { QuorumResult } from '../../analysis/result-schema.ts';
-import { samplingErrors } from '../../analysis/sampling.ts';
+import { lacksSlowWrites, samplingErrors } from '../../analysis/sampling.ts';
 import { latencyText, ms, msRange } from '../format.ts';
 import type { Facts } from '../sweep-analysis.ts';
 
@@ -16,12 +16,12 @@ export function explainChance(row: QuorumResult, subject: string, remedy: string
 
 /**
  * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the figures of the row in
- * which one of the two is largest. With failed writes the means lack the longest delays, so nothing is said.
+ * which one of the two is largest. Nothing is said if a mean lacks the longest delays.
  */
 export function explainOverhead({ measured, name, result, isQuorumSweep }: Facts): string | null {
   const parts = measured.flatMap((row) => {
-    const { overhead_ms: overhead, model_ms: model, floor_ms: drawn, fails } = row;
-    const isKnown = overhead !== null && overhead.mean >= 0 && model !== null && drawn !== null && fails === 0;
+    const { overhead_ms: overhead, model_ms: model, floor_ms: drawn } = row;
+    const isKnown = overhead !== null && overhead.mean >= 0 && model !== null && drawn !== null && !lacksSlowWrites(row);
     return isKnown ? [{ row, overhead: overhead.mean, model, drawn }] : [];
   });
   if (parts.length < measured.length || parts.length === 0) return null;
