@@ -85,6 +85,13 @@ export const LATENCY_PERCENTILES = {
   p999_latency_ms: 99.9,
 } as const satisfies Readonly<Record<Exclude<keyof ReadResult & `${string}_latency_ms`, 'avg_latency_ms'>, number>>;
 
+type PercentileMember = keyof typeof LATENCY_PERCENTILES;
+
+/** The percentiles of a row that has none. */
+export const NO_PERCENTILES = Object.fromEntries(Object.keys(LATENCY_PERCENTILES).map((member) => [member, null])) as Readonly<
+  Record<PercentileMember, null>
+>;
+
 /** Returns true if less than one of the `n` values is expected above this percentile, so that it is practically the maximum. */
 export function isThinPercentile(percentile: number, n: number): boolean {
   return n > 0 && percentileRank(n, percentile) === n;

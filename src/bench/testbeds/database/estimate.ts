@@ -9,6 +9,7 @@ import type { Ms } from '../../../lib/units.ts';
 import { latencyOf } from '../../../store/client/sample.ts';
 import { ackLags, type ObservedWrite, waitFor } from '../../analysis/forecast-from-lag.ts';
 import type { RowFigures } from '../../analysis/result-schema.ts';
+import { NO_PERCENTILES } from '../../analysis/row-reliability.ts';
 import { mean } from '../../stats/statistics.ts';
 
 export interface Observation {
@@ -66,8 +67,16 @@ export function estimate({ database, writes: all, isConcurrent }: Observation, {
 export function withoutTimes({ batch_ci95_ms: _interval, is_ramp_down: _isRampDown, ...row }: RowFigures): RowFigures {
   return {
     ...row,
-    ...{ avg_latency_ms: null, median_latency_ms: null, p95_latency_ms: null, p99_latency_ms: null, p999_latency_ms: null },
-    ...{ max_latency_ms: null, ci95_ms: null, model_ms: null, floor_ms: null, overhead_ms: null, replication_ms: null },
+    ...NO_PERCENTILES,
+    ...{
+      avg_latency_ms: null,
+      max_latency_ms: null,
+      ci95_ms: null,
+      model_ms: null,
+      floor_ms: null,
+      overhead_ms: null,
+      replication_ms: null,
+    },
     ...{ gap: null, writes_per_s: 0, thin: [] },
   };
 }
