@@ -44,7 +44,7 @@ export interface RunContext {
 
 export interface Experiment extends FolderOptions {
   readonly plan: ExperimentPlan;
-  /** The plan in words, one line per fact. */
+  /** The plan in words, one line per fact; none in a series, which prints its plan once. */
   readonly description: readonly string[];
   /** Opens what the plan runs on; by default a temporary cluster. */
   readonly openTestbed?: ((plan: ExperimentPlan, options: OpenOptions) => Promise<Testbed>) | undefined;
@@ -81,7 +81,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   warnOfLeftOverClusters(out);
   const folder = await openFolder(plan, experiment, context.command);
   if (folder.run.renamedLatest !== null) out.note(`runs/latest was not a link, and is now ${folder.run.renamedLatest}`);
-  out.note(experiment.description.join('\n'));
+  if (experiment.description.length > 0) out.note(experiment.description.join('\n'));
 
   const raw: RawData = { samples: new Map(), lag: new Map() };
   const onEvent = (event: ExperimentEvent): void => observer.onEvent(event);

@@ -107,9 +107,10 @@ async function valuesOf(of: Option | Argument, current: string, before: readonly
     case 'a':
     case 'b': {
       // Only `report` and `compare` have these arguments.
-      const { listRuns, RUNS } = await import('../bench/run-folder/reader.ts');
-      const runs = await listRuns(RUNS).catch(() => []);
-      const named = runs.map(({ run, command, ending }) => ({ text: run, description: command ?? ending }));
+      const { RUNS } = await import('../bench/run-folder/reader.ts');
+      const { listResults } = await import('../bench/run-folder/listing.ts');
+      const { results } = await listResults(RUNS).catch(() => ({ results: [] }));
+      const named = results.map(({ run, command, ending }) => ({ text: run, description: command ?? ending }));
       const names = named.length === 0 ? [] : [{ text: 'latest', description: 'the newest run' }, ...named];
       return names.some(({ text }) => text.startsWith(current)) ? names : [{ text: FILES, description: '' }];
     }

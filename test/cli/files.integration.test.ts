@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Spread } from '../../src/bench/analysis/run-variance.ts';
+import type { Spread } from '../../src/bench/report/series-rows.ts';
 import { scenarioNames } from '../../src/bench/scenario/files.ts';
 import { startHere } from '../support/nodes-here.ts';
 import { TOKEN } from '../support/real-node.ts';
@@ -15,7 +15,9 @@ test('--runs keeps each run in a directory of its own, and reports their spread'
   const leader = ['--leader', cluster.leader.url];
   const words = ['bench', ...leader, '--writes', '5', '--runs', '2', '--out', join(home.path, 'runs'), '-o', 'json'];
   const bench = await runHere(home, words, { env: { KVCTL_WARM_UP_WRITES: '1', KVCTL_TOKEN: TOKEN } });
-  expect(bench.stderr).toMatch(/^run 2 of 2\ncluster .*\nwarm-up .*\nload .*\nexpected {2}about 1 s$/m);
+  expect(bench.stderr).toMatch(
+    /^cluster .*\nwarm-up .*\nload .*\nexpected {2}about \d s for 2 runs.*\nrun 1 of 2\nrun 2 of 2\nwriting the report/m,
+  );
   const { spread, runs } = JSON.parse(bench.stdout) as { spread: readonly Spread[]; runs: readonly { run: string }[] };
   expect(runs.map(({ run }) => run)).toEqual(['1', '2'].map((run) => join(home.path, 'runs', run)));
   const [one = 0, two = 0] = spread[0]?.means_ms ?? [];

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
-import { readSeries } from '../../src/bench/run-folder/series.ts';
+import { readResult } from '../../src/bench/run-folder/result.ts';
 import { readBackup } from '../../src/cluster/admin/backup-store.ts';
 import type { Cluster } from '../../src/cluster/inspect/cluster-ref.ts';
 import { Leadership } from '../../src/databases/gateway/leadership.ts';
@@ -112,11 +112,11 @@ test('the lag that a run of ce82732 recorded has every sample', async () => {
 });
 
 test('the series that ce82732 wrote has both of its runs', async () => {
-  expect(await readSeries(join(testdata, 'series'))).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
+  expect(await readResult(join(testdata, 'series'))).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
 });
 
 test.each(['numbered', 'listed/20270102T124806Z-bench-series'])('the series %s that 3cc10c6 wrote has both of its runs', async (folder) => {
-  const series = await readSeries(join(testdata, 'series-3cc10c6', folder));
+  const series = await readResult(join(testdata, 'series-3cc10c6', folder));
   expect(series).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
 });
 

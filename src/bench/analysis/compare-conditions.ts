@@ -1,17 +1,18 @@
-/** The conditions in which two runs differ. Each of them alone may explain a change. */
+/** The conditions in which two runs, or two series, differ. Each of them alone may explain a change. */
 
-import { list } from '../../lib/text.ts';
-import { CHANGING, CONDITIONS, type ConditionName, type Conditions, differingConditions } from './conditions.ts';
+import { count, list } from '../../lib/text.ts';
+import { CHANGING, CONDITION_NAMES, CONDITIONS, type ConditionName, type Conditions } from './conditions.ts';
 import type { RunResult } from './result-schema.ts';
 import { clusterConditions } from './row-conditions.ts';
 
-/** Returns a sentence for each condition that differs in one of these rows. It names the rows unless it holds for all. */
-export function compareConditions(a: RunResult, b: RunResult, rows: readonly string[]): string[] {
+/** Takes the runs of each side. Returns a sentence for each condition that differs in one of these rows, and names them unless it is all. */
+export function compareConditions(a: readonly RunResult[], b: readonly RunResult[], rows: readonly string[]): string[] {
   const differences = rows.flatMap((row) => {
-    const ofA = conditionsOfRow(a, row);
-    const ofB = conditionsOfRow(b, row);
-    return differingConditions([{ conditions: ofA }, { conditions: ofB }]).map((name) => {
-      return { row, text: `${CONDITIONS[name].noun}: ${valueText(ofA, name)} in a, ${valueText(ofB, name)} in b` };
+    const ofA = conditionsOfRuns(a, row);
+    const ofB = conditionsOfRuns(b, row);
+    return CONDITION_NAMES.flatMap((name) => {
+      const text = describeDifference(valuesOf(ofA, name), valuesOf(ofB, name));
+      return text === null ? [] : { row, text: `${CONDITIONS[name].noun}: ${text}` };
     });
   });
   return [...Map.groupBy(differences, ({ text }) => text)].map(([text, own]) => {
@@ -20,10 +21,39 @@ export function compareConditions(a: RunResult, b: RunResult, rows: readonly str
   });
 }
 
-function conditionsOfRow({ sweeps, durability, seed }: RunResult, name: string): Conditions {
+/**
+ * Takes a value for each run of each side. Returns a text like `none in a, n3 in b`; null if each value has the same share of the runs
+ * on both sides, or if a side has no value.
+ */
+export function describeDifference(a: readonly string[], b: readonly string[]): string | null {
+  if (a.length === 0 || b.length === 0) return null;
+  const shareIn = (values: readonly string[], value: string): number => values.filter((each) => each === value).length / values.length;
+  if (a.every((value) => shareIn(a, value) === shareIn(b, value))) return null;
+  return `${describeSide(a, 'a')}, ${describeSide(b, 'b')}`;
+}
+
+function describeSide(values: readonly string[], side: string): string {
+  const groups = [...Map.groupBy(values, (value) => value)];
+  if (groups.length === 1) return `${values[0]} in ${side}`;
+  return `${list(groups.map(([value, runs]) => `${value} in ${count(runs.length, 'run')}`))} of ${side}`;
+}
+
+/** The runs of a series have successive seeds, so each gets the first one. */
+function conditionsOfRuns(results: readonly RunResult[], row: string): Conditions[] {
+  const recorded = results.flatMap((result) => conditionsOfRow(result, row) ?? []);
+  const seed = `${results[0]?.seed}`;
+  if (recorded.length === 0) return [{ seed }];
+  return results.length === 1 ? recorded : recorded.map((conditions) => ({ ...conditions, seed }));
+}
+
+function conditionsOfRow({ sweeps, durability, seed }: RunResult, name: string): Conditions | undefined {
   if (durability !== null) return { ...clusterConditions(durability.cluster), seed: `${seed}` };
-  const row = sweeps.flatMap(({ results }) => results).find((each) => each.row === name);
-  return row?.conditions ?? { seed: `${seed}` };
+  return sweeps.flatMap(({ results }) => results).find((each) => each.row === name)?.conditions;
+}
+
+/** An unknown value is no difference, so it is left out. */
+function valuesOf(runs: readonly Conditions[], name: ConditionName): string[] {
+  return runs.filter((conditions) => conditions[name] !== undefined).map((conditions) => valueText(conditions, name));
 }
 
 function valueText(conditions: Conditions, name: ConditionName): string {

@@ -55,6 +55,14 @@ export function compareObservations(a: readonly QuorumResult[], b: readonly Quor
   );
 }
 
+/**
+ * Returns true if the stale reads of this row were counted by a release whose reads asked for the keys of earlier writes, and never
+ * fell between two writes of a rate. Such a release did not record the span of the reads.
+ */
+export function hasOlderStaleMethod({ reads }: QuorumResult): boolean {
+  return reads?.stale !== undefined && reads.span_ms === undefined;
+}
+
 function observe({ figure, among }: ObservedFigure, rows: readonly QuorumResult[]): Observed | null {
   const readings = rows.flatMap((row) => readMetric(figure, row) ?? []);
   if (readings.length === 0) return null;

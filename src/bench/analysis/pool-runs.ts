@@ -1,37 +1,128 @@
-/** Pools the runs of a series: the rows of one name, which differ only in their seeds, become one row. */
+/**
+ * Pools the runs of a series: the rows of one name, which differ only in their seeds, become one row. The table, the plot, CSV and JSON of
+ * a series all show these rows.
+ */
+import { levelNameOf } from '../../databases/traits.ts';
+import { type Interval, wilson } from '../stats/confidence-intervals.ts';
 import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
 import { reliabilityOf } from './caveats.ts';
 import { sharedConditions } from './conditions.ts';
 import { totalOf } from './loads.ts';
-import type { BenchResult, QuorumResult, ReadResult, RunResult } from './result-schema.ts';
+import { type BenchResult, INTERRUPTED, type QuorumResult, type ReadResult, type RunResult } from './result-schema.ts';
+import { isFragment } from './row-figures.ts';
+import { NO_PERCENTILES } from './row-reliability.ts';
+
+export interface PooledRuns {
+  /** The runs without the rows that were left out. */
+  readonly results: readonly RunResult[];
+  readonly sweeps: readonly BenchResult[];
+  /** The rows of the sweeps, and after them the levels of `synchronous_commit` on an existing PostgreSQL. */
+  readonly rows: readonly PooledRow[];
+}
+
+export interface PooledRow {
+  /** Its name in every run, for example `quorum=3` or `synchronous_commit=on`. */
+  readonly name: string;
+  /** The mean latency of each run in which a write succeeded, in the order of the runs. */
+  readonly meansMs: readonly number[];
+  readonly writes: Pick<QuorumResult, 'requests' | 'successes' | 'fails' | 'avg_latency_ms' | 'ci95_ms'>;
+  /** The row in `sweeps`; undefined for a level. */
+  readonly row: QuorumResult | undefined;
+  readonly inconclusiveRuns: number;
+  /** The runs in which this row was interrupted, and is left out. */
+  readonly leftOutRuns: number;
+  /** 95 % interval of the share of stale reads; null unless two runs have judged reads. */
+  readonly staleInterval: Interval | null;
+}
+
+export function poolRuns(all: readonly RunResult[]): PooledRuns {
+  const leftOut = fragmentsToLeaveOut(all);
+  const leftOutRunsOf = (name: string): number => leftOut.flat().filter((each) => each === name).length;
+  const results = all.map((result, run) => withoutRows(result, leftOut[run] ?? []));
+  const sweeps = poolSweeps(results);
+  const byName = Map.groupBy(results.flatMap(rowsIn), ({ row }) => row);
+  const rows = rowsIn({ sweeps }).map((row): PooledRow => {
+    const own = byName.get(row.row) ?? [];
+    return {
+      name: row.row,
+      meansMs: meansOf(own),
+      writes: row,
+      row,
+      inconclusiveRuns: own.filter(({ verdict }) => verdict === 'inconclusive').length,
+      leftOutRuns: leftOutRunsOf(row.row),
+      staleInterval: staleIntervalOf(own),
+    };
+  });
+  const levels = [...Map.groupBy(results.flatMap(levelsIn), ({ row }) => row)].map(([name, own]): PooledRow => {
+    // A level has no expected latency, so it is never inconclusive.
+    const ofRuns = { meansMs: meansOf(own), inconclusiveRuns: 0, leftOutRuns: leftOutRunsOf(name) };
+    return { name, ...ofRuns, writes: poolWrites(own), row: undefined, staleInterval: null };
+  });
+  return { results, sweeps, rows: [...rows, ...levels] };
+}
 
 /**
- * Returns the sweeps of a series. A pooled row has the mean of the runs' mean latencies with its interval, the sums of their counts,
- * their greatest lag, and all their caveats. Percentiles cannot be pooled, so they are null. Its other members are those of the first run.
+ * Returns for each run the names of its interrupted rows that another run has completed. The first writes to end are the fast ones, so
+ * such a row is no sample.
  */
-export function poolSweeps(results: readonly RunResult[]): BenchResult[] {
+export function fragmentsToLeaveOut(results: readonly RunResult[]): string[][] {
+  const runs = results.map((result) => {
+    const isInterrupted = (name: string): boolean => result.steps.some(({ step, detail }) => step === name && detail === INTERRUPTED);
+    const ofSweeps = rowsIn(result).map((row) => ({ name: row.row, isComplete: !isFragment(row) }));
+    const ofLevels = levelsIn(result).map(({ row }) => ({ name: row, isComplete: !isInterrupted(row) }));
+    return [...ofSweeps, ...ofLevels];
+  });
+  const completed = new Set(runs.flat().flatMap(({ name, isComplete }) => (isComplete ? name : [])));
+  return runs.map((rows) => rows.filter(({ name, isComplete }) => !isComplete && completed.has(name)).map(({ name }) => name));
+}
+
+export function withoutRows(result: RunResult, names: readonly string[]): RunResult {
+  const isKept = ({ row }: { readonly row: string }): boolean => !names.includes(row);
+  const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.filter(isKept) }));
+  const { database } = result;
+  if (database === undefined) return { ...result, sweeps };
+  const levels = database.commit_levels.filter(({ level }) => isKept({ row: nameOfLevel(result, level) }));
+  return { ...result, sweeps, database: { ...database, commit_levels: levels } };
+}
+
+function levelsIn(result: RunResult): (Requests & { readonly row: string })[] {
+  const levels = result.database?.commit_levels ?? [];
+  return levels.map((each) => ({ ...each, row: nameOfLevel(result, each.level), fails: each.requests - each.successes }));
+}
+
+function nameOfLevel({ sweeps }: RunResult, level: string): string {
+  return `${levelNameOf(sweeps[0]?.cluster.store)}=${level}`;
+}
+
+function rowsIn({ sweeps }: Pick<RunResult, 'sweeps'>): QuorumResult[] {
+  return sweeps.flatMap(({ results }) => results);
+}
+
+function poolSweeps(results: readonly RunResult[]): BenchResult[] {
   const measured = results.flatMap(({ sweeps }) => sweeps).filter((sweep) => sweep.results.length > 0);
   return [...Map.groupBy(measured, ({ name }) => name).values()].map((runs) => {
-    const rows = runs.flatMap((sweep) => sweep.results);
+    const rows = rowsIn({ sweeps: runs });
     const { answer: _, ...first } = runs[0] as BenchResult;
     return { ...first, results: [...Map.groupBy(rows, ({ row }) => row).values()].map(poolRows) };
   });
 }
 
-const NO_PERCENTILES = { median_latency_ms: null, p95_latency_ms: null, p99_latency_ms: null, p999_latency_ms: null } as const;
-
+/**
+ * A pooled row has the mean of the runs' mean latencies with its interval, the sums of their counts, their greatest lag, and all their
+ * caveats. Percentiles cannot be pooled, so they are null. Its other members are those of the first run.
+ */
 function poolRows(rows: readonly QuorumResult[]): QuorumResult {
   const { batch_ci95_ms: _, ...first } = rows[0] as QuorumResult;
-  const means = rows.flatMap((row) => row.avg_latency_ms ?? []);
   const errorCodes = new Set(rows.flatMap(({ errors = {} }) => Object.keys(errors)));
   // Without simulated delays, as on an existing database, a model follows from the measurement itself.
   const hasOneModel = rows.every((row) => row.model_ms === first.model_ms && row.conditions.delay !== undefined);
+  const lockWaits = rows.flatMap((row) => row.row_locks_ms ?? []);
   return {
     ...first,
-    ...poolRequests(rows),
+    ...poolWrites(rows),
     ...reliabilityOf(rows.flatMap(({ caveats }) => caveats)),
+    ...(lockWaits.length > 0 && { row_locks_ms: mean(lockWaits) }),
     conditions: sharedConditions(rows),
-    ci95_ms: notBelowZero(meanInterval95(means)),
     model_ms: hasOneModel ? first.model_ms : null,
     errors: Object.fromEntries([...errorCodes].map((code) => [code, sum(rows, ({ errors }) => errors?.[code])])),
     unreplicated: totalOf(rows, 'unreplicated'),
@@ -49,8 +140,36 @@ export function poolReads(rows: readonly QuorumResult[]): ReadResult | null {
   return { ...pooled, stale: sum(all, ({ stale }) => stale), unjudged: sum(all, ({ unjudged }) => unjudged) };
 }
 
-function poolRequests(all: readonly ReadResult[]): ReadResult {
-  const means = all.flatMap((each) => each.avg_latency_ms ?? []);
+/** The upper end allows for the reads that could not be judged. */
+function staleIntervalOf(rows: readonly QuorumResult[]): Interval | null {
+  const judged = rows.flatMap(({ reads }) => (reads?.stale === undefined ? [] : reads));
+  const atLeast = shareInterval(judged, ({ stale = 0 }) => stale);
+  const atMost = shareInterval(judged, ({ stale = 0, unjudged = 0 }) => stale + unjudged);
+  return atLeast === null || atMost === null ? null : [atLeast[0], atMost[1]];
+}
+
+/**
+ * Stale reads come in bursts, so the interval follows from the differences between the runs, as for a ratio of two totals. Runs that
+ * happen to agree prove no more than independent reads would, so it also covers Wilson's interval.
+ */
+function shareInterval(runs: readonly ReadResult[], hitsIn: (reads: ReadResult) => number): Interval | null {
+  const total = { hits: sum(runs, hitsIn), trials: sum(runs, ({ successes }) => successes) };
+  const share = total.hits / total.trials;
+  const trialsPerRun = total.trials / runs.length;
+  const ofRuns = meanInterval95(runs.map((reads) => share + (hitsIn(reads) - share * reads.successes) / trialsPerRun));
+  if (ofRuns === null) return null;
+  const ofReads = wilson(total);
+  return [Math.max(0, Math.min(ofRuns[0], ofReads[0])), Math.min(1, Math.max(ofRuns[1], ofReads[1]))];
+}
+
+type Requests = Pick<ReadResult, 'requests' | 'successes' | 'fails' | 'avg_latency_ms'>;
+
+function poolWrites(all: readonly Requests[]): ReadResult & Pick<QuorumResult, 'ci95_ms'> {
+  return { ...poolRequests(all), ci95_ms: notBelowZero(meanInterval95(meansOf(all))) };
+}
+
+function poolRequests(all: readonly Requests[]): ReadResult {
+  const means = meansOf(all);
   return {
     requests: sum(all, ({ requests }) => requests),
     successes: sum(all, ({ successes }) => successes),
@@ -58,6 +177,10 @@ function poolRequests(all: readonly ReadResult[]): ReadResult {
     avg_latency_ms: means.length === 0 ? null : mean(means),
     ...NO_PERCENTILES,
   };
+}
+
+function meansOf(all: readonly Pick<Requests, 'avg_latency_ms'>[]): number[] {
+  return all.flatMap((each) => each.avg_latency_ms ?? []);
 }
 
 function sum<Item>(items: readonly Item[], countIn: (item: Item) => number | undefined): number {

@@ -6,7 +6,6 @@
  *   const files = reportFiles(document, input, await render(chartsOf(document)), false);
  */
 import { toCsv } from '../../lib/csv.ts';
-import { seriesRows, spreadOf } from '../analysis/run-variance.ts';
 import { requestRows, runRows } from './csv.ts';
 import { chartsOf, type ReportDocument } from './document.ts';
 import { reportMarkdown } from './formats/markdown.ts';
@@ -14,6 +13,7 @@ import { reportPage } from './formats/page.ts';
 import { downloadLink, type Pictures } from './html.ts';
 import type { ReportInput } from './input.ts';
 import type { SeriesInput } from './kinds/series.ts';
+import { seriesRows, spreadOf } from './series-rows.ts';
 
 export const REPORT_FILE = 'report.html';
 
@@ -40,17 +40,13 @@ export function reportFiles(document: ReportDocument, input: ReportInput, pictur
 
 export function seriesFiles(
   document: ReportDocument,
-  { results, environment }: SeriesInput,
+  { pooled, environment }: SeriesInput,
   pictures: Pictures,
   isWide: boolean,
 ): ReportFile[] {
-  const data = downloadLink(
-    'kvctl-series.json',
-    { spread: spreadOf(results), environment },
-    'The raw data are in the folders of the runs.',
-  );
+  const data = downloadLink('kvctl-series.json', { spread: spreadOf(pooled), environment }, 'The raw data are in the folders of the runs.');
   return [
-    { file: 'summary.csv', text: toCsv(seriesRows(results), { isForSpreadsheets: true }) },
+    { file: 'summary.csv', text: toCsv(seriesRows(pooled), { isForSpreadsheets: true }) },
     { file: 'summary.md', text: reportMarkdown(document, isWide) },
     ...chartFiles(document, pictures),
     { file: REPORT_FILE, text: reportPage(document, pictures, data) },

@@ -132,33 +132,62 @@ export function parityStepsTable(run: RunResult): TitledTable | null {
   return { title: 'Parity: keys that differed from the leader at a step', table: tableOf(columns, steps) };
 }
 
+/** The parity after one load in the runs of a series. */
+export interface RepeatedParity {
+  readonly quorum: number;
+  readonly followers: number;
+  /** Followers at the last acknowledgement. */
+  readonly fewestInSync: number;
+  readonly mostInSync: number;
+  /** The runs that waited for their followers until the end. */
+  readonly comparedRuns: number;
+  /** Those of them in which all reachable followers caught up. */
+  readonly runsEndedInSync: number;
+}
+
+/** Takes the loads of all runs, and returns their parity by their names. A load without an acknowledged write has none. */
+export function parityOfRuns(loads: readonly Load[]): Map<string, RepeatedParity> {
+  const byName = Map.groupBy(loads.filter(hasAck), ({ name }) => name);
+  return new Map([...byName].map(([name, runs]) => [name, repeatedParity(runs)]));
+}
+
+function repeatedParity(runs: readonly Load[]): RepeatedParity {
+  const rows = runs.map(({ lastRow }) => lastRow);
+  const inSync = rows.map((row) => row.parity_at_last_ack.match);
+  const compared = runs.filter(({ isInterrupted }) => !isInterrupted);
+  return {
+    quorum: rows[0]?.quorum ?? 0,
+    followers: Math.max(...rows.map(followersOf)),
+    fewestInSync: Math.min(...inSync),
+    mostInSync: Math.max(...inSync),
+    comparedRuns: compared.length,
+    runsEndedInSync: compared.filter(({ settled }) => areInSync(reachedIn(settled))).length,
+  };
+}
+
 /** Returns the parity of several runs of one plan, with one row per load; null if they have no load, or no follower. */
 export function repeatedParityTable(results: readonly RunResult[]): TitledTable | null {
   const loads = results.flatMap((result) => withLoads(result).loads).filter(hasAck);
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
-  const inSync = (runs: readonly Load[], pick: (...values: number[]) => number): string => {
-    const rows = runs.map(({ lastRow }) => lastRow);
-    return `${pick(...rows.map((row) => row.parity_at_last_ack.match))} of ${pick(...rows.map(followersOf))}`;
-  };
   const areAllReached = loads.every(({ settled }) => reachedIn(settled).length === settled.length);
-  type Column = ColumnDefinition<readonly [name: string, own: readonly Load[]]>;
-  const quorum: Column = { heading: 'quorum', isNumber: true, value: ([, [first]]) => `${first?.lastRow.quorum}` };
+  type Column = ColumnDefinition<readonly [name: string, parity: RepeatedParity]>;
+  const quorum: Column = { heading: 'quorum', isNumber: true, value: ([, parity]) => `${parity.quorum}` };
   const label: Column = results.every(({ sweeps }) => sweeps.length === 1) ? quorum : { heading: 'row', value: ([name]) => name };
   const columns: readonly Column[] = [
     label,
-    { heading: 'fewest', isNumber: true, value: ([, runs]) => inSync(runs, Math.min) },
-    { heading: 'most', isNumber: true, value: ([, runs]) => inSync(runs, Math.max) },
+    { heading: 'fewest', isNumber: true, value: ([, { fewestInSync, followers }]) => `${fewestInSync} of ${followers}` },
+    { heading: 'most', isNumber: true, value: ([, { mostInSync, followers }]) => `${mostInSync} of ${followers}` },
     {
       heading: areAllReached ? 'runs that ended in sync' : 'runs in which the reachable ended in sync',
       isNumber: true,
-      value: ([, runs]) => `${runs.filter(({ settled }) => areInSync(reachedIn(settled))).length} of ${runs.length}`,
+      value: ([, { runsEndedInSync, comparedRuns }]) => (comparedRuns === 0 ? null : `${runsEndedInSync} of ${comparedRuns}`),
     },
   ];
   const isByPosition = results.some(({ database }) => database !== undefined);
   const moment = loads.every(isExact) || isByPosition ? 'when the last write was acknowledged' : readDelayText(loads);
   return {
     title: `Parity: followers in sync ${moment}`,
-    table: tableOf(columns, [...Map.groupBy(loads, ({ name }) => name)], accuracyNotes(loads, isByPosition)),
+    table: tableOf(columns, [...parityOfRuns(loads)], accuracyNotes(loads, isByPosition)),
   };
 }
 

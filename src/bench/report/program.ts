@@ -134,19 +134,26 @@ export function labMethod(lab: LabResult): Readonly<Record<string, string>> {
   };
 }
 
-/** Returns one paragraph for each of two compared runs that measured the user's own program. */
-export function programsText(a: RunResult, b: RunResult): string[] {
-  return Object.entries({ a, b }).flatMap(([run, { lab, sweeps }]) => {
-    const [sweep] = sweeps;
-    if (lab === undefined || sweep === undefined) return [];
-    const curve = labCurveOf(lab, sweep);
-    const leader = leaderThatFits(curve);
-    const latencies = leader === null ? explainProgramLatency(curve) : [`The latencies fit ${leader}.`];
-    const sentences = [
-      ...(showsNoEffect(lab, sweep.results) ? noEffectText(lab) : latencies),
-      ...differencesText(lab, sweep),
-      ...connectionsText(lab, sweep),
-    ];
-    return [`Run ${run}, ${visible(lab.name)}: ${sentences.join(' ')}`];
+/** Takes the runs of two compared sides. Returns a paragraph for each that measured the user's own program; equal runs share one. */
+export function programsText(a: readonly RunResult[], b: readonly RunResult[]): string[] {
+  return Object.entries({ a, b }).flatMap(([side, results]) => {
+    const texts = results.flatMap((result, index) => describeProgram(result).map((text) => ({ text, run: `${index + 1}` })));
+    return [...Map.groupBy(texts, ({ text }) => text)].map(([text, own]) => {
+      const runs = own.length === results.length ? '' : ` (${list(own.map(({ run }) => run))} of ${results.length})`;
+      return `Run ${side}${runs}, ${text}`;
+    });
   });
+}
+
+function describeProgram({ lab, sweeps: [sweep] }: RunResult): string[] {
+  if (lab === undefined || sweep === undefined) return [];
+  const curve = labCurveOf(lab, sweep);
+  const leader = leaderThatFits(curve);
+  const latencies = leader === null ? explainProgramLatency(curve) : [`The latencies fit ${leader}.`];
+  const sentences = [
+    ...(showsNoEffect(lab, sweep.results) ? noEffectText(lab) : latencies),
+    ...differencesText(lab, sweep),
+    ...connectionsText(lab, sweep),
+  ];
+  return [`${visible(lab.name)}: ${sentences.join(' ')}`];
 }

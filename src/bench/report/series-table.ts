@@ -1,8 +1,10 @@
 /** The latency table of a series: the mean of its runs, and how far they are apart. */
 
-import type { BenchResult, RunResult } from '../analysis/result-schema.ts';
+import { list } from '../../lib/text.ts';
+import { percent } from '../../lib/units.ts';
+import type { PooledRow, PooledRuns } from '../analysis/pool-runs.ts';
+import type { RunResult } from '../analysis/result-schema.ts';
 import { halfInterval, hasOnlyReads } from '../analysis/row-figures.ts';
-import { type Spread, spreadOf } from '../analysis/run-variance.ts';
 import { titleWithWorkload } from './captions.ts';
 import { columnsOf, type TableLine } from './columns.ts';
 import { estimatedQuorums } from './existing-database.ts';
@@ -10,10 +12,11 @@ import { BOUND_NOTE, latencyCell, quorums } from './format.ts';
 import { loadNotes } from './latency-tables.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { readNotes } from './read-notes.ts';
+import { type Spread, spreadOf } from './series-rows.ts';
 import { rowsInRunOrder } from './sweep.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
-/** A level of `synchronous_commit` has no pooled row. */
+/** A level of `synchronous_commit` has no `row`. */
 interface SeriesLine extends TableLine {
   readonly spread: Spread;
 }
@@ -22,17 +25,30 @@ type Column = ColumnDefinition<SeriesLine>;
 
 const LEGEND = 'Mean, lowest and highest are those of the mean latencies of the runs.';
 
-export function seriesTable(results: readonly RunResult[], pooled: readonly BenchResult[]): TitledTable {
-  const rows = pooled.flatMap(rowsInRunOrder);
-  const lines = spreadOf(results).map((spread): SeriesLine => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
-  const isOneSweep = pooled.length === 1 && lines.length === rows.length;
+export function seriesTable(pooled: PooledRuns): TitledTable {
+  const { results, sweeps } = pooled;
+  const rows = sweeps.flatMap(rowsInRunOrder);
+  const lines = spreadOf(pooled).map((spread): SeriesLine => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
+  const isOneSweep = sweeps.length === 1 && lines.length === rows.length;
   const label: Column = isOneSweep ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
   const counts = columnsOf('series', { lines, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false });
-  const columns = hasWrites ? [label, ...latencyColumns(lines), ...counts] : [label, ...counts];
-  const notes = hasWrites ? [LEGEND, ...estimateNotes(results), ...loadNotes(pooled)] : [];
-  const ofReads = new Set(results.flatMap(readNotes));
-  return { title: titleWithWorkload('Latency in ms', pooled), table: tableOf(columns, lines, [...notes, ...ofReads, BOUND_NOTE]) };
+  const ofReads = counts.flatMap((column) => (column.heading === 'stale reads' ? [column, ...staleIntervalColumns(lines)] : column));
+  const columns = hasWrites ? [label, ...latencyColumns(lines), ...ofReads] : [label, ...ofReads];
+  const ofWrites = hasWrites ? [LEGEND, ...estimateNotes(results), ...loadNotes(sweeps)] : [];
+  const notes = [...leftOutNotes(pooled.rows), ...ofWrites, ...new Set(results.flatMap(readNotes)), BOUND_NOTE];
+  return { title: titleWithWorkload('Latency in ms', sweeps), table: tableOf(columns, lines, notes) };
+}
+
+function leftOutNotes(rows: readonly PooledRow[]): string[] {
+  const names = rows.filter(({ leftOutRuns }) => leftOutRuns > 0).map(({ name }) => name);
+  return names.length === 0 ? [] : [`The interrupted run is left out at ${list(names)}, because it lacks its slowest requests.`];
+}
+
+function staleIntervalColumns(lines: readonly SeriesLine[]): Column[] {
+  const value = ({ spread: { stale_share_ci95_low: low, stale_share_ci95_high: high } }: SeriesLine): string | null =>
+    low === null || high === null ? null : `${percent(low).replace(' %', '')}-${percent(high)}`;
+  return lines.some(value) ? [{ heading: 'its 95 % interval', isNumber: true, wrapAt: 8, priority: 'high', value }] : [];
 }
 
 export function estimateNotes(results: readonly RunResult[]): string[] {
@@ -45,12 +61,12 @@ function latencyColumns(lines: readonly SeriesLine[]): Column[] {
     return { heading, isNumber: true, isBrief: true, value: (line) => latencyCell(msIn(line)) };
   };
   const columns: Column[] = [
-    { heading: 'runs', isNumber: true, value: ({ spread }) => `${spread.means_ms.length}` },
+    { heading: 'runs', isNumber: true, value: ({ spread }) => `${spread.runs}` },
     { ...latency('mean', ({ spread }) => spread.mean_ms), isUnreliable: ({ spread }) => spread.inconclusive > 0 },
     latency('±95 %', ({ spread }) => halfInterval({ ci95_ms: spread.ci95_ms, avg_latency_ms: spread.mean_ms })),
     { ...latency('lowest', ({ spread }) => spread.lowest_ms), priority: 'medium', isBrief: false },
     { ...latency('highest', ({ spread }) => spread.highest_ms), priority: 'medium', isBrief: false },
   ];
-  const model: Column = { ...latency('model', ({ row }) => row?.model_ms), priority: 'high' };
+  const model: Column = { ...latency('model', ({ spread }) => spread.model_ms), priority: 'high' };
   return lines.some(model.value) ? [...columns, model] : columns;
 }

@@ -123,6 +123,12 @@ export function mustTakeReport(directory: string): void {
   }
 }
 
+/** Recognises a series by the first columns of its CSV, which never change. */
+export function hasSeriesReport(directory: string): boolean {
+  const columns = 'row,mean_ms,ci95_ms,';
+  return beginOf(join(directory, 'summary.csv'), columns.length) === columns;
+}
+
 function isOwnPage(file: string): boolean {
   return [PAGE_BEGIN, PLAYGROUND_BEGIN].some((begin) => beginOf(file, begin.length) === begin);
 }

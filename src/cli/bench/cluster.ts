@@ -53,7 +53,7 @@ async function prepare(context: Context, given: BenchOptions): Promise<ClusterRe
   let plan = withInitialWarmUp(planned.plan, options.initialWarmup);
   plan = withLimits(plan, options.failOn);
   plan = withZones(plan, options.zones, nodesOf(plan.testbed));
-  return { ...planned, plan, description: describePlan(plan), waitTimeout, out, openReport, runs, isForecast };
+  return { ...planned, plan, description: describePlan(plan, runs), waitTimeout, out, openReport, runs, isForecast };
 }
 
 async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
@@ -62,11 +62,10 @@ async function run(context: Context, { runs, isForecast, ...experiment }: Cluste
   const ofLoad = new Set(rowsOf(plan).flatMap(({ load }) => sharedClientWarnings(load, '--rate')));
   for (const warning of [...ofLoad, ...unreachableWarnings(plan), ...requestLimitWarnings(plan)]) context.out.warn(warning);
   if (isForecast) {
-    context.out.result(showForecast(context.out, plan, [...describePlan(plan, runs), ...afterwards(experiment)], runs));
+    context.out.result(showForecast(context.out, plan, [...experiment.description, ...afterwards(experiment)], runs));
     return EXIT.ok;
   }
-  if (runs === 1) return runAndPrint(context, experiment);
-  return runRepeatedly(context, experiment, runs, (seed) => describePlan({ ...plan, seed }));
+  return runs === 1 ? runAndPrint(context, experiment) : runRepeatedly(context, experiment, runs);
 }
 
 function unreachableWarnings(plan: ClusterExperiment): string[] {

@@ -95,7 +95,7 @@ async function planAndRun(
   const zones = found.hidesReplicas ? undefined : options.zones;
   const plan = withZones(limited, zones, [{ id: 'n1' }, ...found.replicas, ...unmeasured]);
   // The result of a run begins with the risk.
-  const description = [...describeDatabase(isForecast ? found : { ...found, risk: null }, plan), ...afterwards({ out, openReport })];
+  const description = [...describeDatabase(isForecast ? found : { ...found, risk: null }, plan, runs), ...afterwards({ out, openReport })];
   const problem = spaceProblem(found, plan);
   for (const warning of requestLimitWarnings(plan)) context.out.warn(warning);
   if (isForecast) {

@@ -59,7 +59,7 @@ async function run(context: Context, request: ProgramRequest): Promise<number> {
   const { program, runs, isForecast, failOn, out, openReport } = request;
   const planned = await planProgram(context, program, request);
   const plan = withLimits(planned.plan, failOn);
-  const description = [...describeLab(planned.about, plan), ...afterwards({ out, openReport })];
+  const description = [...describeLab(planned.about, plan, runs), ...afterwards({ out, openReport })];
   for (const warning of requestLimitWarnings(plan)) context.out.warn(warning);
   if (isForecast) {
     context.out.result({ table: () => description.join('\n'), json: { ...planned.about, expected_ms: plan.expectedMs } });

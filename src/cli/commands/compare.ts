@@ -1,10 +1,10 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 import { type Command, Option } from 'commander';
 import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts';
-import { compareConditions } from '../../bench/analysis/compare-conditions.ts';
+import { compareConditions, describeDifference } from '../../bench/analysis/compare-conditions.ts';
 import { LATENCY_FIGURES } from '../../bench/analysis/compare-latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare-limits.ts';
-import { compareObservations } from '../../bench/analysis/compare-observations.ts';
+import { compareObservations, hasOlderStaleMethod } from '../../bench/analysis/compare-observations.ts';
 import { compareParity } from '../../bench/analysis/compare-parity.ts';
 import {
   type Change,
@@ -14,8 +14,10 @@ import {
   rowsOfSamples,
   rowsOfTrials,
 } from '../../bench/analysis/compare-runs.ts';
+import { withLoads } from '../../bench/analysis/loads.ts';
+import { fragmentsToLeaveOut, withoutRows } from '../../bench/analysis/pool-runs.ts';
 import type { QuorumResult } from '../../bench/analysis/result-schema.ts';
-import { hasOnlyFailures, isUntimed } from '../../bench/analysis/row-figures.ts';
+import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/row-figures.ts';
 import { classify } from '../../bench/report/classify.ts';
 import {
   comparisonSentence,
@@ -28,13 +30,16 @@ import {
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { programsText } from '../../bench/report/program.ts';
 import { findRun, type SavedRun } from '../../bench/run-folder/reader.ts';
-import { isComplete, readSeries, type Series } from '../../bench/run-folder/series.ts';
+import { isComplete, readResult, type SavedResult } from '../../bench/run-folder/result.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { count, list, markdownText } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
 import { expectOption } from '../options/fail-on.ts';
 import { examples, parsedBy, repeatable, usage } from '../options/parsers.ts';
+import { folderWord } from '../views/paths.ts';
+import { membershipText } from '../views/series.ts';
 
 interface Options {
   readonly minChange: number;
@@ -72,10 +77,10 @@ Exit codes: 99 a limit is broken for certain, or one of --expect is undecided; 5
 export async function run(context: Context, { minChange, failOn }: Options, nameA: string, nameB: string): Promise<number> {
   const { out } = context;
   const [runA, runB] = await runsOf(context, [nameA, nameB]);
-  const seriesA = await readSeries(await findRun(runA));
-  const seriesB = await readSeries(await findRun(runB));
+  const seriesA = withoutFragments(await readResult(await findRun(runA)));
+  const seriesB = withoutFragments(await readResult(await findRun(runB)));
   requireSameUnit(seriesA, seriesB);
-  // The runs of a series differ only in their seeds, so the first one has the settings of all.
+  // The runs of a series share their kind, and the command of the first one begins the series.
   const [a] = seriesA.runs;
   const [b] = seriesB.runs;
   if (a.result.kind !== b.result.kind) throw usage(`expected two runs of the same kind, got ${describeKind(a)} and ${describeKind(b)}`);
@@ -85,8 +90,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   const rowsA = runsA.flat();
   const rowsB = runsB.flat();
   const changes = compareRuns(runsA, runsB, minChange);
-  if (changes.length === 0)
-    throw usage(`the runs have no row in common: ${nameA} has ${listRowNames(rowsA)}, but ${nameB} has ${listRowNames(rowsB)}`);
+  if (changes.length === 0) throw nothingToCompareError([nameA, seriesA, rowsA], [nameB, seriesB, rowsB]);
   const limits = failOn.flatMap((limit) => {
     const results = judgeLimit(limit, changes);
     // A limit that applies to no row must not look like a success.
@@ -96,8 +100,10 @@ export async function run(context: Context, { minChange, failOn }: Options, name
 
   if (seriesA.dir === seriesB.dir) out.warn(`a and b are the same folder, so no change can be found: ${seriesA.dir}`);
   const remarks = [...comparabilityWarnings('a', seriesA, rowsA, rowsB), ...comparabilityWarnings('b', seriesB, rowsB, rowsA)];
-  for (const warning of [...remarks, ...reliabilityWarnings(seriesA, seriesB), ...environmentWarnings(a, b)]) out.warn(warning);
-  const settings = compareConditions(a.result, b.result, [...new Set(changes.map(({ row }) => row))]);
+  const ofBoth = [reliabilityWarnings, methodWarnings, environmentWarnings].flatMap((warningsOf) => warningsOf(seriesA, seriesB));
+  for (const warning of [...remarks, ...ofBoth]) out.warn(warning);
+  for (const note of membershipNotes(seriesA, seriesB)) out.note(note);
+  const settings = compareConditions(resultsOf(seriesA), resultsOf(seriesB), [...new Set(changes.map(({ row }) => row))]);
   const hasPrograms = a.result.lab !== undefined || b.result.lab !== undefined;
   const shown = hasPrograms && !out.isWide ? changes.filter(({ figure }) => figure === 'mean') : changes;
   const parity = compareParity(resultsOf(seriesA), resultsOf(seriesB));
@@ -105,7 +111,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   const conclusion = [comparisonSentence(changes), parityComparisonSentence(parity)].filter((text) => text !== null).join(' ');
   const observations = compareObservations(measuredRows(seriesA), measuredRows(seriesB));
   const observed = observationSentences(observations).join(' ');
-  const explanations = [observed, ...programsText(a.result, b.result)].filter((text) => text !== '');
+  const explanations = [observed, ...programsText(resultsOf(seriesA), resultsOf(seriesB))].filter((text) => text !== '');
   const runs = `a  ${describeFolder(seriesA)}\n   ${a.command}\nb  ${describeFolder(seriesB)}\n   ${b.command}`;
   out.result({
     table: () => [runs, ...tables.map((table) => out.reportTable(table)), out.paint('bold', conclusion), ...explanations].join('\n\n'),
@@ -127,6 +133,37 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   return exitCodeOfLimits(limits, isComplete(seriesA) && isComplete(seriesB));
 }
 
+/** Leaves out the interrupted rows of a series, as its report does. */
+function withoutFragments(series: SavedResult): SavedResult {
+  const leftOut = fragmentsToLeaveOut(resultsOf(series));
+  const trim = (saved: SavedRun, index: number): SavedRun => {
+    const names = leftOut[index] ?? [];
+    const result = withoutRows(saved.result, names);
+    const samples = new Map([...saved.samples].filter(([row]) => !names.includes(row)));
+    const parity = result.parity.filter(({ step }) => !names.includes(step));
+    return { ...saved, result: { ...result, parity }, loads: withLoads(result).loads, samples };
+  };
+  const [first, ...later] = series.runs;
+  const remarks = leftOut.flatMap((names) => (names.length === 0 ? [] : `the interrupted run is left out at ${list(names)}`));
+  return {
+    ...series,
+    runs: [trim(first, 0), ...later.map((saved, index) => trim(saved, index + 1))],
+    remarks: [...series.remarks, ...remarks],
+  };
+}
+
+type Side = readonly [name: string, series: SavedResult, rows: readonly ComparedRowData[]];
+
+function nothingToCompareError([nameA, seriesA, rowsA]: Side, [nameB, seriesB, rowsB]: Side): Error {
+  const common = rowsA.filter(({ row }) => rowsB.some((other) => other.row === row));
+  if (common.length === 0)
+    return usage(`the runs have no row in common: ${nameA} has ${listRowNames(rowsA)}, but ${nameB} has ${listRowNames(rowsB)}`);
+  const measured = [seriesA, seriesB].flatMap(measuredRows).filter(({ row }) => common.some((each) => each.row === row));
+  if (measured.length === 0 || !measured.every(hasOnlyReads)) return usage(`the runs have no figure to compare at ${listRowNames(common)}`);
+  const advice = `${suggest(`report ${folderWord(seriesA.dir)}`)} shows the reads`;
+  return usage(`the runs made only reads at ${listRowNames(common)}, and compare judges only writes: ${advice}`);
+}
+
 function noRowError({ option, text, figure }: Limit, changes: readonly Change[]): Error {
   const measured = changes.filter((change) => change.figure === figure);
   const where = measured.length === 0 ? 'in none of their common rows' : `only at ${listRowNames(measured)}`;
@@ -134,21 +171,39 @@ function noRowError({ option, text, figure }: Limit, changes: readonly Change[])
 }
 
 /** A single run does not show the spread between runs, by which a series is judged. */
-function requireSameUnit(a: Series, b: Series): void {
+function requireSameUnit(a: SavedResult, b: SavedResult): void {
   const [series, other] = [a, b].filter(({ plannedRuns }) => plannedRuns > 1);
   if (series === undefined || other !== undefined) return;
-  throw usage(`a single run cannot be compared with a series: measure both with --runs, or name one run, such as ${series.runs[0].dir}`);
+  const command = seriesCommand(a, b);
+  const advice =
+    command === null ? `measure both with --runs, or name one run, such as ${series.runs[0].dir}` : `${command} compares both series`;
+  throw usage(`a single run cannot be compared with a series: ${advice}`);
 }
 
-function resultsOf({ runs }: Series): SavedRun['result'][] {
+/** Returns the command that compares the series of both sides; null unless they are, or belong to, two series. */
+function seriesCommand(...sides: readonly [SavedResult, SavedResult]): string | null {
+  const dirs = new Set(sides.flatMap(({ kind, dir, partOf }) => (kind === 'series' ? dir : (partOf?.dir ?? []))));
+  return dirs.size === sides.length ? suggest(`compare ${[...dirs].map(folderWord).join(' ')}`) : null;
+}
+
+function membershipNotes(a: SavedResult, b: SavedResult): string[] {
+  const notes = Object.entries({ a, b }).flatMap(([name, side]) => {
+    const text = membershipText(side);
+    return text === null ? [] : `${name}: ${text}`;
+  });
+  const command = seriesCommand(a, b);
+  return notes.length === 0 || command === null ? notes : [`a and b are single runs of two series: ${command} compares the series`];
+}
+
+function resultsOf({ runs }: SavedResult): SavedRun['result'][] {
   return runs.map(({ result }) => result);
 }
 
-function measuredRows({ runs }: Series): QuorumResult[] {
+function measuredRows({ runs }: SavedResult): QuorumResult[] {
   return runs.flatMap(({ loads }) => loads).flatMap((load) => load.rows);
 }
 
-function describeFolder({ dir, runs, plannedRuns }: Series): string {
+function describeFolder({ dir, runs, plannedRuns }: SavedResult): string {
   if (runs.length < plannedRuns) return `${dir} (only ${runs.length} of ${plannedRuns} runs)`;
   return runs.length === 1 ? dir : `${dir} (average of ${count(runs.length, 'run')})`;
 }
@@ -185,7 +240,7 @@ const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: QuorumResu
 /** Returns why one of the runs is not fully comparable: what is wrong with its folder, and the rows that the other run lacks. */
 function comparabilityWarnings(
   name: string,
-  series: Series,
+  series: SavedResult,
   own: readonly ComparedRowData[],
   others: readonly ComparedRowData[],
 ): string[] {
@@ -200,7 +255,7 @@ function comparabilityWarnings(
 }
 
 /** Returns the reasons for which rows of the runs are unreliable. One that both runs have in the same rows is given once. */
-function reliabilityWarnings(a: Series, b: Series): string[] {
+function reliabilityWarnings(a: SavedResult, b: SavedResult): string[] {
   const ofA = a.runs.flatMap(caveatsOf);
   const ofB = b.runs.flatMap(caveatsOf);
   return [...new Set([...ofA, ...ofB])].map((caveat) => {
@@ -217,10 +272,23 @@ function caveatsOf({ result: { durability }, loads }: SavedRun): string[] {
   return [...reasons].map((reason) => ` at ${listRowNames(rows.filter((row) => row.reasons.includes(reason)))}: ${reason}`);
 }
 
+/** Two runs of the older method can be compared with each other. */
+function methodWarnings(a: SavedResult, b: SavedResult): string[] {
+  const judged = Object.entries({ a, b }).filter(([, side]) => measuredRows(side).some(({ reads }) => reads?.stale !== undefined));
+  const older = judged.filter(([, side]) => measuredRows(side).some(hasOlderStaleMethod));
+  if (judged.length < 2 || older.length !== 1) return [];
+  const method = 'an older kvctl measured its stale reads with other keys and times of the reads';
+  return older.map(([name]) => `${name}: ${method}, so the stale shares are not comparable: repeat this run`);
+}
+
 /** Returns in which respects the machines and versions of the runs differ, because this may explain a change. */
-function environmentWarnings({ environment: a }: SavedRun, { environment: b }: SavedRun): string[] {
-  const names = Object.keys({ ...a, ...b }).filter((name) => a[name] !== b[name]);
-  return names.map((name) => `the runs differ in ${name}: ${a[name] ?? 'unknown'} in a, ${b[name] ?? 'unknown'} in b`);
+function environmentWarnings(a: SavedResult, b: SavedResult): string[] {
+  const names = new Set([...a.runs, ...b.runs].flatMap(({ environment }) => Object.keys(environment)));
+  return [...names].flatMap((name) => {
+    const valuesIn = ({ runs }: SavedResult): string[] => runs.map(({ environment }) => environment[name] ?? 'unknown');
+    const difference = describeDifference(valuesIn(a), valuesIn(b));
+    return difference === null ? [] : `the runs differ in ${name}: ${difference}`;
+  });
 }
 
 /** Parses `5`, `5%` or `0.5%` as a share. */

@@ -1,22 +1,24 @@
 /**
  * `kvctl report [RUN]`: draws the report of a run or a series again from its folder, and prints the result. Figures and raw data do not change. With
- * `--list` it says which runs there are.
+ * `--list` it says which runs and series there are.
  */
+import { resolve } from 'node:path';
 import type { Command } from 'commander';
+import { poolRuns } from '../../bench/analysis/pool-runs.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { openRun, RunDirectory } from '../../bench/run-folder/layout.ts';
+import { listResults } from '../../bench/run-folder/listing.ts';
 import { mustTakeReport } from '../../bench/run-folder/overwrite-guard.ts';
-import { findRun, listRuns, RUNS, type SavedRun } from '../../bench/run-folder/reader.ts';
-import { isSeries, readSeries, type Series } from '../../bench/run-folder/series.ts';
+import { findRun, RUNS, type SavedRun } from '../../bench/run-folder/reader.ts';
+import { readResult, type SavedResult } from '../../bench/run-folder/result.ts';
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
-import { writeSeriesReport } from '../../bench/run-folder/write-series.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
+import { reportSeries } from '../experiment/series-report.ts';
 import { openPage } from '../open-page.ts';
 import { examples, path, usage } from '../options/parsers.ts';
-import type { CommandResult } from '../output/output.ts';
 import { showRun } from '../views/run.ts';
-import { showSeries } from '../views/series.ts';
+import { membershipText, showSeries } from '../views/series.ts';
 
 interface ReportOptions {
   readonly out?: string;
@@ -47,30 +49,35 @@ export async function run(context: Context, options: ReportOptions, named: strin
   if (options.list) return printRuns(context, options, named);
   if (options.out !== undefined) mustTakeReport(options.out);
   const dir = await findRun(named);
-  const kept = await readSeries(dir);
+  const kept = await readResult(dir);
   const target =
     options.out === undefined ? new RunDirectory(dir, null) : await openRun({ root: '', out: options.out, name: '', now: new Date(0) });
   for (const remark of kept.remarks) out.warn(remark);
-  out.result(await (isSeries(dir) ? redrawSeries(context, kept, target) : redrawRun(context, kept.runs[0], target)));
-  if (options.open) await openPage(context, reportPath(target.dir));
+  const report = await (kept.kind === 'series' ? redrawSeries(context, kept, target) : redrawRun(context, kept.runs[0], target));
+  const membership = membershipText(kept);
+  if (membership !== null) out.note(membership);
+  if (options.open && report !== null) await openPage(context, reportPath(report));
 }
 
-async function redrawRun({ out }: Context, kept: SavedRun, target: RunDirectory): Promise<CommandResult> {
+/** Prints the result, and returns the folder of the report. */
+async function redrawRun({ out }: Context, kept: SavedRun, target: RunDirectory): Promise<string> {
   const { result, plot, failures } = await writeReport(target, kept, kept.samples, out.isWide);
   for (const failure of failures) out.warn(failure);
-  return showRun(out, { result, folder: target.dir, hasReport: true, plot });
+  out.result(showRun(out, { result, folder: target.dir, hasReport: true, plot }));
+  return target.dir;
 }
 
-async function redrawSeries({ out }: Context, { runs, plannedRuns }: Series, target: RunDirectory): Promise<CommandResult> {
+/** Prints the result, and returns the folder of the report; null if it was not written. */
+async function redrawSeries({ out }: Context, { runs, plannedRuns }: SavedResult, target: RunDirectory): Promise<string | null> {
   const [{ startedAt, environment, command }] = runs;
   const results = runs.map(({ result }) => result);
   // This command ends with 0 whatever the verdict is.
   const outcomes = results.map((result) => ({ result, exitCode: 0 }));
   const { verdict, reason } = concludeSeries(outcomes, { isInterrupted: runs.length < plannedRuns, error: null });
-  const input = { results, plannedRuns, verdict, reason, startedAt, environment, command };
-  const { plot, failures } = await writeSeriesReport(target, input, out.isWide);
-  for (const failure of failures) out.warn(failure);
-  return showSeries(out, { input, runFolders: runs.map(({ dir }) => dir), report: { folder: target.dir, plot } });
+  const input = { pooled: poolRuns(results), plannedRuns, verdict, reason, startedAt, environment, command };
+  const report = await reportSeries(out, target, input);
+  out.result(showSeries(out, { input, runFolders: runs.map(({ dir }) => dir), report }));
+  return report?.folder ?? null;
 }
 
 async function printRuns({ out }: Context, options: ReportOptions, named: string | undefined): Promise<void> {
@@ -81,10 +88,10 @@ async function printRuns({ out }: Context, options: ReportOptions, named: string
   ];
   const [other] = others;
   if (other !== undefined) throw usage(`--list: expected nothing beside it, got ${other}`);
-  const runs = await listRuns(RUNS);
+  const { runs, results } = await listResults(resolve(RUNS));
   const table = () => {
-    if (runs.length === 0) return `no run is below ${RUNS}/: ${suggest('bench')} and ${suggest('run')} keep theirs there`;
-    const cells = runs.map(({ run, ending, exit_code: code, command }) => {
+    if (results.length === 0) return `no run is below ${RUNS}/: ${suggest('bench')} and ${suggest('run')} keep theirs there`;
+    const cells = results.map(({ run, ending, exit_code: code, command }) => {
       // The files of a killed run are those of one that still runs.
       const shown = ending === 'running' ? 'unfinished' : ending;
       return [run, code === null ? shown : `${shown}, ${code}`, command];

@@ -6,8 +6,8 @@
 import { describePlan, planExperiment } from '../../bench/plan/command-plans.ts';
 import { LAB_LOAD } from '../../bench/plan/load.ts';
 import { runExperiment } from '../../bench/run-experiment.ts';
+import { isRun } from '../../bench/run-folder/contents.ts';
 import { findRun } from '../../bench/run-folder/reader.ts';
-import { isRun } from '../../bench/run-folder/series.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseTemporarySpec } from '../../cluster/spec/spec.ts';

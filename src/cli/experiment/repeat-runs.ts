@@ -6,40 +6,35 @@
  */
 
 import { join, resolve } from 'node:path';
+import { poolRuns } from '../../bench/analysis/pool-runs.ts';
 import { hasMeasurements } from '../../bench/analysis/run-verdict.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { type FinishedRun, runExperiment } from '../../bench/run-experiment.ts';
 import { RunDirectory } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
-import { openSeriesFolder, writeSeriesReport } from '../../bench/run-folder/write-series.ts';
+import { openSeriesFolder } from '../../bench/run-folder/write-series.ts';
+import type { ProgressText } from '../../io/progress.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
 import { runWarnings } from '../views/run.ts';
 import { type SeriesView, showSeries } from '../views/series.ts';
+import { SeriesProgress } from '../views/series-progress.ts';
+import { checkOutFolder } from './out-folder.ts';
 import type { ExperimentOptions } from './run-and-print.ts';
 import { createRunContext } from './run-context.ts';
+import { reportSeries } from './series-report.ts';
 
-/**
- * Returns the exit code of the worst run. Ctrl-C ends the current run, and no other begins. `describe` returns what is printed
- * before a run, if that depends on its seed.
- */
-export async function runRepeatedly(
-  context: Context,
-  options: ExperimentOptions,
-  times: number,
-  describe: (seed: number) => readonly string[] = () => options.description,
-): Promise<number> {
+/** Returns the exit code of the worst run. `options.description` is that of the whole series. Ctrl-C ends the current run, and no other begins. */
+export async function runRepeatedly(context: Context, options: ExperimentOptions, times: number): Promise<number> {
   const { out, signal } = context;
+  await checkOutFolder(out, options.out, times);
+  out.note(options.description.join('\n'));
   const runs: FinishedRun[] = [];
   let failure: KvctlError | null = null;
   for (let run = 1; run <= times && !signal.aborted; run++) {
-    out.note(`run ${run} of ${times}`);
-    const folder = options.out === undefined ? undefined : join(options.out, `${run}`);
     try {
-      const plan = { ...options.plan, seed: seedOfRun(options.plan.seed, run) };
-      const experiment = { ...options, plan, description: describe(plan.seed), out: folder, runsOfSeries: times };
-      const measured = await runExperiment(experiment, createRunContext(context, plan, options.args));
+      const measured = await measureRun(context, options, run, times);
       runs.push(measured);
       for (const warning of runWarnings(measured.result)) out.warn(`run ${run}: ${warning}`);
       if (measured.error !== null) out.warn(`run ${run}: ${measured.error.message}`);
@@ -53,15 +48,31 @@ export async function runRepeatedly(
   }
   const { verdict, reason, exitCode } = concludeSeries(runs, { isInterrupted: signal.aborted, error: failure });
   const { startedAt = '', environment = {}, command = '' } = runs[0]?.about ?? {};
-  const input = { results: runs.map(({ result }) => result), plannedRuns: times, verdict, reason, startedAt, environment, command };
+  const results = runs.map(({ result }) => result);
+  const input = { pooled: poolRuns(results), plannedRuns: times, verdict, reason, startedAt, environment, command };
   const series = { input, runFolders: runs.map(({ folder }) => folder) };
-  const report = input.results.some(hasMeasurements) ? await tryWriteReport(context, options, series) : null;
+  const report = results.some(hasMeasurements) ? await tryWriteReport(context, options, series) : null;
   // An empty line separates the result from the list of steps.
   if (out.format === 'table') out.note('');
   out.result(showSeries(out, { ...series, report }));
   const opened = report ?? runs.findLast(({ hasReport }) => hasReport);
   if (options.openReport && opened) await openPage(context, reportPath(opened.folder));
   return exitCode;
+}
+
+/** Carries out one run of the series, with one line of progress. */
+function measureRun(context: Context, options: ExperimentOptions, run: number, times: number): Promise<FinishedRun> {
+  const { out } = context;
+  const plan = { ...options.plan, seed: seedOfRun(options.plan.seed, run) };
+  const folder = options.out === undefined ? undefined : join(options.out, `${run}`);
+  const experiment = { ...options, plan, description: [], out: folder, runsOfSeries: times };
+  const title = `run ${run} of ${times}`;
+  const withoutRepeats = { note: (text: string) => out.once('note', text), warn: (text: string) => out.once('warn', text) };
+  const measure = (line: ProgressText): Promise<FinishedRun> => {
+    const observer = new SeriesProgress(title, line, (text) => out.warn(`run ${run}: ${text}`));
+    return runExperiment(experiment, { ...createRunContext(context, plan, options.args), out: withoutRepeats, observer });
+  };
+  return out.step(title, measure, ({ result }) => result.verdict !== 'failed' && result.verdict !== 'interrupted');
 }
 
 /** The runs are stored already, so a failure is only a warning. */
@@ -72,9 +83,11 @@ async function tryWriteReport(
 ): Promise<SeriesView['report']> {
   try {
     const folder = given === undefined ? await openSeriesFolder(plan.name, runFolders) : new RunDirectory(resolve(given), null);
-    const { plot, failures } = await out.step('writing the report of the series', () => writeSeriesReport(folder, input, out.isWide));
-    for (const failure of failures) out.warn(failure);
-    return { folder: folder.dir, plot };
+    return await out.step(
+      'writing the report of the series',
+      () => reportSeries(out, folder, input),
+      (report) => report !== null,
+    );
   } catch (error) {
     out.warn(`the report of the series was not written: ${error instanceof Error ? error.message : String(error)}`);
     return null;
@@ -82,6 +95,6 @@ async function tryWriteReport(
 }
 
 /** Runs count from 1. */
-export function seedOfRun(first: number, run: number): number {
+function seedOfRun(first: number, run: number): number {
   return (first + run - 1) % Number.MAX_SAFE_INTEGER;
 }

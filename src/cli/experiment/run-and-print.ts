@@ -5,6 +5,7 @@ import { reportPath } from '../../bench/run-folder/write-report.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
 import { runWarnings, showRun } from '../views/run.ts';
+import { checkOutFolder } from './out-folder.ts';
 import { createRunContext } from './run-context.ts';
 
 export interface ExperimentOptions extends Experiment {
@@ -16,6 +17,7 @@ export interface ExperimentOptions extends Experiment {
 /** Returns the exit code. Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
 export async function runAndPrint(context: Context, options: ExperimentOptions): Promise<number> {
   const { out } = context;
+  await checkOutFolder(out, options.out, 1);
   const { error, exitCode, ...view } = await runExperiment(options, createRunContext(context, options.plan, options.args));
   // An empty line separates the result from the list of steps.
   if (out.format === 'table') out.note('');

@@ -1,10 +1,13 @@
 /** The result of a series in each format of the command line. */
 
-import { seriesRows, spreadOf } from '../../bench/analysis/run-variance.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';
 import { type SeriesInput, seriesDocument } from '../../bench/report/kinds/series.ts';
+import { seriesRows, spreadOf } from '../../bench/report/series-rows.ts';
+import type { SavedResult } from '../../bench/run-folder/result.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 import { documentText } from './document.ts';
+import { folderWord } from './paths.ts';
 import { reportLines } from './run.ts';
 
 export interface SeriesView {
@@ -16,16 +19,25 @@ export interface SeriesView {
 }
 
 export function showSeries(out: Output, { input, runFolders, report }: SeriesView): CommandResult {
-  const { results, verdict, reason: why } = input;
+  const { pooled, plannedRuns, verdict, reason: why } = input;
   const document = seriesDocument(input);
-  const runs = results.map((result, index) => ({ run: runFolders[index], verdict: result.verdict, why: result.reason }));
+  const runs = pooled.results.map((result, index) => ({ run: runFolders[index], verdict: result.verdict, why: result.reason }));
   const runLines = report === null || out.isWide ? runFolders.map((folder, index) => `run ${index + 1}    ${folder}`) : [];
   const files = report === null ? runLines : [...runLines, ...reportLines(report.folder, report.plot)];
   const answer = { sentence: document.headline.text, reason: document.headline.reason };
+  const paths = { series: report?.folder ?? null, plot: report?.plot ?? null };
   return {
     table: () => documentText(out, document, files),
-    json: { verdict, why, spread: spreadOf(results), runs, answer, series: report?.folder ?? null, plot: report?.plot ?? null },
-    rows: seriesRows(results),
+    json: { verdict, why, spread: spreadOf(pooled), runs, answer, ...paths, planned_runs: plannedRuns },
+    rows: seriesRows(pooled),
     md: () => screenMarkdown(document, out.isWide),
   };
+}
+
+/** Says that a single run belongs to a series; null if it does not. */
+export function membershipText({ partOf }: SavedResult): string | null {
+  if (partOf === null) return null;
+  const text = `this is one run of a series of ${partOf.plannedRuns}`;
+  if (partOf.dir === null) return `${text}, whose folder was not found`;
+  return `${text}: ${suggest(`report ${folderWord(partOf.dir)}`)} shows the series`;
 }

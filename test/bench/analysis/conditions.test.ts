@@ -41,10 +41,10 @@ function runWith(changes: Conditions): RunResult {
 test.each(CONDITION_NAMES)('if two runs differ in %s, compare names exactly that, and their captions differ', (name) => {
   const usual = runWith({});
   const changed = runWith({ [name]: VALUES[name][1] });
-  const named = compareConditions(usual, changed, ['quorum=1']).map((sentence) => /differ in (.*?):/.exec(sentence)?.[1]);
+  const named = compareConditions([usual], [changed], ['quorum=1']).map((sentence) => /differ in (.*?):/.exec(sentence)?.[1]);
   expect(named).toEqual([CONDITIONS[name].noun]);
   expect(sweepCaption(changed.sweeps[0]!)).not.toBe(sweepCaption(usual.sweeps[0]!));
-  expect(compareConditions(runWith({ [name]: undefined }), changed, ['quorum=1'])).toEqual([]);
+  expect(compareConditions([runWith({ [name]: undefined })], [changed], ['quorum=1'])).toEqual([]);
 });
 
 test('a caption names the rows in which a follower was down', () => {
@@ -68,10 +68,10 @@ test('a row of an older run has its own swept value, and not that of the first r
     const sweep = { name: 'sweep', parameter: 'concurrency', values: [`${first}`, `${2 * first}`], concurrency: first, each } as const;
     return asOlderRun(makeRun({ sweeps: [sweep] }).result);
   });
-  expect(compareConditions(low!, high!, ['sweep concurrency=4'])).toEqual([]);
+  expect(compareConditions([low!], [high!], ['sweep concurrency=4'])).toEqual([]);
 });
 
 test('nodes that an older run on a running cluster did not record as down are no difference', () => {
   const { result } = makeBenchRun({ quorums: [1], down: ['n6'] });
-  expect(compareConditions(asOlderRun({ ...result, target: 'running' }), result, ['quorum=1'])).toEqual([]);
+  expect(compareConditions([asOlderRun({ ...result, target: 'running' })], [result], ['quorum=1'])).toEqual([]);
 });

@@ -159,10 +159,8 @@ test('the first sentences say how the leader sends, and why followers differ', a
     ...Object.entries(causes).map(([name, text]) => `${name}:\n  ${text}`),
   ];
   const connections = { closed: 480, writes: 100 };
-  const compared = programsText(runOf(LEADERS['handles one write at a time'] as never, { connections }), {
-    ...BENCH,
-    sweeps: [makeBench().result],
-  });
+  const program = runOf(LEADERS['handles one write at a time'] as never, { connections });
+  const compared = programsText([program], [{ ...BENCH, sweeps: [makeBench().result] }]);
   const all = `${[...lines, 'A key that differs:', ...examples, 'Compared with kvctl:', ...compared].join('\n\n')}\n`;
   expectSoundText({ text: all });
   expect(lines[0], 'a correct leader is not suspected').not.toMatch(/Possible causes|would take/);

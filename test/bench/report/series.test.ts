@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
+import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
+import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
 import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
 import { chartsOf, type ReportDocument } from '../../../src/bench/report/document.ts';
-import { screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
+import { reportMarkdown, screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { seriesDocument } from '../../../src/bench/report/kinds/series.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
 import type { Lab } from './bench-fixture.ts';
 import { makeBenchRun } from './run-fixture.ts';
 
@@ -15,7 +18,15 @@ function seriesOf(means: readonly (readonly [number, number])[], labOfRun: (inde
     };
     return makeBenchRun({ quorums: [1, 5], seed: index + 1, override, ...labOfRun(index) }).result;
   });
-  return seriesDocument({ results, plannedRuns: 3, verdict: 'ok', reason: '', environment: {}, startedAt: '', command: 'kvctl bench' });
+  return seriesDocument({
+    pooled: poolRuns(results),
+    plannedRuns: 3,
+    verdict: 'ok',
+    reason: '',
+    environment: {},
+    startedAt: '',
+    command: 'kvctl bench',
+  });
 }
 
 const MEANS = [
@@ -39,6 +50,15 @@ test('a series has the mean of its runs with the interval of Student’s t, in i
 
 test('a rise that each of two runs shows is the headline, although their interval is wide', () => {
   expect(seriesOf(MEANS.slice(0, 2)).headline.text).toMatch(/^The mean latency rises/);
+});
+
+test('the short delays of an interrupted load are not put down to chance', () => {
+  const mentionsChance = (more: Partial<QuorumResult>): boolean => {
+    const { input } = makeBenchRun({ quorums: [1, 2], override: () => ({ floor_ms: 50, ...more }) });
+    return reportMarkdown(documentOf(input), true).includes('by chance');
+  };
+  expect(mentionsChance({})).toBe(true);
+  expect(mentionsChance(reliabilityOf([{ code: 'interrupted' }]))).toBe(false);
 });
 
 test('the caption of a series says that a run is missing, and that a follower was down in another', () => {

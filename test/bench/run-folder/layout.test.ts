@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/
 import { basename, join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { openRun, type RunDirectory } from '../../../src/bench/run-folder/layout.ts';
-import { listRuns } from '../../../src/bench/run-folder/reader.ts';
+import { listResults } from '../../../src/bench/run-folder/listing.ts';
 import { makeHome } from '../../cluster/sandbox.ts';
 import { failureOf } from '../../support/failure-of.ts';
 
@@ -149,7 +149,7 @@ test('a place that cannot be written is an io error that says what was expected,
 test('runs that cannot be listed are an io error, and not a bug', async () => {
   const file = join(root, 'runs');
   await writeFile(file, '');
-  const error = await failureOf(listRuns(file));
+  const error = await failureOf(listResults(file));
   expect([error.code, error.message]).toEqual(['io', `expected to list the runs in ${file}, got "not a directory"`]);
-  await expect(listRuns(join(root, 'none'))).resolves.toEqual([]);
+  await expect(listResults(join(root, 'none'))).resolves.toEqual({ runs: [], results: [] });
 });

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { withHeadline } from '../../../src/bench/report/report.ts';
 import { RunDirectory } from '../../../src/bench/run-folder/layout.ts';
-import { findRun, listRuns, readRun } from '../../../src/bench/run-folder/reader.ts';
+import { listResults } from '../../../src/bench/run-folder/listing.ts';
+import { findRun, readRun } from '../../../src/bench/run-folder/reader.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { failureOf } from '../../support/failure-of.ts';
@@ -122,7 +123,7 @@ test('runs are listed with what they were, the newest first, and no other direct
   await writeRunFolder(join(root, 'a'), { ...bench(), outcome: { ending: 'running' } });
   await writeRunFolder(join(root, 'b'), { ...bench(), outcome: { started_at: '2026-01-01T00:00:00Z' } });
   await Promise.all([mkdir(join(root, 'notes')), new RunDirectory(join(root, 'a'), root).finish()]);
-  expect((await listRuns(root)).map((run) => Object.values(run).join())).toMatchInlineSnapshot(`
+  expect((await listResults(root)).runs.map((run) => Object.values(run).join())).toMatchInlineSnapshot(`
     [
       "b,2026-01-01T00:00:00Z,complete,0,kvctl bench --seed 1",
       "a,2025-11-21T01:45:01Z,running,0,kvctl bench --seed 1",

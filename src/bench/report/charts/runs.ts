@@ -2,6 +2,7 @@
 
 import { list } from '../../../lib/text.ts';
 import type { BenchResult } from '../../analysis/result-schema.ts';
+import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
@@ -15,6 +16,8 @@ export interface PlottedSweeps {
   readonly sweeps: readonly [BenchResult, ...BenchResult[]];
   /** The sweeps of the single runs; none unless `sweeps` are pooled. */
   readonly runs: readonly BenchResult[];
+  /** The 95 % intervals of the stale shares of a series, by the names of the rows. */
+  readonly staleIntervals?: ReadonlyMap<string, Interval | null>;
   readonly caption: string;
 }
 
@@ -42,7 +45,8 @@ function panelsChart(name: string, title: string, plotted: PlottedSweeps, figure
   return { ...overviewOf(name, { title, subtitle }, panels), alt: panels.map(({ alt }) => alt).join(' '), onPage };
 }
 
-function figurePanel({ sweeps, runs, caption }: PlottedSweeps, name: FigureName): Panel {
+function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
+  const { sweeps, runs, caption } = plotted;
   const { title, axis, format } = FIGURES[name];
   const facts = factsOf(sweeps[0]);
   const lineOf = (sweep: BenchResult, style: Series['style']): Series => {
@@ -52,7 +56,7 @@ function figurePanel({ sweeps, runs, caption }: PlottedSweeps, name: FigureName)
   const strong = sweeps.map((sweep) => lineOf(sweep, 'strong'));
   const faint = runs.map((run) => lineOf(run, 'faint'));
   const models = name === 'latency' ? modelsOf(facts.measured) : [];
-  const intervals = name === 'latency' ? sweeps.map((sweep) => intervalsOf(factsOf(sweep).measured)) : [];
+  const intervals = sweeps.map((sweep) => barsOf(sweep, name, plotted));
   const values = [...faint, ...models, ...strong].flatMap(({ points }) => points.map((point) => point.ms));
   const y = fromZero([...values, ...intervals.flat().map(({ high }) => high)], axis);
   const legend: string[] = [];
@@ -74,13 +78,22 @@ function figurePanel({ sweeps, runs, caption }: PlottedSweeps, name: FigureName)
       encoding: { x: sweptAxis({ ...facts, rows }, width), y: y.encoding },
       layer: [
         ...lines([...faint, ...models, ...strong]),
-        ...intervals.flatMap((own, index) => errorBars(own, lineColor(index))),
+        ...intervals.flatMap((own, index) => (own.length === 0 ? [] : errorBars(own, lineColor(index)))),
         ...figures,
         ...endLabels([...models, ...strong], { top: y.top, height, places: rows.map(({ x }) => x) }),
         ...failures,
       ],
     }),
   };
+}
+
+function barsOf(sweep: BenchResult, name: FigureName, { staleIntervals }: PlottedSweeps): ReturnType<typeof intervalsOf> {
+  if (name === 'latency') return intervalsOf(factsOf(sweep).measured);
+  if (name !== 'stale') return [];
+  return rowsInAxisOrder(sweep).flatMap(({ row, x }) => {
+    const interval = staleIntervals?.get(row);
+    return interval == null ? [] : { x, ms: 100 * interval[0], high: 100 * interval[1] };
+  });
 }
 
 function pointsOf(sweep: BenchResult, name: FigureName): Point[] {

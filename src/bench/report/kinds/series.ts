@@ -3,7 +3,7 @@
 import { count } from '../../../lib/text.ts';
 import { sharedConditions } from '../../analysis/conditions.ts';
 import { withLoads } from '../../analysis/loads.ts';
-import { poolSweeps } from '../../analysis/pool-runs.ts';
+import type { PooledRuns } from '../../analysis/pool-runs.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { isUntimed } from '../../analysis/row-figures.ts';
 import { describeDifferences, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
@@ -22,29 +22,31 @@ import { uncheckedBlocks, VERDICT_TONES, violationHeadline } from '../verdict.ts
 import { measuredSweeps } from './loads.ts';
 
 export interface SeriesInput extends Pick<ReportInput, 'environment' | 'startedAt' | 'command'>, Pick<RunResult, 'verdict' | 'reason'> {
-  readonly results: readonly RunResult[];
+  readonly pooled: PooledRuns;
   readonly plannedRuns: number;
 }
 
 const METHOD: Terms = {
   Series: 'the same plan, run several times with successive seeds, so that each run draws other delays. Each run has its own report.',
   Mean: 'the mean of the mean latencies of the runs. Failed and stale requests are added up, and the lag is the greatest of all runs.',
-  '95 % interval': 'how far this mean may be from that of very many runs. It is calculated from the means of the runs with Student’s t.',
+  '95 % interval': 'how far a mean or a stale share may be from that of very many runs. It is calculated from the runs with Student’s t.',
   Model: 'expected latency from the delays alone: the mean of the k-th smallest of N delays, one per follower.',
 };
 
 export function seriesDocument(input: SeriesInput): ReportDocument {
-  const { results, verdict, reason } = input;
-  const pooled = poolSweeps(results);
+  const { pooled, verdict, reason } = input;
+  const { results, sweeps } = pooled;
   const runs = results.flatMap(measuredSweeps);
-  const findings = findingsOf(results, pooled);
-  const caption = captionOf(input, pooled);
-  const [first, ...others] = pooled;
-  const plot = first && seriesChart({ sweeps: [first, ...others], runs, caption: caption.join(' · ') }, findings.text.replace(/\.$/, ''));
-  const latencies = first === undefined ? null : seriesTable(results, pooled);
+  const findings = findingsOf(pooled);
+  const caption = captionOf(input);
+  const [first, ...others] = sweeps;
+  const staleIntervals = new Map(pooled.rows.map(({ name, staleInterval }) => [name, staleInterval]));
+  const plotted = { runs, staleIntervals, caption: caption.join(' · ') };
+  const plot = first && seriesChart({ ...plotted, sweeps: [first, ...others] }, findings.text.replace(/\.$/, ''));
+  const latencies = first === undefined ? null : seriesTable(pooled);
   const isViolation = verdict === 'violation';
   return {
-    title: titleWithCluster('What a write quorum costs', sharedConditions(pooled.flatMap((sweep) => sweep.results))),
+    title: titleWithCluster('What a write quorum costs', sharedConditions(sweeps.flatMap((sweep) => sweep.results))),
     headline: isViolation ? violationHeadline(reason) : findings,
     headlineAt: isViolation ? 'verdict' : 'end',
     parts: [],
@@ -57,27 +59,27 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
 }
 
 /** Names the number of runs, what they share, and what changed between them. */
-function captionOf({ results, plannedRuns }: SeriesInput, pooled: readonly BenchResult[]): string[] {
+function captionOf({ pooled: { results, sweeps }, plannedRuns }: SeriesInput): string[] {
   const measured = results.filter((result) => measuredSweeps(result).length > 0);
   const planned = count(plannedRuns, 'run');
   const runs = measured.length < plannedRuns ? `${measured.length} of ${planned}` : planned;
-  const rows = measured.flatMap(({ sweeps }) => sweeps.flatMap((sweep) => sweep.results));
+  const rows = measured.flatMap((result) => result.sweeps.flatMap((sweep) => sweep.results));
   const byName = [...Map.groupBy(rows, ({ row }) => row).values()];
   const changes = new Set(byName.flatMap((own) => [...describeDifferences(own, () => ['seed']).keys()]));
   const estimates = estimateNotes(results).map((note) => note.replace(/\.$/, ''));
   return [
     `${runs} from seed ${results[0]?.seed}`,
-    ...sweepsCaptionParts(pooled),
+    ...sweepsCaptionParts(sweeps),
     ...[...changes].map((text) => `${text} in some runs`),
     ...estimates,
   ];
 }
 
-function findingsOf(results: readonly RunResult[], pooled: readonly BenchResult[]): Headline {
-  const [sweep, otherSweep] = pooled;
+function findingsOf({ results, sweeps }: PooledRuns): Headline {
+  const [sweep, otherSweep] = sweeps;
   if (sweep === undefined) return headlineFrom([]);
-  const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps: pooled }));
-  const ofWrites = otherSweep === undefined ? explainTrend(sweep, results) : [`${engineFinding(pooled)}.`];
+  const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps }));
+  const ofWrites = otherSweep === undefined ? explainTrend(sweep, results) : [`${engineFinding(sweeps)}.`];
   return headlineFrom(explainOnlyReads(loads) ?? [...ofWrites, ...explainStaleReads(loads)]);
 }
 

@@ -168,7 +168,9 @@ function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): str
 export function describeDatabase(
   { version, address, replicas, hidesReplicas, settings, limits, makes, outage, unverified, risk, topology, untimed }: FoundDatabase,
   plan: DatabasePlan,
+  runs = 1,
 ): string[] {
+  const scope = runs === 1 ? '' : `${runs} runs of `;
   const [first] = plan.steps;
   const measuredRows = plan.steps.filter(({ method }) => method !== 'forecast').length;
   const refusal = outage ?? unverified;
@@ -198,7 +200,7 @@ export function describeDatabase(
     ...labelled('estimates', untimed === undefined ? [] : [`none, because ${untimed}`]),
     ...labelled('compares', topology?.obstacle === undefined || hidesReplicas ? [] : [`no settings, because ${topology.obstacle}`]),
     ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
-    `expected  about ${formatEstimate(plan.expectedMs)} for ${count(measuredRows, 'measured row')}, ` +
+    `expected  about ${formatEstimate(runs * plan.expectedMs)} for ${scope}${count(measuredRows, 'measured row')}, ` +
       'and longer the further away the replicas are',
   ];
 }

@@ -80,7 +80,8 @@ function hasSingleWrites({ quorums, delay }: Pick<LabPlanOptions, 'quorums' | 'd
 const NO_DELAY: DelayRange = { kind: 'constant', value: 0 };
 
 /** Returns what was found and what the run does, one line each. */
-export function describeLab(options: LabPlanOptions, plan: LabPlan): string[] {
+export function describeLab(options: LabPlanOptions, plan: LabPlan, runs = 1): string[] {
+  const scope = runs === 1 ? '' : ` for ${runs} runs`;
   const { name, leader, followers, quorums, load, delay } = options;
   const unmeasured = [
     `${WARM_UP_WRITES + load.warmup} warm-up writes per quorum`,
@@ -94,6 +95,6 @@ export function describeLab(options: LabPlanOptions, plan: LabPlan): string[] {
     `load      per quorum ${describeLoad(load)}`,
     `besides   ${list(unmeasured)}; up to ${2 * EXPERIMENT_WRITES} more if followers stay different`,
     ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
-    `expected  about ${formatEstimate(plan.expectedMs)} with a correct leader on an idle machine${options.isSubmission ? ', plus the first build' : ''}`,
+    `expected  about ${formatEstimate(runs * plan.expectedMs)}${scope} with a correct leader on an idle machine${options.isSubmission ? ', plus the first build' : ''}`,
   ];
 }

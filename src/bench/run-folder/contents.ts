@@ -1,0 +1,108 @@
+/**
+ * Finds out what a folder contains, from the outcomes of its runs alone. Every command that reads or guards a folder begins here.
+ *
+ * A run has an outcome.json. A series has its runs in the directories 1 to N, or beside it, named by its series.json. A folder that has
+ * both a run and a series means the newer one.
+ */
+
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { z } from 'zod';
+import { RUN_FILES } from './layout.ts';
+import { readDocument } from './reader.ts';
+
+export const SERIES_FILE = 'series.json';
+const seriesSchema = z.object({ runs: z.array(z.string().regex(/^[^/\\.][^/\\]*$/, 'expected the name of a directory')).min(1) });
+
+/** Has only what tells runs apart, so that a run of another format has it, too. */
+const outcomeSchema = z.object({
+  started_at: z.string(),
+  ending: z.string(),
+  exit_code: z.number().nullish(),
+  command: z.string(),
+  runs: z.int().min(1).optional(),
+});
+
+export interface FoundRun {
+  readonly dir: string;
+  /** Null if it cannot be read. */
+  readonly outcome: z.infer<typeof outcomeSchema> | null;
+}
+
+export interface FoundSeries {
+  /** The runs that exist, by their numbers, in ascending order. Some may be left from a longer series. */
+  readonly runs: ReadonlyMap<number, FoundRun>;
+  readonly plannedRuns: number;
+  /** The folders that series.json names; none if the series contains its runs. */
+  readonly listed: readonly string[];
+}
+
+export interface FolderContents {
+  readonly run: FoundRun | null;
+  readonly series: FoundSeries | null;
+}
+
+/** Throws `io` for a damaged series.json. A directory that cannot be listed contains nothing. */
+export async function contentsOf(dir: string): Promise<FolderContents> {
+  return { run: await runIn(dir), series: await seriesIn(dir) };
+}
+
+/** Returns the series that the folder stands for; null if it has none, or a newer run. */
+export function currentSeries({ run, series }: FolderContents): FoundSeries | null {
+  if (run === null || series === null) return series;
+  const runStartedAt = run.outcome?.started_at;
+  // Without `runs`, a numbered directory may be a single run that the user has put there.
+  const isNewer = ({ outcome }: FoundRun): boolean =>
+    outcome?.runs !== undefined && runStartedAt !== undefined && outcome.started_at > runStartedAt;
+  return [...series.runs.values()].some(isNewer) ? series : null;
+}
+
+/** Returns the folder that stands for the series of this run: the one around it, or one beside it. Null if there is none. */
+export async function seriesFolderOf(runDir: string): Promise<string | null> {
+  const parent = dirname(runDir);
+  const beside = (await namesIn(parent)).map((name) => join(parent, name)).filter((dir) => existsSync(join(dir, SERIES_FILE)));
+  for (const dir of [parent, ...beside]) {
+    const series = await contentsOf(dir).then(currentSeries, () => null);
+    if (series?.runs.values().some((run) => run.dir === runDir)) return dir;
+  }
+  return null;
+}
+
+export function isRun(dir: string): boolean {
+  return existsSync(join(dir, RUN_FILES.outcome));
+}
+
+export async function runIn(dir: string): Promise<FoundRun | null> {
+  if (!isRun(dir)) return null;
+  return { dir, outcome: await readDocument(dir, RUN_FILES.outcome, outcomeSchema).catch(() => null) };
+}
+
+async function seriesIn(dir: string): Promise<FoundSeries | null> {
+  const numbers = (await namesIn(dir)).filter((name) => /^[1-9]\d{0,5}$/.test(name)).map(Number);
+  const inside = await runsAt(numbers.sort((a, b) => a - b).map((number) => [number, join(dir, `${number}`)]));
+  if (inside.size > 0) return { runs: inside, plannedRuns: plannedIn(inside) ?? Math.max(...inside.keys()), listed: [] };
+  if (!existsSync(join(dir, SERIES_FILE))) return null;
+  const { runs: names } = await readDocument(dir, SERIES_FILE, seriesSchema);
+  const listed = names.map((name) => join(dir, '..', name));
+  const beside = await runsAt(listed.map((folder, index) => [index + 1, folder]));
+  return { runs: beside, plannedRuns: plannedIn(beside) ?? listed.length, listed };
+}
+
+async function runsAt(folders: readonly (readonly [number: number, dir: string])[]): Promise<Map<number, FoundRun>> {
+  const runs = new Map<number, FoundRun>();
+  for (const [number, dir] of folders) {
+    const run = await runIn(dir);
+    if (run !== null) runs.set(number, run);
+  }
+  return runs;
+}
+
+/** Older versions did not store the number of runs. */
+function plannedIn(runs: FoundSeries['runs']): number | undefined {
+  return runs.values().find(({ outcome }) => outcome !== null)?.outcome?.runs;
+}
+
+function namesIn(dir: string): Promise<string[]> {
+  return readdir(dir).catch(() => []);
+}

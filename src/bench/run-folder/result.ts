@@ -1,0 +1,64 @@
+/** Reads the result of a folder: one run, or the runs of a series. contents.ts decides which of the two it is. */
+
+import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { list } from '../../lib/text.ts';
+import { contentsOf, currentSeries, type FoundSeries, seriesFolderOf } from './contents.ts';
+import { RUN_FILES } from './layout.ts';
+import { hasSeriesReport } from './overwrite-guard.ts';
+import { readRun, type SavedRun, unreadableRunError } from './reader.ts';
+
+export interface SavedResult {
+  readonly dir: string;
+  readonly kind: 'run' | 'series';
+  readonly runs: readonly [SavedRun, ...SavedRun[]];
+  /** More than `runs` has if a series ended early. */
+  readonly plannedRuns: number;
+  /** The series to which a single run belongs. Its `dir` is null if no folder stands for it. */
+  readonly partOf: { readonly dir: string | null; readonly plannedRuns: number } | null;
+  /** Messages for people about incomplete data. */
+  readonly remarks: readonly string[];
+}
+
+/** Throws `io`. */
+export async function readResult(dir: string): Promise<SavedResult> {
+  const contents = await contentsOf(dir);
+  const series = currentSeries(contents);
+  if (contents.run === null && series === null && hasSeriesReport(dir))
+    throw unreadableRunError(dir, `${dir} has the report of a series, but not its runs: copy the folder with its numbered directories`);
+  const result = series === null ? await readSingleRun(dir) : await readSeries(dir, series);
+  if (contents.run === null || contents.series === null) return result;
+  const ignored = series === null ? 'numbered runs, which are' : 'an earlier single run, which is';
+  return { ...result, remarks: [`${dir} also has ${ignored} left out`, ...result.remarks] };
+}
+
+export function isComplete({ runs, plannedRuns }: SavedResult): boolean {
+  return runs.length === plannedRuns && runs.every(({ ending }) => ending === 'complete');
+}
+
+async function readSingleRun(dir: string): Promise<SavedResult> {
+  const run = await readRun(dir);
+  const { runsOfSeries } = run;
+  const partOf = runsOfSeries === undefined ? null : { dir: await seriesFolderOf(dir), plannedRuns: runsOfSeries };
+  return { dir, kind: 'run', runs: [run], plannedRuns: 1, partOf, remarks: run.remarks };
+}
+
+async function readSeries(dir: string, { runs: found, plannedRuns, listed }: FoundSeries): Promise<SavedResult> {
+  const [anyRun] = found.values();
+  if (anyRun === undefined) throw missingRunsError(dir, listed);
+  const measured = [...found].filter(([, run]) => existsSync(join(run.dir, RUN_FILES.summary)));
+  // If no run has results, reading one says so.
+  const [firstDir = anyRun.dir, ...laterDirs] = measured.filter(([number]) => number <= plannedRuns).map(([, run]) => run.dir);
+  const runs: [SavedRun, ...SavedRun[]] = [await readRun(firstDir)];
+  for (const laterDir of laterDirs) runs.push(await readRun(laterDir));
+  const ofRuns = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
+  const surplus = measured.filter(([number, run]) => number > plannedRuns && run.dir !== firstDir);
+  const leftOut = surplus.map(([number]) => `run ${number} is left out, because only ${plannedRuns} runs were planned`);
+  return { dir, kind: 'series', runs, plannedRuns, partOf: null, remarks: [...ofRuns, ...leftOut] };
+}
+
+function missingRunsError(dir: string, listed: readonly string[]): Error {
+  const names = list(listed.map((folder) => basename(folder)));
+  const advice = `copy ${names} beside it, or measure with --out DIR, which keeps the runs in the folder`;
+  return unreadableRunError(dir, `${dir} is the folder of a series, but its runs are missing: ${advice}`);
+}
