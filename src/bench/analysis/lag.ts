@@ -14,7 +14,7 @@ export const lagSampleSchema = z.object({
   atMs: z.number().describe('when its lag was observed, counted from the start of the whole load'),
   lagMs: z.number().nullable().describe('the age of the oldest write that it lacked; null in a gap'),
   isBound: z.literal(true).optional().describe('present if the leader had not reached the follower, so that the lag may be greater'),
-  pollMs: z.number().optional().describe('the longest time between two polls; absent if the trace covers all writes of the load'),
+  pollMs: z.number().optional().describe('the longest time between two polls; absent if no peak can lie between them'),
 });
 export type LagSample = Document<z.infer<typeof lagSampleSchema>>;
 

@@ -5,7 +5,7 @@ import type { Sample } from '../../../store/client/sample.ts';
 import type { Version } from '../../../store/core/version.ts';
 import { type LagSample, thinLag } from '../../analysis/lag.ts';
 import { LostWrites } from '../../analysis/lost-writes.ts';
-import { type MissedWrite, provenLag, tracedLag } from '../../analysis/proven-lag.ts';
+import { type MissedWrite, provenLag, tracedWrites } from '../../analysis/proven-lag.ts';
 import { type AcknowledgedWrite, acknowledgedWrite, ReadJudge } from '../../analysis/staleness.ts';
 import { eventTimes, leaderChanges } from '../../analysis/timeline.ts';
 import { type LeaderRows, withLosses } from '../../analysis/write-survival.ts';
@@ -42,12 +42,11 @@ export async function followerFigures(context: StepContext, observed: ObservedLo
   const writes = await acknowledgedWrites(context, observed);
   const reads = judgeReads(load.samples, writes);
   // The trace of a gateway has only estimates.
-  const traced = tracedLag(traitsOf(cluster.store).hasGateway ? [] : trace, load.samples);
+  const traced = tracedWrites(traitsOf(cluster.store).hasGateway ? [] : trace, load.samples);
   const startsMs = eventTimes(recorder.marks.list(nowMs()), load.beganMs);
-  const proven = provenLag({ polls: observer.polls(load.activeMs), missed: [...reads.missed, ...traced.missed], writes, startsMs });
-  const lag = thinLag(proven, startsMs);
-  if (traced.isComplete) return { samples: reads.samples, lag };
-  return { samples: reads.samples, lag: lag.map((sample) => ({ ...sample, pollMs: observer.longestIntervalMs })) };
+  const polls = observer.polls(load.activeMs);
+  const lag = provenLag({ polls, pollMs: observer.longestIntervalMs, missedByReads: reads.missed, traced, writes, startsMs });
+  return { samples: reads.samples, lag: thinLag(lag, startsMs) };
 }
 
 function judgeReads(
