@@ -80,6 +80,17 @@ export function sharedClientWarnings(load: LoadOptions, rate: string): string[] 
   return [`without ${rate}, a paused or slow node can capture all clients, and so stop the requests to the other nodes`];
 }
 
+/** Returns a warning if a closed loop ends before it has all its clients in use. `name` is that of the setting for their number. */
+export function unreachedConcurrencyWarnings(load: LoadOptions, name: string): string[] {
+  const writes = totalWrites(load);
+  if (isOpenLoop(load) || writes === null) return [];
+  const clients = connectionsOf(load, 0);
+  const requests = Math.ceil(writes / (1 - load.readShare));
+  if (clients <= requests) return [];
+  const amount = load.readShare === 0 ? count(writes, 'write') : `about ${count(requests, 'request')}`;
+  return [`${name} ${clients} cannot be reached, because the load has only ${amount}: add writes, or lower it`];
+}
+
 export const WHY_NO_CONCURRENCY = 'because an open loop sends its requests without waiting for responses';
 
 /** The largest number of requests in flight in a closed loop. Each needs a connection of this process. */

@@ -19,7 +19,7 @@ import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThreshold } from '../analysis/threshold.ts';
 import { withoutUnits } from '../analysis/threshold-units.ts';
 import { type Condition, kindsBetween } from '../plan/condition.ts';
-import { isOpenLoop, type LoadOptions, sharedClientWarnings, WHY_NO_CONCURRENCY } from '../plan/load.ts';
+import { isOpenLoop, type LoadOptions, sharedClientWarnings, unreachedConcurrencyWarnings, WHY_NO_CONCURRENCY } from '../plan/load.ts';
 import {
   type ClusterExperiment,
   changesSettings,
@@ -265,6 +265,8 @@ class ScenarioPlanner {
     const load = loadOf(config, path);
     if (config.concurrency !== undefined && isOpenLoop(load))
       this.#warn(path, `concurrency does not limit a load with a rate, ${WHY_NO_CONCURRENCY}`);
+    const hasOwnConcurrency = config.concurrency !== undefined || config.stages !== undefined;
+    if (hasOwnConcurrency) for (const warning of unreachedConcurrencyWarnings(load, 'concurrency')) this.#warn(path, warning);
     for (const warning of sharedClientWarnings(load, 'a rate')) this.#warn(path, warning);
     return load;
   }

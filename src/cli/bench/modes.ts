@@ -1,6 +1,6 @@
 /** Chooses the mode of `kvctl bench`, and rejects the options that it does not take. */
 
-import { WHY_NO_CONCURRENCY } from '../../bench/plan/load.ts';
+import { unreachedConcurrencyWarnings, WHY_NO_CONCURRENCY } from '../../bench/plan/load.ts';
 import type { Context } from '../context.ts';
 import { flagOf, usage } from '../options/parsers.ts';
 import { programOf } from '../options/program.ts';
@@ -8,7 +8,7 @@ import { CLUSTER_MODE } from './cluster.ts';
 import { DATABASE_MODE } from './database.ts';
 import { DURABILITY_MODE } from './durability.ts';
 import type { BenchMode } from './mode.ts';
-import { type BenchOptions, givenOptions } from './options.ts';
+import { type BenchOptions, givenOptions, loadOf } from './options.ts';
 import { PROGRAM_MODE } from './program.ts';
 import { RESTORE_MODE } from './restore.ts';
 
@@ -24,6 +24,8 @@ export function chooseMode(context: Context, options: BenchOptions, directory: s
       context.out.warn(`--concurrency is ignored with ${mode.selectedBy}`);
     else if (options.concurrency !== undefined && options.rate !== undefined)
       context.out.warn(`--concurrency does not limit a load with --rate, ${WHY_NO_CONCURRENCY}`);
+    else if (options.concurrency !== undefined)
+      for (const warning of unreachedConcurrencyWarnings(loadOf(options), '--concurrency')) context.out.warn(warning);
     return mode;
   }
   // `failOn` also has the limits of --expect.
