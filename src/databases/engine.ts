@@ -16,6 +16,8 @@ export type Refusal = 'not_leader' | 'unreachable';
 /** A sign-in that is valid for any number of connections. */
 export interface Session {
   token: string | null;
+  /** The check of the token that `signIn` has under way. */
+  check?: Promise<unknown> | undefined;
 }
 
 export interface EngineOptions {

@@ -25,6 +25,7 @@ import {
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
+  type Session,
   unknownOutcome,
   type WriteOutcome,
 } from '../engine.ts';
@@ -171,9 +172,15 @@ export class EtcdEngine implements Engine {
     for (const node of nodes) await this.#call(viaNode, 'cluster/member/add', { peerURLs: [urlOf(node)] });
   }
 
-  /** The read needs no other member, but a new sign-in needs a majority. */
+  /** The read needs no other member, but a new sign-in needs a majority. Engines that share a session wait for the first one's. */
   async signIn(node: number): Promise<void> {
-    await this.#call(node, 'kv/range', { ...PROBE, serializable: true });
+    const session: Session = this.#options.session ?? { token: null };
+    const read = (): Promise<unknown> => this.#call(node, 'kv/range', { ...PROBE, serializable: true });
+    session.check ??= read().finally(() => {
+      session.check = undefined;
+    });
+    await session.check;
+    await read();
   }
 
   async write(node: number, write: EngineWrite): Promise<WriteOutcome> {
