@@ -16,7 +16,7 @@ interface Condition {
   readonly isNumber?: true;
   /** A caption leaves out this value. */
   readonly default?: string;
-  /** Returns its words in a caption that also has the conditions `beside`; null if their words include it. */
+  /** Returns its words in a caption that also has the conditions `beside`; null if their words include it, or if it has none. */
   readonly phrase: (value: string, beside: Readonly<Record<string, string | null | undefined>>) => string | null;
 }
 
@@ -76,6 +76,8 @@ const ENTRIES = {
     phrase: (value, { read_share: share }) => (Number(share) > 0 ? null : readsAt(value)),
   },
   warmup: { of: 'load', noun: 'warm-up writes', isNumber: true, default: '0', phrase: (value) => count(Number(value), 'warm-up write') },
+  // Tables and charts show each action at its time.
+  actions: { of: 'load', noun: 'actions during the load', phrase: () => null },
   quorum: { of: 'cluster', noun: 'write quorum', isNumber: true, phrase: (value) => `quorum ${value}` },
   followers: { of: 'cluster', noun: 'followers', isNumber: true, phrase: (value) => count(Number(value), 'follower') },
   down: { of: 'cluster', noun: 'nodes down', phrase: (value) => `${value} down` },
@@ -85,6 +87,7 @@ const ENTRIES = {
   failover: { of: 'cluster', noun: 'failover', isNumber: true, phrase: (value) => `failover after ${value}` },
   store: { of: 'cluster', noun: 'store', phrase: (value) => value },
   program: { of: 'cluster', noun: 'program', default: 'kvctl', phrase: (value) => value },
+  target: { of: 'cluster', noun: 'target', phrase: () => null },
   settings: { of: 'cluster', noun: 'settings', phrase: (value) => value },
   seed: { of: 'cluster', noun: 'seed', isNumber: true, default: '1', phrase: (value) => `seed ${value}` },
 } as const satisfies Record<string, Condition>;

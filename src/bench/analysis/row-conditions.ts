@@ -1,6 +1,6 @@
 /** Gives the conditions of a row their values. Equal conditions get equal texts, whatever their source is. */
 
-import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { type Action, describeAction, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import { describeFaults, lossInForce, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { formatDelaysByNode, recordedDelays } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
@@ -28,6 +28,10 @@ export function workloadConditions(workload: Workload): Conditions {
     read_from: workload.read_from,
     warmup: `${workload.warmup}`,
   };
+}
+
+export function actionsCondition(during: readonly { readonly atMs: number; readonly action: Action }[]): string | null {
+  return during.map(({ atMs, action }) => `${describeAction(action)} at ${atMs / 1000} s`).join('; ') || null;
 }
 
 type DescribedCluster = Pick<BenchCluster, 'followers' | 'delay' | 'fsync' | 'engine'> & { readonly store: string };

@@ -34,7 +34,14 @@ import {
   type StepResult,
   type Workload,
 } from '../analysis/result-schema.ts';
-import { clusterConditions, foundConditions, injectedFaults, settingsCondition, workloadConditions } from '../analysis/row-conditions.ts';
+import {
+  actionsCondition,
+  clusterConditions,
+  foundConditions,
+  injectedFaults,
+  settingsCondition,
+  workloadConditions,
+} from '../analysis/row-conditions.ts';
 import { overlappingQuorums } from '../analysis/row-reliability.ts';
 import { conclude, type Ending } from '../analysis/run-verdict.ts';
 import type { OlderValues } from '../analysis/sweep-schema.ts';
@@ -142,7 +149,7 @@ export class Recorder {
     const stepName = step.step;
     sweep.cluster ??= cluster;
     const parts = segments.length > 0 ? segments : [{ ...measurements, value: sweptValue(step, sweep.plan, rowResult) }];
-    for (const part of parts) sweep.rows.push({ ...tableRow(step, measurements, part), conditions: this.#conditionsOf(step.load, part) });
+    for (const part of parts) sweep.rows.push({ ...tableRow(step, measurements, part), conditions: this.#conditionsOf(step, part) });
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
     sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
     sweep.parity = mergeParity(sweep.parity, measurements.settled);
@@ -156,16 +163,19 @@ export class Recorder {
     for (const segment of segments) this.#judgeSegment(segment, rowResult);
   }
 
-  #conditionsOf(load: LoadOptions, { row, cluster }: SegmentEvidence): Conditions {
+  #conditionsOf({ load, during }: MeasureStep, { row, cluster }: SegmentEvidence): Conditions {
     const { testbed, seed } = this.#plan;
-    const planned = { ...workloadConditions(workloadOf(load)), stages: describeStages(load), quorum: `${row.quorum}`, seed: `${seed}` };
+    const ofLoad = { ...workloadConditions(workloadOf(load)), stages: describeStages(load), actions: actionsCondition(during) };
+    const planned = { ...ofLoad, quorum: `${row.quorum}`, seed: `${seed}` };
     return { ...planned, ...clusterConditions(cluster), ...this.#stateOf(testbed, row), ...cluster.conditions };
   }
 
   #stateOf(testbed: TestbedChoice, row: RowFigures): Conditions {
     switch (testbed.kind) {
-      case 'temporary':
-        return { ...injectedFaults(this.marks.list(row.ended_ms), row.began_ms), settings: settingsCondition(testbed.spec.settings) };
+      case 'temporary': {
+        const { settings, target } = testbed.spec;
+        return { ...injectedFaults(this.marks.list(row.ended_ms), row.began_ms), settings: settingsCondition(settings), target };
+      }
       case 'running':
         return foundConditions(testbed.view.settings);
       case 'program':

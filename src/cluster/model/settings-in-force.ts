@@ -45,16 +45,18 @@ export function describeTuning(settings: SettingsInForce): string[] {
   return [...losses, ...describeSlowDisks(settings), ...changed].map(visible);
 }
 
+type Faults = Pick<SettingsInForce, 'cuts' | 'slow_disks' | 'is_held'>;
+
 /** Returns the faults of nodes that are up. */
-export function describeFaults(settings: SettingsInForce): string[] {
+export function describeFaults(settings: Faults): string[] {
   return [...describeSlowDisks(settings), ...describeCuts(settings)];
 }
 
-function describeSlowDisks({ slow_disks: slowDisks }: SettingsInForce): string[] {
+function describeSlowDisks({ slow_disks: slowDisks }: Faults): string[] {
   return Object.entries(slowDisks).map(([id, delay]) => `disk delay ${delay} ms at ${id}`);
 }
 
-function describeCuts({ cuts, is_held: isHeld }: SettingsInForce): string[] {
+function describeCuts({ cuts, is_held: isHeld }: Faults): string[] {
   const phrases = cuts.length === 0 ? [] : [`${list(cuts)} cut`];
   return isHeld ? [...phrases, 'followers held'] : phrases;
 }

@@ -1,3 +1,4 @@
+/** The words for conditions. test/e2e/conditions.test.ts tests that a run records them. */
 import { expect, test } from 'vitest';
 import { compareConditions } from '../../../src/bench/analysis/compare-conditions.ts';
 import { CONDITION_NAMES, CONDITIONS, type ConditionName, type Conditions } from '../../../src/bench/analysis/conditions.ts';
@@ -20,6 +21,7 @@ const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> 
   read_share: ['0.5', '0.501'],
   read_from: ['leader', 'n3'],
   warmup: ['0', '200'],
+  actions: [null, 'kill n3 at 1 s'],
   quorum: ['1', '2'],
   followers: ['5', '4'],
   down: [null, 'n4 and n5'],
@@ -29,21 +31,23 @@ const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> 
   failover: [null, '1 s'],
   store: ['sqlite', 'memory'],
   program: ['kvctl', 'my-lab'],
+  target: ['local', 'compose'],
   settings: [null, 'WINDOW=1'],
   seed: ['1', '2'],
 };
+const WITHOUT_CAPTION: readonly ConditionName[] = ['actions', 'target'];
 const USUAL: Conditions = Object.fromEntries(CONDITION_NAMES.map((name) => [name, VALUES[name][0]]));
 
 function runWith(changes: Conditions): RunResult {
   return makeBenchRun({ quorums: [1], writes: 5, override: () => ({ conditions: { ...USUAL, ...changes } }) }).result;
 }
 
-test.each(CONDITION_NAMES)('if two runs differ in %s, compare names exactly that, and their captions differ', (name) => {
+test.each(CONDITION_NAMES)('if two runs differ in %s, compare names exactly that, and so does a caption that has it', (name) => {
   const usual = runWith({});
   const changed = runWith({ [name]: VALUES[name][1] });
   const named = compareConditions([usual], [changed], ['quorum=1']).map((sentence) => /differ in (.*?):/.exec(sentence)?.[1]);
   expect(named).toEqual([CONDITIONS[name].noun]);
-  expect(sweepCaption(changed.sweeps[0]!)).not.toBe(sweepCaption(usual.sweeps[0]!));
+  expect(sweepCaption(changed.sweeps[0]!) === sweepCaption(usual.sweeps[0]!)).toBe(WITHOUT_CAPTION.includes(name));
   expect(compareConditions([runWith({ [name]: undefined })], [changed], ['quorum=1'])).toEqual([]);
 });
 

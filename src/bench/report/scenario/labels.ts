@@ -79,10 +79,13 @@ export function labelColumns<Row>(loads: readonly LabelledLoad[], loadOf: (row: 
   return [{ heading: 'load', value: (row) => loadOf(row).step }, ...columns];
 }
 
+/** A table shows the writes that were sent, and has a line for each action. */
+const SHOWN_ELSEWHERE: readonly ConditionName[] = [...AMOUNTS, 'actions'];
+
 /** Returns the conditions that differ between the loads, with the swept ones last. */
 export function labelledConditions(loads: readonly LabelledLoad[]): ConditionName[] {
   const swept = new Set(loads.flatMap((load) => Object.keys(load.swept) as ConditionName[]));
-  const others = differingConditions(loads).filter((name) => !swept.has(name) && !AMOUNTS.includes(name));
+  const others = differingConditions(loads).filter((name) => !swept.has(name) && !SHOWN_ELSEWHERE.includes(name));
   return [...others, ...swept];
 }
 

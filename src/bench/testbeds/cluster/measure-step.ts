@@ -38,11 +38,12 @@ import { followerFigures, forgetLostWrites } from './follower-figures.ts';
 import { LagObserver } from './lag-observer.ts';
 import { lateActions, lateFaults } from './late-actions.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
+import { cutPeers } from './observed-faults.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { ownTrace } from './other-clients.ts';
 import { FAILOVER_TIMEOUT_MS, type PreparedRow, prepareRow } from './prepare-row.ts';
 import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
-import { changesSince, type Delays, type RowSettings, readRowSettings, settingsFor } from './row-settings.ts';
+import { changesSince, type Delays, type RowSettings, readRowSettings, settingsFor, withObservedFaults } from './row-settings.ts';
 import { detectSlowDisk } from './slow-disk.ts';
 import { forcesQuorum, hasFault, isBeyondModel, type StepContext } from './step-context.ts';
 import { type ChangedSettings, connectionsFor, prepareForActions, runTimedLoad, type TimedLoad } from './timed-load.ts';
@@ -157,7 +158,7 @@ class RowMeasurement {
     const context = this.#context;
     const step = this.#step;
     const { cluster } = context;
-    const settings = await readSettingsWhenConnected(context);
+    const settings = await withObservedFaults(context, await readSettingsWhenConnected(context));
     // `leaders` is live: a watcher appends each new leader to it.
     const { connect, leaders } = await connectToLeader(context, step, settings, watching);
 
@@ -477,7 +478,7 @@ function partitionedFollowers(
   { during }: MeasureStep,
   { network }: StateBefore,
 ): string[] {
-  const wasCut = (id: string): boolean => network.nodes[id]?.is_partitioned === true || network.nodes[id]?.one_way != null;
+  const wasCut = (id: string): boolean => cutPeers(network).includes(id);
   const isCut = (id: string): boolean => settings.isCut(leader.id, id) || settings.isCut(id, leader.id);
   return followers.map(({ id }) => id).filter((id) => isCut(id) || (during.length === 0 && wasCut(id)));
 }

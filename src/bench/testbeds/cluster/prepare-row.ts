@@ -78,12 +78,11 @@ async function letOlderMessagesLeave(context: StepContext, settings: RowSettings
 
 /** Writes each key once in the size of the row. Returns what has prevented that. */
 async function refillKeys(context: StepContext, settings: RowSettings, { keys, valueBytes }: Refill): Promise<OlderValues | undefined> {
-  const { cluster, control, plan, signal, writtenKeys } = context;
-  const { quorum, up, delays, facts } = settings;
+  const { cluster, plan, signal, writtenKeys } = context;
+  const { quorum } = settings;
   if (keys === 0) return 'no_warmup';
   // The writes would change what the fault leaves for the row to measure, such as the lag of a follower that is cut off.
-  const isFaultInForce = up.size < delays.size || control.settings.isDiskSlow || Boolean(facts.conditions?.faults);
-  if (isFaultInForce) return 'fault';
+  if (isFaultInForce(context, settings)) return 'fault';
   const writes = { writes: keys, keys, valueBytes, keyPrefix: cluster.keyPrefix, firstKey: 0, seed: plan.seed };
   const spec = { ...writes, phase: 'warmup', quorum: 0, requestQuorum: 0, connections: Math.min(keys, CONNECTIONS_WITH_DELAYS) } as const;
   const onSample = (done: number): void => context.progress({ phase: 'warmup', done });
@@ -91,6 +90,11 @@ async function refillKeys(context: StepContext, settings: RowSettings, { keys, v
   writtenKeys.add(samples);
   await letFollowersCatchUp(context, settings);
   return samples.every(({ ok }) => ok) ? undefined : 'failed_writes';
+}
+
+function isFaultInForce({ control: { settings } }: StepContext, { up, delays, facts }: RowSettings): boolean {
+  const isAnyLinkCut = [...settings.current.cut.values()].includes(true);
+  return up.size < delays.size || isAnyLinkCut || settings.isDiskSlow || Boolean(facts.conditions?.faults);
 }
 
 async function sendWarmUp(context: StepContext, settings: RowSettings, load: LoadOptions, target: Connect): Promise<readonly Sample[]> {

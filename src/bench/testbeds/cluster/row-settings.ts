@@ -9,7 +9,9 @@ import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { Caveat } from '../../analysis/caveats.ts';
 import { downCondition } from '../../analysis/row-conditions.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
+import { cutPeers, observeFaults } from './observed-faults.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
+import type { StepContext } from './step-context.ts';
 
 /** Simulated delays by follower. */
 export type Delays = ReadonlyMap<string, Distribution>;
@@ -21,6 +23,10 @@ export interface RowSettings {
   /** The simulated delays of all followers, by node id. */
   readonly delays: Delays;
   readonly up: Delays;
+  /** The followers that a partition separates from the leader. */
+  readonly cut: readonly string[];
+  /** The followers that are down or paused. */
+  readonly silent: readonly string[];
 }
 
 /**
@@ -42,8 +48,8 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
   const up = new Map([...delays].filter(([id]) => isUp(id)));
   const losses = links.filter(([id]) => up.has(id)).map(([, { loss }]) => loss);
   // The leader cannot tell whether a follower behind a partition is down.
-  const isCut = (id: string): boolean => network.nodes[id]?.is_partitioned === true || network.nodes[id]?.one_way != null;
-  const silent = [...delays.keys()].filter((id) => down.has(id) || (!up.has(id) && !isCut(id)));
+  const cut = cutPeers(network);
+  const silent = [...delays.keys()].filter((id) => down.has(id) || (!up.has(id) && !cut.includes(id)));
   const failover = cluster.failoverMs === 0 ? null : `${cluster.failoverMs / 1000} s`;
   const facts: ClusterFacts = {
     name: cluster.name,
@@ -58,7 +64,23 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
     leaderUrl: leader.url,
     conditions: { down: downCondition(silent), loss: lossInForce(network.nodes), failover },
   };
-  return { quorum, facts, delays, up };
+  return { quorum, facts, delays, up, cut, silent };
+}
+
+/**
+ * Adds the faults that the nodes report to the conditions. A temporary cluster whose leader has just the planned partitions keeps the
+ * words of its scenario.
+ */
+export async function withObservedFaults({ cluster, control, plan }: StepContext, settings: RowSettings): Promise<RowSettings> {
+  const { leader, followers, nodes } = cluster;
+  const { facts, cut, silent } = settings;
+  const isAsPlanned = followers.every(({ id }) => cut.includes(id) === control.settings.isCut(leader.id, id));
+  if (plan.testbed.kind === 'temporary' && isAsPlanned) return settings;
+  const faults = await observeFaults(
+    cluster,
+    nodes.filter(({ id }) => !silent.includes(id)),
+  );
+  return { ...settings, facts: { ...facts, conditions: { ...facts.conditions, faults } } };
 }
 
 /** Returns the delays in force; none if the leader does not respond. */

@@ -14,7 +14,7 @@ import { LoadConnections } from '../../workload/load-connections.ts';
 import { type LoadOutcome, runLoadOn } from '../../workload/load-generator.ts';
 import type { LagObserver } from './lag-observer.ts';
 import { connectToReadNodes } from './read-nodes.ts';
-import { type RowSettings, readRowSettings } from './row-settings.ts';
+import { type RowSettings, readRowSettings, withObservedFaults } from './row-settings.ts';
 import { perform, type StepContext } from './step-context.ts';
 
 export interface ChangedSettings {
@@ -77,7 +77,7 @@ export async function runTimedLoad(
   const onChange = async (plannedMs: Ms) => {
     const doneMs = context.nowMs() - beganMs;
     const found = await readRowSettings(context.cluster, context.control.faults.unavailable).catch(() => null);
-    if (found !== null) settings.set(plannedMs, { settings: found, doneMs });
+    if (found !== null) settings.set(plannedMs, { settings: await withObservedFaults(context, found), doneMs });
   };
   const onBegin = () => {
     beganMs = context.nowMs();

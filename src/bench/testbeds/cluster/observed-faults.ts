@@ -1,0 +1,31 @@
+/** The faults of nodes that are up, as the nodes report them. Any user of the cluster may have caused them, and not only the run. */
+import { REMOTE_RESPONSE_TIMEOUT_MS } from '../../../cluster/inspect/cluster-ref.ts';
+import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
+import { cutsOf, slowDisksOf } from '../../../cluster/inspect/read-settings.ts';
+import { describeFaults } from '../../../cluster/model/settings-in-force.ts';
+import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
+import type { NetworkResponse } from '../../../store/api/api.ts';
+import { KvClient } from '../../../store/client/kv-client.ts';
+import type { ExperimentCluster } from './open-cluster.ts';
+
+/** Returns the value of the condition `faults`. A node that does not respond is left out. */
+export async function observeFaults({ access }: ExperimentCluster, nodes: readonly NodeAddress[]): Promise<string | null> {
+  const client = new KvClient({ ...access, timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
+  const readCuts = async ({ id, url }: NodeAddress) => {
+    const network = await client.network(url).catch(() => null);
+    return { node: id, cut_from: network === null ? null : cutPeers(network) };
+  };
+  const [statuses, links] = await Promise.all([
+    askNodes(nodes, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS }),
+    Promise.all(nodes.map(readCuts)),
+  ]);
+  await client.close();
+  const inOrder = nodes.flatMap(({ id }) => statuses.filter(({ node }) => node === id));
+  const isHeld = statuses.some((status) => status.is_held);
+  return describeFaults({ cuts: cutsOf(links), slow_disks: slowDisksOf(inOrder), is_held: isHeld }).join(', ') || null;
+}
+
+/** Returns the nodes from which a partition separates the node that has reported this network. */
+export function cutPeers({ nodes }: NetworkResponse): string[] {
+  return Object.entries(nodes).flatMap(([id, link]) => (link.is_partitioned || link.one_way != null ? [id] : []));
+}
