@@ -1,0 +1,42 @@
+# yaml-language-server: $schema=scenario.schema.json
+name: quorum-lost
+description: >-
+  Which quorums work while followers are down? With d of 5 followers down, a write succeeds if k is at most 5 - d. Otherwise it fails after a quarter of a second, because too
+  few followers acked it. The scenario tests every k with all five followers, with one down, and with three down.
+shows: >-
+  Writes succeed at quorums 1 to 4 with one follower down, and at quorums 1 and 2 with three down. At higher quorums, every write fails.
+cluster:
+  followers: 5
+  quorum: 1
+  network: { delay: 10-60 }
+steps:
+  - name: all-up
+    sweep: { quorum: 1-5 }
+    load: { writes: 20, concurrency: 10, keys: 10 }
+  - kill: n6
+  - name: one-down
+    sweep: { quorum: 1-5 }
+    load: { writes: 20, concurrency: 10, keys: 10 }
+  # A lower quorum needs a majority of the six nodes, so it must be set while four of them are running.
+  - quorum: 1
+  - kill: n4,n5
+  - name: three-down
+    sweep: { quorum: 1-5 }
+    load: { writes: 20, concurrency: 10, keys: 10 }
+  - restart: n4,n5,n6
+  - parity: { within: 20s }
+expect:
+  all-up: [failed==0]
+  one-down quorum=1: [failed==0]
+  one-down quorum=2: [failed==0]
+  one-down quorum=3: [failed==0]
+  one-down quorum=4: [failed==0]
+  one-down quorum=5: [ok==0, failed==n, failed_max<750]
+  three-down quorum=1: [failed==0]
+  three-down quorum=2: [failed==0]
+  three-down quorum=3: [ok==0, failed==n, failed_max<750]
+  three-down quorum=4: [ok==0, failed==n, failed_max<750]
+  three-down quorum=5: [ok==0, failed==n, failed_max<750]
+# With these short delays, a busy machine makes some means unreliable. This scenario does not need them.
+accept_inconclusive: true
+accept_slow_machine: true
