@@ -1,7 +1,8 @@
 /** Commands that write or list files. */
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { RunResult } from '../../src/bench/analysis/result-schema.ts';
 import type { Spread } from '../../src/bench/report/series-rows.ts';
 import { scenarioNames } from '../../src/bench/scenario/files.ts';
 import { startHere } from '../support/nodes-here.ts';
@@ -44,6 +45,22 @@ test('--runs keeps each run in a directory of its own, and reports their spread'
   mkdirSync(listing);
   writeFileSync(join(listing, 'series.json'), '{"runs": ["1", "2"]}');
   expect((await runHere(home, ['compare', listing, series])).stdout).toContain('bench-series (only 1 of 2 runs)');
+});
+
+test.each([
+  ['no write', '0', 0],
+  ['a write for each key that it reads', '0.9', 30],
+])('a series warms up a running cluster once, and a later run begins with %s', async (_, readShare, laterWrites) => {
+  using home = new Home();
+  await using cluster = await startHere({ followers: 1, quorum: 1 });
+  const load = ['--writes', '5', '--keys', '30', '--read-share', readShare, '--initial-warmup', '50'];
+  const words = ['bench', '--leader', cluster.leader.url, ...load, '--runs', '2', '--out', home.path];
+  const { stderr } = await runHere(home, words, { env: { KVCTL_TOKEN: TOKEN } });
+  expect(stderr).toContain(`warm-up   50 unmeasured writes in run 1${laterWrites === 0 ? '' : ', then 30 per run'} (`);
+  const runs = ['1', '2'].map((run): RunResult => JSON.parse(readFileSync(join(home.path, run, 'summary.json'), 'utf8')));
+  expect(runs.map((run) => run.initial_warmup_writes)).toEqual([50, laterWrites]);
+  const reads = runs.flatMap(({ sweeps }) => sweeps[0]?.results[0]?.reads ?? []);
+  expect(reads.map((each) => each.without_value ?? 0)).toEqual(laterWrites === 0 ? [] : [0, 0]);
 });
 
 test('commands with --leader leave the state directory empty', async () => {

@@ -170,7 +170,7 @@ export function describePlan(plan: ClusterExperiment, runs = 1): string[] {
   const [first] = rowsOf(plan);
   return [
     `cluster   ${describeCluster(plan)}`,
-    describeWarmUp(plan),
+    describeWarmUp(plan, runs),
     ...(first === undefined ? [] : [`load      per quorum ${describeLoad(first.load)}`]),
     ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
     `expected  about ${formatEstimate(runs * plan.expectedMs)}${runs === 1 ? '' : ` for ${runs} runs, each with other delays`}`,

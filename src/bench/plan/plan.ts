@@ -85,6 +85,8 @@ export interface ExperimentPlan {
   readonly zones?: Zones;
   /** The number of unmeasured writes before the first step, if the user gave it. warm-up.ts has the defaults. */
   readonly initialWarmUp?: number;
+  /** Present if an earlier run of the series has warmed up this running cluster. */
+  readonly isWarm?: true;
   readonly sweeps: readonly SweepPlan[];
   readonly steps: readonly Step[];
   readonly expectations: readonly Expectation[];

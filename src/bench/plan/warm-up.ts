@@ -9,7 +9,15 @@ import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { LAB_LOAD, type LoadOptions } from './load.ts';
-import { type ClusterExperiment, type MeasureStep, type RebuildStep, rowsOf, storeOfCluster } from './plan.ts';
+import {
+  type ClusterExperiment,
+  type ExperimentPlan,
+  isOnCluster,
+  type MeasureStep,
+  type RebuildStep,
+  rowsOf,
+  storeOfCluster,
+} from './plan.ts';
 import { describeEnd, planRehearsal, type Rehearsal, ROUND_WRITES } from './rehearsal.ts';
 
 export interface WarmUpPlan {
@@ -52,7 +60,9 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const load = (rows.some(reads) ? rows : rowsOf(plan))[0]?.load ?? LAB_LOAD;
   const filledKeys = countFilledKeys(plan, rows, load);
   const warmingWrites = Math.min(byDefault, Math.ceil(MAX_DEFAULT_BYTES / load.valueBytes));
-  const writes = initialWarmUp ?? Math.max(warmingWrites, filledKeys);
+  const coldWrites = initialWarmUp ?? Math.max(warmingWrites, filledKeys);
+  // Each run has its own keys, and deletes them in the end.
+  const writes = plan.isWarm ? filledKeys : coldWrites;
   const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rows, load.keys);
   return { writes, load, filledKeys, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
 }
@@ -96,6 +106,18 @@ export function fillingOf(plan: ClusterExperiment, row: MeasureStep): Filling {
   return { refill: { keys: Math.min(keys, filledKeys), valueBytes, followsOtherSize }, limitedTo };
 }
 
+/** Returns the plan of a run that follows a measured one. Only a running cluster stays warm, because other testbeds begin anew. */
+export function afterEarlierRun(plan: ExperimentPlan): ExperimentPlan {
+  return isOnCluster(plan) && plan.testbed.kind === 'running' ? { ...plan, isWarm: true } : plan;
+}
+
+function describeLaterRuns(plan: ClusterExperiment, runs: number): string {
+  if (runs === 1) return '';
+  if (plan.testbed.kind !== 'running') return ' in each run';
+  const { writes } = warmUpOf({ ...plan, isWarm: true });
+  return writes === 0 ? ' in run 1' : ` in run 1, then ${writes} per run`;
+}
+
 function rowsOfCluster({ steps }: ClusterExperiment, rebuild: RebuildStep | null): readonly MeasureStep[] {
   const later = steps.slice(steps.findIndex(({ step }) => step === rebuild?.step) + 1);
   const next = later.findIndex(({ kind }) => kind === 'cluster');
@@ -119,7 +141,7 @@ export function warmUpTitles(plan: ClusterExperiment): string[] {
 }
 
 /** Returns the line of a printed plan. */
-export function describeWarmUp(plan: ClusterExperiment): string {
+export function describeWarmUp(plan: ClusterExperiment, runs = 1): string {
   const warmUps = warmUpsOf(plan);
   const sizes = [...new Set(warmUps.map(({ maxWrites }) => maxWrites))].sort((a, b) => a - b);
   const most = sizes.pop() ?? 0;
@@ -128,5 +150,5 @@ export function describeWarmUp(plan: ClusterExperiment): string {
   const amount = [...sizes, count(most, 'unmeasured write')].join(' or ');
   const scope = warmUps.length === 1 ? '' : ' per cluster';
   const refills = rowsOf(plan).some((row) => needsRefill(plan, row)) ? ', and the keys again in each value size' : '';
-  return `warm-up   ${condition}${amount}${scope}${refills} (--initial-warmup 0 turns it off)`;
+  return `warm-up   ${condition}${amount}${scope}${describeLaterRuns(plan, runs)}${refills} (--initial-warmup 0 turns it off)`;
 }

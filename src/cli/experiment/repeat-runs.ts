@@ -9,6 +9,7 @@ import { join, resolve } from 'node:path';
 import { poolRuns } from '../../bench/analysis/pool-runs.ts';
 import { hasMeasurements } from '../../bench/analysis/run-verdict.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
+import { afterEarlierRun } from '../../bench/plan/warm-up.ts';
 import { type FinishedRun, runExperiment } from '../../bench/run-experiment.ts';
 import { RunDirectory } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
@@ -34,7 +35,8 @@ export async function runRepeatedly(context: Context, options: ExperimentOptions
   let failure: KvctlError | null = null;
   for (let run = 1; run <= times && !signal.aborted; run++) {
     try {
-      const measured = await measureRun(context, options, run, times);
+      const plan = runs.some(({ result }) => hasMeasurements(result)) ? afterEarlierRun(options.plan) : options.plan;
+      const measured = await measureRun(context, { ...options, plan }, run, times);
       runs.push(measured);
       for (const warning of runWarnings(measured.result)) out.warn(`run ${run}: ${warning}`);
       if (measured.error !== null) out.warn(`run ${run}: ${measured.error.message}`);
