@@ -81,8 +81,24 @@ export const runSchema = z.object({
       began_ms: maybe,
       ended_ms: maybe,
       detail: z.string(),
+      /**
+       * Present if a `get` missed the newest acknowledged write of its key. The leader has that write (`stale`, or `deleted` for a delete),
+       * lacks it (`lost`, `lost_delete`), or could not be read (`stale_or_lost`).
+       */
+      contradiction: z.enum(['stale', 'deleted', 'lost', 'lost_delete', 'stale_or_lost']).optional(),
     }),
   ),
+  /** The account of the writes of all steps of a scenario. Absent unless the leader was killed, restarted or replaced after a write. */
+  lost_writes: z
+    .object({
+      acknowledged: z.int().min(0),
+      lost: z.int().min(0),
+      /** False if more writes may be lost. */
+      is_exact: z.boolean(),
+      /** The faults that preceded the losses, as in `marks`. */
+      after: z.array(z.string()),
+    })
+    .optional(),
   marks: z.array(
     z.object({
       /** `quorum`, `network`, `kill`, `pause`, `resume`, `restart`, `partition`, `heal`, … */
@@ -152,6 +168,8 @@ export type Outage = Timeline['outages'][number];
 export type StaleReads = RunResult['stale_reads'][number];
 export type StalePoint = StaleReads['points'][number];
 export type StepResult = RunResult['steps'][number];
+export type Contradiction = NonNullable<StepResult['contradiction']>;
+export type LossAccount = NonNullable<RunResult['lost_writes']>;
 export type Mark = RunResult['marks'][number];
 export type ParityColumn = RunResult['parity'][number];
 export type ExpectationResult = RunResult['expectations'][number];

@@ -1,15 +1,16 @@
 /** Concludes a run: collects the findings in its data, has verdict/decide.ts judge them, and words the reason. */
-import { count } from '../../lib/text.ts';
+import { count, list } from '../../lib/text.ts';
 import { withBound } from './bound.ts';
 import { isDisturbed, type Run, withLoads } from './loads.ts';
 import type { Scope } from './metrics/metric.ts';
 import { ROW_METRICS } from './metrics/row-metrics.ts';
-import { PARITY_METRICS, STALE_METRICS } from './metrics/step-metrics.ts';
+import { PARITY_METRICS, STALE_METRICS, uncomparedAt } from './metrics/step-metrics.ts';
 import type { ExpectationResult, RunResult } from './result-schema.ts';
+import { checkingStepOf, describeMet, statedExpectations } from './step-checks.ts';
 import { termsIn } from './threshold.ts';
 import { chaosFindings } from './verdict/chaos-findings.ts';
 import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './verdict/decide.ts';
-import { describeFinding, type Finding, findingAt, type Place, runFinding } from './verdict/finding.ts';
+import { describeFinding, type Finding, findingAt, type Place, runFinding, wholeStep } from './verdict/finding.ts';
 import { loadFindings } from './verdict/load-findings.ts';
 
 export interface Ending {
@@ -36,6 +37,7 @@ export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted
   const run = withLoads(result);
   const ofLoads = run.loads.flatMap(loadFindings);
   const isRepeated = ({ row, text }: Finding): boolean => ofLoads.some((each) => each.text === text && [each.step, each.row].includes(row));
+  const ofThresholds = run.expectations.flatMap((expectation) => thresholdFindings(expectation, run));
   const found = [
     ...endingFindings(ending),
     ...(run.chaos === null ? [] : chaosFindings(run.chaos)),
@@ -43,7 +45,8 @@ export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted
     ...parityFindings(run),
     ...programFindings(run),
     ...ofLoads,
-    ...run.expectations.flatMap((expectation) => thresholdFindings(expectation, run)),
+    ...ofThresholds,
+    ...uncomparedFindings(run, ofThresholds),
     ...recorded.filter((finding) => finding.kind !== 'unchecked' || !isRepeated(finding)),
   ];
   const policy = policyOf(run, accepted);
@@ -102,6 +105,17 @@ function parityFindings({ parity }: Measured): Finding[] {
   return nodes.length === 0 ? [] : [runFinding('wrong_data', `${nodes.join(', ')} had other data than the leader`)];
 }
 
+/** A `parity` step without `within` passes even if a follower is down. A finding of its thresholds may have said that already. */
+function uncomparedFindings(run: Measured, ofThresholds: readonly Finding[]): Finding[] {
+  const steps = run.steps.filter(({ kind, status }) => kind === 'parity' && status === 'done');
+  return steps.flatMap(({ step }) => {
+    const place = wholeStep(step);
+    const omission = uncomparedAt('looked')(scopeOf(place, run));
+    if (omission === null || ofThresholds.some((each) => each.step === step && each.kind === 'unchecked')) return [];
+    return [findingAt(place, 'unchecked', `the step ${omission}`)];
+  });
+}
+
 /** A program that starts with none of the quorums was not measured. */
 function programFindings({ loads }: Measured): Finding[] {
   const refusals = loads.map(({ lastRow }) => lastRow.not_set);
@@ -154,7 +168,8 @@ export function describeGot({ got, bound: side }: ExpectationResult): string {
   return withBound(`${Number(got.toPrecision(6))}`, side === undefined ? null : { side });
 }
 
-function describeSuccess({ durability, chaos, expectations, loads }: Measured): string {
+function describeSuccess(run: Measured): string {
+  const { durability, chaos } = run;
   if (chaos !== null) {
     const done = chaos.faults.filter((fault) => fault.took_effect).length;
     return `${count(done, 'fault')} took effect, no answer was wrong, no acknowledged write is lost, and the replicas are equal`;
@@ -166,8 +181,22 @@ function describeSuccess({ durability, chaos, expectations, loads }: Measured): 
     if (outside.length === 0) return `${start} lies within the 95 % interval at every quorum`;
     return `${start} lies outside the 95 % interval at quorum ${outside.join(', ')}, as it does in one row of twenty by chance`;
   }
-  const rows = loads.flatMap((load) => load.rows);
-  const areAcknowledged = rows.some(({ requests }) => requests > 0) && rows.every(({ fails }) => fails === 0);
-  if (expectations.length === 0) return areAcknowledged ? 'all writes were acknowledged' : 'the run has no expectations';
-  return expectations.length === 1 ? 'the expectation is met' : `all ${expectations.length} expectations are met`;
+  const stated = statedExpectations(run);
+  if (stated.length > 0) return describeMet(stated.length);
+  return list(passedChecks(run)) || 'the run has no expectations';
+}
+
+/** Returns what a run without expectations has checked, as clauses. */
+function passedChecks(run: Measured): string[] {
+  const kinds = new Set(run.expectations.map((each) => checkingStepOf(each, run)));
+  const rows = run.loads.flatMap((load) => load.rows);
+  const hasWrites = kinds.has('put') || kinds.has('del') || rows.some(({ requests }) => requests > 0);
+  const hasFailedWrites = rows.some(({ fails }) => fails > 0) || run.stale_reads.some(({ failed = 0 }) => failed > 0);
+  const clauses = [
+    hasWrites && !hasFailedWrites && 'all writes were acknowledged',
+    kinds.has('get') && 'each `get` returned a value',
+    kinds.has('wait') && 'each `wait` ended in time',
+    kinds.has('parity') && 'the replicas came into sync',
+  ];
+  return clauses.filter((clause) => clause !== false);
 }

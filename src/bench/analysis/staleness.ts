@@ -10,6 +10,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { DumpedRow } from '../../store/api/api.ts';
 import type { Sample } from '../../store/client/sample.ts';
 import type { Bound } from './bound.ts';
+import type { RowFigures } from './result-schema.ts';
 
 /** Its times are on the clock of the reads. */
 export interface AcknowledgedWrite {
@@ -95,4 +96,9 @@ export function countUnjudged(reads: readonly Pick<Sample, 'isUnjudged'>[]): num
 export function staleBound(unjudged = 0): Bound | null {
   if (unjudged === 0) return null;
   return { side: 'lower', within: unjudged, doubt: 'whether more reads were stale: some missed a write that may be lost' };
+}
+
+/** Returns true if most reads of a row found no value. They count as fresh, so its stale share says little. */
+export function foundFewValues({ reads }: Pick<RowFigures, 'reads'>): boolean {
+  return reads !== null && (reads.without_value ?? 0) > reads.successes / 2;
 }

@@ -26,6 +26,8 @@ export interface Testbed {
   prepare(run: PlanRun): Promise<void>;
   /** Carries out a step. Returns null if it was interrupted. */
   execute(step: Step, run: PlanRun): Promise<StepOutcome | null>;
+  /** Looks at what the steps have left, unless the run ended early. */
+  finish?(run: PlanRun): Promise<void>;
   /** Returns true for a step that sends no request, and therefore takes place after Ctrl-C, too. */
   isComputed?(step: Step): boolean;
   /** Returns findings that belong to no recorded row. */
@@ -170,6 +172,7 @@ class Execution {
     } finally {
       this.#endedMs = nowMs();
     }
+    if (!signal.aborted) await this.#testbed.finish?.(this.#run);
   }
 
   async #runStep(step: Step): Promise<void> {

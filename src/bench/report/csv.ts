@@ -13,7 +13,11 @@ export function runRows(result: RunResult): readonly FlatRow[] {
   if (result.kind === 'bench' && only !== undefined)
     return rowsInRunOrder(only).map((row) => ({ ...writesOf(only, row), ...endOf(only, row) }));
   const measured = [...sweepRows(result), ...staleRows(result), ...durabilityRows(result), ...faultRows(result)];
-  return measured.length > 0 ? withAllColumns(measured) : result.steps;
+  return measured.length > 0 ? withAllColumns(measured) : stepRows(result);
+}
+
+function stepRows({ steps }: RunResult): FlatRow[] {
+  return steps.map(({ contradiction, ...step }) => step);
 }
 
 /** Later rows can have further columns, such as those of stale reads. `LAST_COLUMNS` must follow these, too. */
@@ -39,7 +43,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     ...withKind('expectation', expectations),
     ...withKind('parity', parityRows(result)),
     ...withKind('mark', marks),
-    ...withKind('step', result.steps),
+    ...withKind('step', stepRows(result)),
   ];
 }
 

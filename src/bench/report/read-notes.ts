@@ -3,6 +3,7 @@ import { greatestLag } from '../analysis/lag.ts';
 import { isDisturbed } from '../analysis/loads.ts';
 import type { QuorumResult, RunResult, Workload } from '../analysis/result-schema.ts';
 import { followersOf, hasOnlyReads } from '../analysis/row-figures.ts';
+import { foundFewValues } from '../analysis/staleness.ts';
 import { AT_LEADER, type OlderValues } from '../analysis/sweep-schema.ts';
 import { explainCaveats } from './explain/load.ts';
 import { factsOf } from './sweep-analysis.ts';
@@ -37,7 +38,7 @@ function absentKeysNote({ row: { reads, load }, option }: ReadingRow): string | 
     const advice = `use fewer ${option('keys')}, or fill all with --initial-warmup`;
     return `The warm-up filled only ${load.filled_keys} keys, so reads of others found no value, and count as fresh: ${advice}.`;
   }
-  if (reads.without_value <= reads.successes / 2) return null;
+  if (!foundFewValues({ reads })) return null;
   return `Most reads of a load found no value, and so count as fresh: use fewer ${option('keys')}, or write them with ${option('warmup')}.`;
 }
 

@@ -4,6 +4,7 @@ import { formatMs } from '../../lib/units.ts';
 import type {
   ChaosFault,
   ChaosResult,
+  Contradiction,
   ExpectationResult,
   Mark,
   RunResult,
@@ -48,18 +49,31 @@ const REQUEST_KINDS: readonly string[] = ['put', 'get', 'del'];
 /** The table of all steps has the whole title. */
 const MAX_TITLE = 44;
 
-/** Returns the responses that are results even beside a measurement: of a write that failed, and of a read whose value the file leaves open. */
-export function notableResponses({ steps, expectations }: RunResult): string[] {
-  const isPredicted = ({ step }: StepResult): boolean =>
-    expectations.some((each) => each.step === step && each.is_met && each.threshold !== 'answer==ok');
-  const requests = steps.filter(({ kind, status }) => REQUEST_KINDS.includes(kind) && status !== 'skipped');
-  const notable = requests.filter((step) => (step.kind === 'get' ? !isPredicted(step) : responseOf(step) !== 'ok'));
-  return notable.map((step) => `Step "${step.step}" (${short(step.title, MAX_TITLE)}): ${responseOf(step)}`);
+const CONTRADICTIONS: Readonly<Record<Contradiction, string>> = {
+  stale: 'stale: a newer write was acknowledged',
+  deleted: 'stale: the key was deleted',
+  lost: 'the acknowledged write is lost',
+  lost_delete: 'the key was deleted, but the delete is lost',
+  stale_or_lost: 'stale, or the acknowledged write is lost',
+};
+
+/** Returns the responses that are results even beside a measurement: those that contradict a write, or that the file does not expect. */
+export function notableResponses(result: RunResult): string[] {
+  const requests = result.steps.filter(({ kind }) => REQUEST_KINDS.includes(kind));
+  const notable = requests.filter(({ status, contradiction }) => status === 'failed' || contradiction !== undefined);
+  return notable.map((step) => `Step "${step.step}" (${short(step.title, MAX_TITLE)}): ${responseOf(step)}${remarkOn(step, result)}`);
+}
+
+/** Returns what follows the response of a step, like ` (stale: the key was deleted)` or `, as expected`; may be empty. */
+export function remarkOn({ step, contradiction }: StepResult, { expectations }: RunResult): string {
+  if (contradiction !== undefined) return ` (${CONTRADICTIONS[contradiction]})`;
+  const isExpectedError = expectations.some((each) => each.step === step && each.is_met && each.threshold.startsWith('error=='));
+  return isExpectedError ? ', as expected' : '';
 }
 
 /** Returns the steps that began, with their responses; null if there is none. */
-export function responsesTable({ steps }: RunResult): TitledTable | null {
-  const shown = steps.filter(({ status }) => status !== 'skipped');
+export function responsesTable(result: RunResult): TitledTable | null {
+  const shown = result.steps.filter(({ status }) => status !== 'skipped');
   const columns: readonly ColumnDefinition<StepResult>[] = [
     { heading: 'step', value: ({ step }) => step },
     { heading: 'what', value: ({ title }) => short(title, MAX_TITLE) },
@@ -67,7 +81,7 @@ export function responsesTable({ steps }: RunResult): TitledTable | null {
       heading: 'response',
       isBrief: true,
       isWrapped: true,
-      value: (step) => responseOf(step) || null,
+      value: (step) => responseOf(step) + remarkOn(step, result) || null,
       isBad: ({ status }) => status === 'failed',
     },
   ];

@@ -2,6 +2,7 @@
 import { count } from '../../lib/text.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
+import { describeMet, statedExpectations } from '../analysis/step-checks.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding } from '../analysis/verdict/finding.ts';
 import type { Block, Headline, Line } from './document.ts';
@@ -16,7 +17,48 @@ export const VERDICT_TONES = {
 } as const;
 
 export function verdictLine(result: RunResult): Line {
-  return { text: `${result.verdict}: ${shownReason(result)}`, tone: VERDICT_TONES[result.verdict] };
+  const { verdict } = result;
+  const isDoubtfulSuccess = verdict === 'ok' && hasUnexpectedLoss(result);
+  return { text: `${verdict}: ${wholeReason(result)}`, tone: isDoubtfulSuccess ? 'doubtful' : VERDICT_TONES[verdict] };
+}
+
+function wholeReason(result: RunResult): string {
+  const reason = shownReason(result);
+  if (result.verdict === 'ok') return reason + lossClause(result);
+  return result.verdict === 'inconclusive' ? expectationsClause(result) + reason : reason;
+}
+
+function hasUnexpectedLoss(result: RunResult): boolean {
+  return (result.lost_writes?.lost ?? 0) > 0 && statedExpectations(result).length === 0;
+}
+
+/** The headline has the count of a loss. */
+function lossClause(result: RunResult): string {
+  if (hasUnexpectedLoss(result)) return '; lost writes do not fail this run';
+  const { lost_writes: account } = result;
+  return account?.is_exact && account.lost === 0 ? '; no acknowledged write was lost' : '';
+}
+
+/** Says whether the expectations are met, before the reason why the run is inconclusive. */
+function expectationsClause(result: RunResult): string {
+  const stated = result.chaos === null ? statedExpectations(result) : [];
+  const missed = stated.filter(({ is_met: isMet }) => !isMet).length;
+  if (stated.length === 0) return '';
+  return missed === 0 ? `${describeMet(stated.length)}, but ` : `${describeMissed(missed, stated.length)}: `;
+}
+
+function describeMissed(missed: number, stated: number): string {
+  return `${missed} of ${count(stated, 'expectation')} ${missed === 1 ? 'is' : 'are'} not met`;
+}
+
+/** The own check of a step is not an expectation. */
+function describeFailures(result: RunResult): string {
+  const stated = statedExpectations(result);
+  const missed = result.expectations.filter((each) => !each.is_met && !each.is_inconclusive);
+  const failedSteps = missed.filter((each) => !stated.includes(each)).length;
+  const ofExpectations = missed.length > failedSteps ? [describeMissed(missed.length - failedSteps, stated.length)] : [];
+  const ofSteps = failedSteps > 0 ? [`${count(failedSteps, 'step')} failed`] : [];
+  return [...ofExpectations, ...ofSteps].join(', and ');
 }
 
 export function violationHeadline(reason: string): Headline {
@@ -36,7 +78,7 @@ function shownReason(result: RunResult): string {
   const isScenario = result.kind === 'run' && !result.compares_engines;
   switch (deciding[0]?.kind) {
     case 'missed_threshold':
-      return `${deciding.length} of ${count(result.expectations.length, 'expectation')} ${verb} not met`;
+      return describeFailures(result);
     case 'unreliable_mean': {
       const next = isScenario ? 'to accept that, add `accept_inconclusive: true`' : 'the reason is below the latency table';
       return `${count(deciding.length, 'row')} ${verb} not reliable; ${next}`;

@@ -10,6 +10,7 @@ import { openFindings } from '../../bench/analysis/verdict/decide.ts';
 import type { ExperimentEvent, StepProgress } from '../../bench/execute/execute-plan.ts';
 import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { warmUpTitles } from '../../bench/plan/warm-up.ts';
+import { remarkOn } from '../../bench/report/run-tables.ts';
 import type { RunObserver } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { visible } from '../../lib/text.ts';
@@ -159,8 +160,10 @@ function endingOf(step: PlannedStep, text: string, result: RunResult): Ending {
     const hasFailed = row.successes === 0 && isUnexpected;
     return { title: summaryOf(step.label, row), status: hasFailed ? 'failed' : 'done' };
   }
-  const isFailed = result.steps.some((each) => each.step === step.step && each.status === 'failed');
-  return { title: text === '' || text === step.title ? step.title : `${step.title}: ${text}`, status: isFailed ? 'failed' : 'done' };
+  const ended = result.steps.find((each) => each.step === step.step);
+  const remark = ended === undefined ? '' : remarkOn(ended, result);
+  const title = text === '' || text === step.title ? step.title : `${step.title}: ${text}${remark}`;
+  return { title, status: ended?.status === 'failed' ? 'failed' : 'done' };
 }
 
 function summaryOf(label: string, row: QuorumResult): string {

@@ -8,6 +8,7 @@ import { runRecords, runRows } from '../../bench/report/csv.ts';
 import type { ReportDocument } from '../../bench/report/document.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';
 import { documentOf } from '../../bench/report/report.ts';
+import { describeLosses } from '../../bench/report/scenario/losses.ts';
 import { uncheckedLines } from '../../bench/report/verdict.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
@@ -40,12 +41,14 @@ export function showRun(out: Output, view: RunView): CommandResult {
   };
 }
 
-/** Returns the missed thresholds and what was not checked, for a reader who does not see the report. */
+/** Returns the lost writes, the missed thresholds and what was not checked, for a reader who does not see the report. */
 export function runWarnings(result: RunResult): string[] {
   const { findings = [] } = result;
   if (findings.some(({ kind }) => kind === 'interrupted')) return [];
   const missed = findings.filter(({ kind }) => kind === 'missed_threshold');
+  const losses = describeLosses(result);
   return [
+    ...(losses === null ? [] : [losses]),
     ...missed.map((each) => `threshold failed: ${describeFinding(each)}`),
     ...uncheckedLines(result).map((line) => `not checked: ${line}`),
   ];

@@ -24,7 +24,7 @@ const countLost = (acks: readonly Write[], rows: readonly Write[]) => {
     { ...each, op: 'get' as const },
     { ...each, ok: false, version: null },
   ]);
-  const lost = new LostWrites([...samples, ...others]);
+  const lost = LostWrites.ofLoad([...samples, ...others]);
   for (const { key, ...version } of rows) lost.add({ key, version });
   return lost.all().length;
 };
@@ -55,14 +55,14 @@ function writtenAt(startMs: number, seq: number, epoch = 1): Sample {
 
 test('a version that was acknowledged twice proves that its first write is lost, with or without a leader', () => {
   const wiped = [{ ...writtenAt(900, 1), phase: 'warmup' as const }, writtenAt(0, 2)];
-  const lost = new LostWrites([writtenAt(500, 1), writtenAt(510, 2), writtenAt(520, 3), ...wiped]);
+  const lost = LostWrites.ofLoad([writtenAt(500, 1), writtenAt(510, 2), writtenAt(520, 3), ...wiped]);
   expect(lost.provenByVersions()).toEqual(wiped);
   lost.add({ key: 'a', version: { epoch: 1, seq: 3 } });
   expect(lost.all()).toEqual(wiped);
 });
 
 test('a write without a version is lost only if its key is missing', () => {
-  const lost = new LostWrites(['a', 'a', 'b'].map((key) => ({ ...writtenAt(0, 1), key, version: null })));
+  const lost = LostWrites.ofLoad(['a', 'a', 'b'].map((key) => ({ ...writtenAt(0, 1), key, version: null })));
   lost.add({ key: 'a', version: { epoch: 1, seq: 1 } });
   expect(lost.all().map(({ key }) => key)).toEqual(['b']);
 });

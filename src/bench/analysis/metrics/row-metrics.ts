@@ -17,7 +17,7 @@ import { greatestLag, lagBound } from '../lag.ts';
 import { totalOf } from '../loads.ts';
 import type { RowFigures } from '../result-schema.ts';
 import { hasOnlyFailures, throughputIn } from '../row-figures.ts';
-import { staleBound } from '../staleness.ts';
+import { foundFewValues, staleBound } from '../staleness.ts';
 import { termNamed } from '../threshold.ts';
 import type { Metric, Scope } from './metric.ts';
 import { STATUSES, uncomparedAt, worstStatus } from './step-metrics.ts';
@@ -322,6 +322,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     omitsFailed: 'reads',
     value: ({ row }) => row.reads?.stale ?? null,
     bound: ({ row }) => staleBound(row.reads?.unjudged),
+    whyPartial: ({ rows }) => (rows.some(foundFewValues) ? 'says little, because most reads found no value, and so count as fresh' : null),
   },
   {
     names: ['lag_max'],

@@ -4,6 +4,7 @@ import type { Run } from '../../analysis/loads.ts';
 import type { Metric } from '../../analysis/metrics/metric.ts';
 import type { ExpectationResult, RunResult } from '../../analysis/result-schema.ts';
 import { describeGot, resolveThreshold, worstNodeOf } from '../../analysis/run-verdict.ts';
+import { statedExpectations } from '../../analysis/step-checks.ts';
 import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { expectationsTable } from '../run-tables.ts';
@@ -53,7 +54,8 @@ export function expectationBlocks(run: Run, { listsMet = true } = {}): Block[] {
   const unmeasured = run.kind === 'run' ? missed.flatMap((each) => unmeasuredMetrics(each, run)) : [];
   for (const { names, needs } of new Set(unmeasured))
     if (needs !== undefined) lines.push({ text: `\`${names[0]}\` needs ${needs}`, tone: 'doubtful' });
-  return lines.length === 0 ? [] : [{ kind: 'list', title: 'Expectations', lines }];
+  const title = statedExpectations(run).length === 0 ? 'Checks of the steps' : 'Expectations';
+  return lines.length === 0 ? [] : [{ kind: 'list', title, lines }];
 }
 
 /** Returns the metrics that may have had no value, or the one that had only a lower bound like `>900`. */
@@ -73,6 +75,6 @@ function subjectsText(expectations: readonly ExpectationResult[], { steps }: Run
 }
 
 export function expectationSection(result: RunResult): Section {
-  const blocks = result.expectations.length === 0 ? [] : [tableBlock(expectationsTable(result), 'One row per expectation')];
+  const blocks = statedExpectations(result).length === 0 ? [] : [tableBlock(expectationsTable(result), 'One row per expectation')];
   return { title: 'Expectations of each row', level: 'reference', blocks };
 }

@@ -7,7 +7,17 @@ import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { sweepCaption } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
 import { timeChart } from '../charts/time.ts';
-import { type Block, chartBlocks, chartsIn, listBlocks, type ReportDocument, type Section, tableBlock, titledBlocks } from '../document.ts';
+import {
+  type Block,
+  chartBlocks,
+  chartsIn,
+  listBlocks,
+  type ReportDocument,
+  type Section,
+  tableBlock,
+  textBlocks,
+  titledBlocks,
+} from '../document.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency } from '../explain/run.ts';
 import type { RunInput } from '../input.ts';
@@ -18,6 +28,7 @@ import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../ru
 import { scenarioHeadline } from '../scenario/headline.ts';
 import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
 import { phasesTable } from '../scenario/load-table.ts';
+import { lossSentences } from '../scenario/losses.ts';
 import { measurementsOf, onlySteadySweep } from '../scenario/measurements.ts';
 import { outageTable } from '../scenario/outage-table.ts';
 import { fileCharts } from '../scenario/row-charts.ts';
@@ -44,10 +55,12 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
   const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
   const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
   const ofFiles = [...fileCharts(result, loads), ...staleFileCharts(result), ...unprefixedCharts(input), firstLoadTimeline(input, loads)];
+  // A violation displaces the headline, which would name the lost writes of all steps.
+  const losses = verdict === 'violation' ? textBlocks(...lossSentences(result)) : [];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts: layout.parts,
-    summary: [...layout.summary, ...expectationBlocks(result, { listsMet: false })],
+    summary: [...layout.summary, ...expectationBlocks(result, { listsMet: false }), ...losses],
     advice: plain === undefined || verdict !== 'ok' ? [] : recommendationLines(plain),
     verdict: scenarioVerdict(result),
     circumstances: [...describeConditions(sharedConditions(loads)), ...clusterCircumstances(result)],

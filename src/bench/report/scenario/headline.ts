@@ -1,9 +1,10 @@
 /**
  * The headline of a scenario: its failure, or else the claim of its file, or else its gravest harm, or else the result of its first sweep.
+ * Lost writes are named in each case.
  * A sentence is about one step, because the loads of two steps may differ in everything.
  */
 
-import { capitalised } from '../../../lib/text.ts';
+import { capitalised, count } from '../../../lib/text.ts';
 import { differingConditions } from '../../analysis/conditions.ts';
 import { lostIn, type Run, totalOf } from '../../analysis/loads.ts';
 import { poolReads } from '../../analysis/pool-runs.ts';
@@ -18,14 +19,18 @@ import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { eventsText, type LabelledLoad, lostText, type Reading, sweepsOf, whereOf } from './labels.ts';
 import { phaseLines } from './load-lines.ts';
+import { lossSentences } from './losses.ts';
 import { staleShares, staleStepFailures } from './stale-reads.ts';
 import { failureSentences, hasShownClaim } from './verdict.ts';
 
 export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): Headline {
   const { shows, steps, verdict } = result;
   const failures = failureSentences(result);
-  if (failures.length > 0) return { ...headlineFrom(failures), isBad: verdict !== 'interrupted' };
-  if (shows !== undefined && hasShownClaim(result)) return headlineFrom([shows]);
+  const losses = lossSentences(result);
+  if (failures.length > 0) return { ...headlineFrom([...failures, ...losses]), isBad: verdict !== 'interrupted' };
+  if (shows !== undefined && hasShownClaim(result)) return headlineFrom([...losses, shows]);
+  if (losses.length > 0)
+    return headlineFrom([...losses, ...compareLosses(loads), ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
   const candidates = [
     explainOnlyReads(loads) ?? [],
     explainHarm(result, loads),
@@ -33,11 +38,13 @@ export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): H
     describeWorstStep(STALE_SHARE, staleShares(result)),
     explainRelatedLoads(loads),
     explainLatencyOf(firstSweepOf(loads), loads),
+    explainContradictions(result),
     steps.length === 0 ? [] : ['The scenario ran to its end.'],
   ];
   return headlineFrom(candidates.find((sentences) => sentences.length > 0) ?? []);
 }
 
+const LOST_WRITES = 'the number of lost writes';
 const STALE_SHARE = 'the share of stale reads';
 
 /** Returns a sentence if a read of a load was stale. */
@@ -55,12 +62,24 @@ export function explainOnlyReads(loads: readonly LabelledLoad[]): string[] | nul
   ];
 }
 
+/** Says which loads have lost writes, if several have counted them. */
+function compareLosses(loads: readonly LabelledLoad[]): string[] {
+  const readings = loads.flatMap(lostWrites);
+  return readings.length > 1 ? describeHarm(LOST_WRITES, readings) : [];
+}
+
+function explainContradictions({ steps }: Run): string[] {
+  const reads = steps.filter(({ kind, status }) => kind === 'get' && status !== 'skipped');
+  const missing = reads.filter(({ contradiction }) => contradiction !== undefined);
+  return missing.length === 0 ? [] : [`${missing.length} of ${count(reads.length, 'read')} missed an acknowledged write.`];
+}
+
 /** Names the gravest kind of harm that occurred. */
 function explainHarm(result: Run, loads: readonly LabelledLoad[]): string[] {
   // A load without events has no outage, even if all its writes failed.
   const doOutagesCoverFailures = loads.every(({ rows, timeline }) => totalOf(rows, 'fails') === 0 || timeline?.outages.length);
   const harms = [
-    ...describeHarm('the number of lost writes', loads.flatMap(lostWrites)),
+    ...describeHarm(LOST_WRITES, loads.flatMap(lostWrites)),
     ...describeHarm('the longest outage of writes', doOutagesCoverFailures ? loads.flatMap(longestOutage) : []),
     ...describeHarm('the number of failed writes', [...loads.flatMap(failedWrites), ...staleStepFailures(result, 'writes')]),
     ...describeHarm('the number of failed reads', [...loads.flatMap(failedReads), ...staleStepFailures(result, 'reads')]),

@@ -3,6 +3,7 @@ import { reliabilityOf } from '../../analysis/caveats.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { QuorumResult, RunResult } from '../../analysis/result-schema.ts';
 import { explainGot } from '../../analysis/run-verdict.ts';
+import { checkingStepOf } from '../../analysis/step-checks.ts';
 import { openFindings } from '../../analysis/verdict/decide.ts';
 import type { Line } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
@@ -13,7 +14,7 @@ import { expectLine, verdictLine } from '../verdict.ts';
 export function failureSentences(result: Run): readonly string[] {
   // An error leaves the expectations of later steps without values. Otherwise a step fails only by its own expectation.
   const missed = result.verdict === 'failed' ? undefined : missedExpectations(result).find((each) => !each.is_inconclusive);
-  if (missed === undefined) return explainSteps(result);
+  if (missed === undefined || checkingStepOf(missed, result) !== null) return explainSteps(result);
   return [`Expectation not met: ${missed.threshold} at ${missed.step}, which got ${explainGot(missed, result)}.`];
 }
 

@@ -19,6 +19,7 @@ import { judge } from '../../analysis/threshold.ts';
 import type { StepOutcome } from '../../execute/execute-plan.ts';
 import type { DataExpectation, DataStep, ParityStep, WaitStep } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
+import type { StepWrite } from './write-audit.ts';
 
 const POLL_MS = 20;
 /** Timeout of a read. Only a node that is paused takes that long. */
@@ -29,20 +30,36 @@ export async function runDataStep(context: StepContext, step: DataStep): Promise
   const node = nodeOf(context, step.node);
   const client = step.kind === 'get' ? new KvClient({ timeoutMs: READ_MS }) : context.cluster.client;
   const fits = (answer: DataAnswer) => meets(answer, step.expect) || context.signal.aborted;
+  const sentMs = context.nowMs();
   const answer = await pollFor(() => ask(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
-  noteWrite(context, step, answer);
+  if (step.kind === 'get') await noteRead(context, step, answer);
+  else noteWrite(context, step, answer, { node: node.id, sentMs });
   const isMet = meets(answer, step.expect);
   const got = describeAnswer(answer);
   context.recorder.recordExpectation(step.step, describeExpectation(step.expect), got, isMet);
   return { isMet, detail: got };
 }
 
-function noteWrite({ writtenKeys, control }: StepContext, { kind, key, quorum }: DataStep, answer: DataAnswer): void {
-  if (!answer.ok && kind === 'del') writtenKeys.addFailedDelete(key);
-  if (!answer.ok || answer.version === undefined) return;
-  const write = { key, version: versionOf(answer.version), quorum: quorum ?? control.settings.quorum };
-  if (kind === 'del') writtenKeys.addDelete(write);
+async function noteRead(context: StepContext, step: DataStep, answer: DataAnswer): Promise<void> {
+  if (answer.ok) await context.audit.judgeRead(context, step, answer.version);
+  else if (answer.code === 'key_not_found') await context.audit.judgeRead(context, step, null);
+}
+
+function noteWrite(context: StepContext, step: DataStep, answer: DataAnswer, sent: Pick<StepWrite, 'node' | 'sentMs'>): void {
+  const { writtenKeys, audit, control } = context;
+  const { kind, key } = step;
+  const isDelete = kind === 'del';
+  if (!answer.ok) {
+    if (!isDelete) return;
+    writtenKeys.addFailedDelete(key);
+    audit.addFailedDelete(key);
+    return;
+  }
+  const quorum = step.quorum ?? control.settings.quorum;
+  const write = { key, version: versionOf(answer.version), quorum };
+  if (isDelete) writtenKeys.addDelete(write);
   else writtenKeys.addPut(write);
+  audit.addWrite(context, { ...sent, key, version: answer.version, quorum, isDelete });
 }
 
 /** Returns the expectation in the form of a threshold, for example `value==1` or `error==quorum_not_met`. */
@@ -51,9 +68,8 @@ export function describeExpectation(expect: DataExpectation): string {
   return expect.kind === 'value' ? `value==${expect.valueText}` : `error==${expect.codes.join('|')}`;
 }
 
-/** Only a write has `version`. */
 type DataAnswer =
-  { readonly ok: true; readonly valueText: string | null; readonly version?: string } | { readonly ok: false; readonly code: string };
+  { readonly ok: true; readonly valueText: string | null; readonly version: string } | { readonly ok: false; readonly code: string };
 
 async function ask(client: KvClient, step: DataStep, { url }: NodeAddress): Promise<DataAnswer> {
   const options = { quorum: step.quorum ?? undefined, timeoutMs: step.timeoutMs ?? undefined };
@@ -67,7 +83,7 @@ async function ask(client: KvClient, step: DataStep, { url }: NodeAddress): Prom
       return { ok: true, valueText: null, version };
     }
     const answer = await client.get(url, step.key, { read: step.read ?? undefined, timeoutMs: step.timeoutMs ?? undefined });
-    return { ok: true, valueText: JSON.stringify(answer.value) };
+    return { ok: true, valueText: JSON.stringify(answer.value), version: answer.version };
   } catch (error) {
     if (error instanceof KvctlError) return { ok: false, code: error.code };
     throw error;

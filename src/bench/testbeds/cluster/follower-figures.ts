@@ -76,7 +76,7 @@ async function acknowledgedWrites(context: StepContext, { load, firstLeader }: O
   const changes = leaderChanges(marks, load.beganMs, firstLeader);
   if (changes.length === 0 || !hasReads(load.samples)) return writes;
   // Only kvctl's own nodes continue the numbers of their writes in a new epoch.
-  const lost = new Set(traitsOf(cluster.store).hasGateway ? [] : new LostWrites(load.samples).provenByVersions());
+  const lost = new Set(traitsOf(cluster.store).hasGateway ? [] : LostWrites.ofLoad(load.samples).provenByVersions());
   const replaced = new Set(load.samples.flatMap((sample, index) => (lost.has(sample) ? (ofSamples[index] ?? []) : [])));
   const doQuorumsProtect = !marks.some((mark) => mark.is_forced || mark.quorum === 0);
   return withLosses(writes, { changes, rows: await readLeaderRows(context, writes), replaced, doQuorumsProtect });

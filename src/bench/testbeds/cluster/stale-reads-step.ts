@@ -103,7 +103,8 @@ interface StaleClient {
 }
 
 /** One writer, with a connection to the leader, and to each follower one per read time, because the reads of a write overlap. */
-function staleClient({ cluster, control, signal }: StepContext, step: StaleStep, place: number, quorum: number): StaleClient {
+function staleClient(context: StepContext, step: StaleStep, place: number, quorum: number): StaleClient {
+  const { cluster, control, signal } = context;
   // There are never more writers than keys, so every writer has a key.
   const own = Array.from({ length: step.keys }, (_, index) => index).filter((index) => index % writersOf(step) === place);
   const leader = new LoadConnection(cluster.leader.url, GIVE_UP_MS);
@@ -120,11 +121,14 @@ function staleClient({ cluster, control, signal }: StepContext, step: StaleStep,
     },
     writeAndRead: async (index: number): Promise<StaleRead[] | null> => {
       const key = `stale${own[made++ % own.length]}`;
+      const sentMs = context.nowMs();
       const written = await leader.put(key, `${index}`, quorum);
       const follower = followers[index % followers.length];
       if (!written.ok) return null;
-      if (written.version === null || follower === undefined) return [];
       const { version, endMs } = written;
+      if (version === null) return [];
+      context.audit.addWrite(context, { key, version, quorum, sentMs, node: cluster.leader.id });
+      if (follower === undefined) return [];
       const judge = new ReadJudge([{ key, version: versionOf(version), quorum, acknowledgedMs: endMs }]);
       const reads = step.afterMs.map(async (afterMs, at): Promise<StaleRead> => {
         await sleepUntil(endMs + afterMs, signal);

@@ -16,6 +16,7 @@ import type { ActStep } from '../../plan/plan.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import type { OtherClients } from './other-clients.ts';
 import type { RowSettings } from './row-settings.ts';
+import type { WriteAudit } from './write-audit.ts';
 import type { WrittenKeys } from './written-keys.ts';
 
 export interface StepContext extends PlanRun {
@@ -24,6 +25,7 @@ export interface StepContext extends PlanRun {
   /** Null for a temporary cluster. */
   readonly otherClients: OtherClients | null;
   readonly writtenKeys: WrittenKeys;
+  readonly audit: WriteAudit;
 }
 
 /** How long a promotion is tried again that is refused. */

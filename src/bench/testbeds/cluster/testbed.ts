@@ -8,7 +8,9 @@ import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.
 import { assert } from '../../../lib/assert.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
+import type { RunResult } from '../../analysis/result-schema.ts';
 import { AT_LEADER } from '../../analysis/sweep-schema.ts';
+import type { Finding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { Condition } from '../../plan/condition.ts';
 import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
@@ -26,6 +28,7 @@ import { runStaleStep } from './stale-reads-step.ts';
 import { noteBadNetwork, runActStep, type StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
 import { warmUpCluster } from './warm-up.ts';
+import { WriteAudit } from './write-audit.ts';
 import { WrittenKeys } from './written-keys.ts';
 
 /** Opens the cluster of the plan, or for a step of the kind `cluster` the one that replaces it. */
@@ -49,6 +52,7 @@ export class ClusterTestbed implements Testbed {
   /** What could not be removed of clusters that were replaced. */
   readonly #failures: string[] = [];
   #writtenKeys = new WrittenKeys();
+  readonly #audit = new WriteAudit();
 
   static async open(plan: ExperimentPlan, openCluster: OpenCluster): Promise<ClusterTestbed> {
     return new ClusterTestbed(plan, await openCluster(null), openCluster);
@@ -79,6 +83,7 @@ export class ClusterTestbed implements Testbed {
       if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
       await this.#warmUp(cluster, run, null);
     });
+    this.#audit.open(this.#contextOf(run));
   }
 
   async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
@@ -87,6 +92,7 @@ export class ClusterTestbed implements Testbed {
     const { control } = context;
     const previousLeader = context.cluster.leader.id;
     await control.leadership.refresh();
+    await this.#audit.beforeStep(context, step);
     const change = control.leadership.describeChange(previousLeader);
     const { leader } = context.cluster;
     const isLeaderDown = control.faults.unavailable.has(leader.id);
@@ -101,6 +107,18 @@ export class ClusterTestbed implements Testbed {
     return outcome && { ...outcome, detail: [outcome.detail, ...change].filter(Boolean).join('; ') };
   }
 
+  finish(run: PlanRun): Promise<void> {
+    return this.#audit.finish(this.#contextOf(run));
+  }
+
+  findings(): readonly Finding[] {
+    return this.#audit.findings();
+  }
+
+  complete(result: RunResult): RunResult {
+    return this.#audit.complete(result);
+  }
+
   #contextOf(run: PlanRun): StepContext {
     return {
       ...run,
@@ -108,6 +126,7 @@ export class ClusterTestbed implements Testbed {
       control: this.#control as ClusterControl,
       otherClients: this.#otherClients,
       writtenKeys: this.#writtenKeys,
+      audit: this.#audit,
     };
   }
 
@@ -165,6 +184,7 @@ export class ClusterTestbed implements Testbed {
   }
 
   async #rebuild(step: RebuildStep, run: PlanRun): Promise<StepOutcome> {
+    await this.#audit.close(this.#contextOf(run));
     this.#failures.push(...(await this.close(false)));
     run.recorder.marks.endAll(run.nowMs());
     const cluster = await this.#openCluster(step);
@@ -173,6 +193,7 @@ export class ClusterTestbed implements Testbed {
       this.#control ??= await ClusterControl.open(cluster, run.signal);
       await this.#warmUp(cluster, run, step);
     });
+    this.#audit.open(this.#contextOf(run));
     return { isMet: true, detail: step.title };
   }
 

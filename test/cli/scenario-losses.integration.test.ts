@@ -1,0 +1,92 @@
+/** What a scenario says about lost writes, contradicted writes, and checks that could not look. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { RunResult } from '../../src/bench/analysis/result-schema.ts';
+import { runWarnings } from '../../src/cli/views/run.ts';
+import { homeOfTest } from '../e2e/home-per-test.ts';
+import { runHere } from './here.ts';
+
+/** Returns the result of the run, its warnings beside JSON, and its screen as one line. */
+async function run(steps: readonly string[], more = '') {
+  const home = homeOfTest();
+  const [file, folder] = [join(home.path, 's.yaml'), join(home.path, 'run')];
+  const cluster = 'cluster: { followers: 2, quorum: 0, delay: 0, store: memory }';
+  writeFileSync(file, `name: s\n${cluster}\naccept_inconclusive: true\n${more}\nsteps:\n  - ${steps.join('\n  - ')}\n`);
+  const ran = await runHere(home, ['run', file, '--out', folder, '--initial-warmup', '0', '--no-report']);
+  expect(ran.exitCode, ran.stderr).toBe(0);
+  const result: RunResult = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
+  return { result, warnings: runWarnings(result).join('\n'), screen: ran.stdout.replace(/\s+/g, ' ') };
+}
+
+test('writes that later steps lose are the headline, even if a load overwrites them', async () => {
+  const { result, warnings, screen } = await run(
+    [
+      'put: { key: a, value: 1, quorum: 2 }',
+      'partition: n1',
+      'del: { key: a }',
+      'put: { key: b, value: 1 }',
+      'get: { key: a, node: n2 }',
+      'load: { writes: 20, warmup: 5 }',
+      'kill: n1',
+      'promote: { node: n2, force: true }',
+      'get: { key: b, expect: { error: key_not_found } }',
+      'load: { writes: 20 }',
+      'parity',
+    ],
+    'shows: It has ended.',
+  );
+  const after = ['partition n1', 'kill n1', 'promote n2 by force'];
+  expect(result.lost_writes).toEqual({ acknowledged: 43, lost: 22, is_exact: true, after });
+  const loss = '22 of 43 acknowledged writes were lost, after "partition n1", "kill n1" and "promote n2 by force"';
+  expect(result.answer).toEqual({ sentence: `${loss}.`, reason: 'It has ended.' });
+  expect(warnings).toContain(loss);
+  expect(result.steps.flatMap(({ contradiction }) => contradiction ?? [])).toEqual(['deleted', 'lost']);
+  expect(screen).toContain('(get a at n2): 1 (stale: the key was deleted)');
+  expect(screen).toContain('key_not_found (the acknowledged write is lost)');
+  expect(warnings).toContain('not checked: parity: the step leaves out the data of n1, which kvctl could not compare');
+}, 60_000);
+
+const DISTURBED = '{ name: first, load: { rate: 20, duration: 500ms }, during: [{ at: 0ms, network: { delay: 1 } }] }';
+
+test('a run that has lost nothing says so, and drops the doubt of its load', async () => {
+  const { result, screen } = await run([DISTURBED, 'promote: n2', 'get: { key: key0 }'], 'expect: { first: [lost==0] }');
+  expect(result.lost_writes).toEqual({ acknowledged: 10, lost: 0, is_exact: true, after: [] });
+  expect(screen).toContain('ok: the expectation is met; no acknowledged write was lost');
+  expect(screen).not.toMatch(/a later step|get key0/);
+}, 60_000);
+
+test('without a leader at the end the writes are not checked, and an expected error is no failure', async () => {
+  const steps = [
+    DISTURBED,
+    'partition: n3',
+    '{ name: reads, load: { duration: 300ms, rate: 30, keys: 100000, read_share: 0.9, read_from: n3 } }',
+    'kill: n1',
+    'put: { key: a, value: 2, expect: { error: unreachable } }',
+  ];
+  const { result, warnings, screen } = await run(steps, 'expect: { first: [lost==0], reads: [reads_stale<100] }');
+  expect(result.lost_writes).toMatchObject({ lost: 0, is_exact: false });
+  expect(warnings).toContain('not checked: whether acknowledged writes were lost: the cluster ended without a leader');
+  expect(warnings).toContain('not checked: first: whether a later step lost writes of this load');
+  expect(warnings).toContain('not checked: reads: reads_stale<100 says little, because most reads found no value');
+  expect(screen).toContain('ok: all 3 expectations are met ');
+  expect(screen).not.toMatch(/no acknowledged write|a=2/);
+}, 60_000);
+
+test('the account covers a cluster that a sweep replaces', async () => {
+  const { result } = await run([
+    'put: { key: a, value: 1 }',
+    'kill: all',
+    'restart: all',
+    '{ sweep: { followers: [1] }, load: { writes: 5 } }',
+  ]);
+  expect(result.lost_writes).toEqual({ acknowledged: 6, lost: 1, is_exact: true, after: ['kill all', 'restart all'] });
+}, 60_000);
+
+test('a file without expectations has none in its result, and its table marks an expected error', async () => {
+  const plain = await run(['put: { key: a, value: 1 }', 'parity: { within: 20s }']);
+  expect(plain.screen).toContain('ok: all writes were acknowledged and the replicas came into sync ');
+  expect(plain.result.lost_writes).toBeUndefined();
+  const { screen } = await run(['get: { key: a, expect: { error: key_not_found } }']);
+  expect(screen).toContain('key_not_found, as expected');
+}, 60_000);
