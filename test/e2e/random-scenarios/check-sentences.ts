@@ -17,12 +17,17 @@ interface Reading {
 }
 
 const SENTENCE = /^(?:The|In "(\w+)", the) (.*?) (?:ranges from (.*?) to (.*)|is (.*?)(?: in each of (\d+) measurements)?)\.$/;
+const LOSS = /^(?:At least )?(\d+) of (\d+) acknowledged writes? w(?:as|ere) lost, after [^.]+\.(.*)$/;
+const LOST_WRITES = 'number of lost writes';
 /** What `bench` adds to a trend. test/bench/report/audit.ts checks these sentences. */
 const LIMITS_OF_TREND = /^However, |waits? for n\d/;
 
 /** A further sentence is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
 export function checkSentences(run: RawRun, conclusion: string, tables: readonly PrintedTable[]): string[] {
   const [subject, all] = leadingFigure(run, tables);
+  const loss = LOSS.exec(conclusion);
+  if (loss !== null) return checkLoss(run, loss, subject === LOST_WRITES ? all : []);
+  if (subject === LOST_WRITES) return [`"${conclusion}" does not begin with the lost writes`];
   const { step } = all.toSorted((a, b) => rankOf(a) - rankOf(b)).at(-1) ?? {};
   const figure: Figure = [subject, all.filter((reading) => reading.step === step)];
   const loads = run.loads.filter((load) => placeOf(load, run).step === step);
@@ -34,6 +39,15 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
   const claim = trend.replace(': increase `writes`', '').replace(` (step "${step}")`, '').slice(0, -1);
   if (!isTrue(claim, { name: '', loads, run })) return [`"${trend}" is not the trend of the sweep`];
   return subject === 'mean latency' ? others.map((sentence) => `"${sentence}" has no check`) : checkSentence(others.join(' '), figure);
+}
+
+/** `counted` are the counts of the loads. The faults of these scenarios happen within loads, so later steps lose nothing more. */
+function checkLoss(run: RawRun, [sentence, lost, total, rest = '']: RegExpExecArray, counted: Reading[]): string[] {
+  const writes = run.loads.flatMap((load) => load.writes);
+  const sum = counted.reduce((all, { value }) => all + value, 0);
+  if (Number(lost) !== sum || Number(total) !== writes.length - failuresIn(writes)) return [`"${sentence}" has wrong counts`];
+  if (counted.length > 1) return checkSentence(rest.trim(), [LOST_WRITES, counted]);
+  return rest === '' ? [] : [`"${rest}" has no check`];
 }
 
 function rankOf({ value, share = value }: Reading): number {
@@ -90,7 +104,7 @@ function leadingFigure(run: RawRun, tables: readonly PrintedTable[]): Figure {
     return Number.isNaN(share) ? [] : { value: 100 * share, words: `${staleMark(load.reads)}# %`, ...placeOf(load, run) };
   });
   const harms = Object.entries<Reading[]>({
-    'number of lost writes': lost,
+    [LOST_WRITES]: lost,
     'longest outage of writes': hasOtherFailures ? [] : outages,
     'number of failed writes': failed('writes'),
     'number of failed reads': failed('reads'),
