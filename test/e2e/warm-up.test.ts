@@ -82,3 +82,27 @@ test('after Ctrl-C in the warm-up, the progress does not go on to the first row'
   child.kill('SIGINT');
   expect((await ended).stderr.match(/^(warm-up|quorum 1):/gm)).toEqual(['warm-up:']);
 });
+
+async function summaryOf(name: string, steps: readonly object[], options: readonly string[] = []): Promise<string> {
+  const folder = join(home.path, name);
+  const file = join(home.path, `${name}.yaml`);
+  writeFileSync(file, JSON.stringify({ name, cluster: { followers: 2, quorum: 1, store: 'memory', delay: 10 }, steps }));
+  const { stdout, stderr } = await runHere(home, ['run', file, '--out', folder, ...options], { env });
+  expect(stdout, stderr).not.toBe('');
+  return stdout.replaceAll(/\s+/g, ' ');
+}
+
+test('notes say that the warm-up filled too few keys, and that a fault left values of another size', async () => {
+  const load = { rate: 200, duration: '200ms', read_share: 1, keys: 3_000 };
+  const summary = await summaryOf('faulty', [{ partition: 'n3' }, { sweep: { value_bytes: [16, 17] }, load }]);
+  expect(summary).toContain('The warm-up filled only 1500 keys');
+  expect(summary).toMatch(/A row read older values .* because a fault was in force/);
+});
+
+test('a note says that a row read values of another size because the warm-up was off', async () => {
+  const steps = [
+    { load: { writes: 1, keys: 1 } },
+    { sweep: { value_bytes: [17] }, load: { rate: 50, duration: '100ms', read_share: 1, keys: 1 } },
+  ];
+  expect(await summaryOf('cold', steps, ['--initial-warmup', '0'])).toMatch(/A row read older values .* because the warm-up was off/);
+});
