@@ -11,8 +11,8 @@ export interface CommandTraits {
   readonly keepsViolation?: boolean;
   /** True if the command works on processes and files of this machine. Such a command refuses --leader. */
   readonly isLocal?: boolean;
-  /** True if Compose has a command that does the same to its containers (no-cluster.ts). */
-  readonly hasComposeEquivalent?: boolean;
+  /** True if scripts call the command in loops. On a running cluster, it does not look for the containers of the Compose file. */
+  readonly mustBeQuick?: boolean;
   /** True if the command does not work on the cluster of -n or --leader. */
   readonly hasNoCluster?: boolean;
   /** True if the command deletes data or stops nodes. No typo is corrected to such a command. */
@@ -31,24 +31,24 @@ const HELP = 'Help';
 const CLEANS_UP = { cleansUp: true } as const;
 const EXPERIMENT = { ...CLEANS_UP, keepsViolation: true } as const;
 const LOCAL = { isLocal: true } as const;
-const ON_PROCESSES = { ...LOCAL, hasComposeEquivalent: true } as const;
+const QUICK = { mustBeQuick: true } as const;
 const NO_CLUSTER = { hasNoCluster: true } as const;
 const DESTRUCTIVE = { isDestructive: true } as const;
 
 export const COMMAND_LIST = {
   up: { group: LIFE, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP },
   down: { group: LIFE, summary: 'stop one cluster or all; data are kept, unless --purge', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
-  restart: { group: LIFE, summary: 'restart running or stopped nodes, with their data', ...ON_PROCESSES, ...CLEANS_UP, ...DESTRUCTIVE },
+  restart: { group: LIFE, summary: 'restart running or stopped nodes, with their data', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
   ls: { group: LIFE, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
   status: { group: LIFE, summary: 'show roles, versions and lag of every node' },
   logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },
-  token: { group: LIFE, summary: 'print the token for requests to /admin', ...ON_PROCESSES },
+  token: { group: LIFE, summary: 'print the token for requests to /admin', ...LOCAL },
   exec: { group: LIFE, summary: 'run a command against a temporary cluster', feature: 'programs', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
   env: { group: LIFE, summary: 'print the variables that connect an application', ...LOCAL },
   promote: { group: LIFE, summary: 'make another node the leader', ...DESTRUCTIVE },
 
-  put: { group: DATA, summary: 'write a key, or many from a file' },
-  get: { group: DATA, summary: 'read a key' },
+  put: { group: DATA, summary: 'write a key, or many from a file', ...QUICK },
+  get: { group: DATA, summary: 'read a key', ...QUICK },
   del: { group: DATA, summary: 'delete a key', ...DESTRUCTIVE },
   list: { group: DATA, summary: 'list keys and values' },
 
@@ -67,9 +67,9 @@ export const COMMAND_LIST = {
   'check-history': { group: JUDGE, summary: 'check whether a recorded history is linearizable', ...NO_CLUSTER },
   chaos: { group: JUDGE, summary: 'inject faults under load and check consistency', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
 
-  kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...ON_PROCESSES, ...DESTRUCTIVE },
-  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', feature: 'pause', ...ON_PROCESSES, ...DESTRUCTIVE },
-  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', feature: 'pause', ...ON_PROCESSES },
+  kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...LOCAL, ...DESTRUCTIVE },
+  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', feature: 'pause', ...LOCAL, ...DESTRUCTIVE },
+  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', feature: 'pause', ...LOCAL },
   partition: { group: FAULTS, summary: 'cut the network between nodes', ...DESTRUCTIVE },
   heal: { group: FAULTS, summary: 'undo partitions' },
 

@@ -1,5 +1,6 @@
-/** Finds the containers of the Compose file for a command, and says on stderr whether it uses them, or why Docker does not list them. */
+/** Finds the containers of the Compose file for a command, and says on stderr that it uses them, or why Docker does not list them. */
 
+import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
 import type { RemoteCluster } from '../cluster/inspect/cluster-ref.ts';
 import {
   type ComposeQuery,
@@ -12,15 +13,19 @@ import { workingDirectory } from '../io/working-directory.ts';
 import type { KvctlError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
 
-/** Returns the running containers; null if there are none that fit, or if the user has named another cluster. */
-export async function composeClusterOf(
+/** A command that only names the containers does not wait longer for each call of Docker. */
+const LOOK_TIMEOUT_MS = 3_000;
+
+/** Waits until the selected containers respond. Returns null if they have ended meanwhile. */
+export async function connectToContainers(
   context: Context,
-  query: Pick<ComposeQuery, 'fits' | 'timeoutMs' | 'needs'> = {},
+  projects: readonly UserProject[],
+  query: Pick<ComposeQuery, 'timeoutMs' | 'needs'> = {},
 ): Promise<RemoteCluster | null> {
-  const { isClusterNamed, out, signal } = context;
-  if (isClusterNamed) return null;
+  const { out, signal } = context;
   const cluster = await findComposeCluster(workingDirectory(), {
     ...query,
+    projects,
     signal,
     onRefusal: (error) => warnOfRefusal(context, error),
     onWait: (progress) => out.once('note', `waiting for the containers to start: ${progress}`),
@@ -33,20 +38,26 @@ export function noteUsedContainers({ out }: Context, project: string): void {
   out.once('note', `using the containers of Compose project "${project}"`);
 }
 
-/** Returns the projects of the Compose file; none if the user has named another cluster. */
-export async function composeProjectsOf(context: Context): ReturnType<typeof findComposeProjects> {
-  return context.isClusterNamed ? [] : findComposeProjects(workingDirectory(), (error) => warnOfRefusal(context, error));
+/** Returns the running projects of the Compose file, or else one that is stopped; none if the user has named another cluster. */
+export async function composeProjectsOf(context: Context): Promise<UserProject[]> {
+  if (context.isClusterNamed) return [];
+  return findComposeProjects(workingDirectory(), { onRefusal: (error) => warnOfRefusal(context, error) });
 }
 
-/** Names the running containers, for a command that works on another cluster. Never throws, because that command does not need them. */
-export async function noteUnusedContainers(context: Context, lead = 'not using'): Promise<void> {
-  const projects = await composeProjectsOf(context).catch(() => []);
-  for (const project of projects) {
-    const [first] = runningIn(project);
-    if (first === undefined) continue;
-    const ways = `\`${project.command}\` controls them, and \`--leader ${first.url}\` selects them`;
-    context.out.once('note', `${lead} the running containers of Compose project "${project.name}": ${ways}`);
-  }
+/** Returns the running projects. Warns if Docker does not list them although they could be selected. */
+export async function findRunningProjects(context: Context): Promise<UserProject[]> {
+  if (context.isClusterNamed) return lookForRunningProjects();
+  return (await composeProjectsOf(context)).filter(isRunning);
+}
+
+/** Returns the running projects, for a command that does not need them. Neither throws nor warns. */
+export async function lookForRunningProjects(): Promise<UserProject[]> {
+  const projects = await findComposeProjects(workingDirectory(), { timeoutMs: LOOK_TIMEOUT_MS }).catch(() => []);
+  return projects.filter(isRunning);
+}
+
+function isRunning(project: UserProject): boolean {
+  return runningIn(project).length > 0;
 }
 
 /** Warns if the user has probably meant containers that have failed, or that the engine does not list. */
@@ -54,12 +65,12 @@ export async function warnOfMissedContainers(context: Context): Promise<void> {
   const file = context.isClusterNamed ? null : composeFileOfKvctl(workingDirectory());
   if (file === null) return;
   const [project] = await composeProjectsOf(context);
-  if (project !== undefined && runningIn(project).length > 0) return;
+  if (project !== undefined && isRunning(project)) return;
   const { explainFailure, findUnlistedNode } = await import('../cluster/inspect/compose-trouble.ts');
   const url = await findUnlistedNode(file, context.signal);
   if (url !== null) {
     const finding = `a node responds at ${url}, but kvctl finds no running container of this Compose file`;
-    context.out.once('warn', `${finding}. Another engine or user may have started it.\nTo measure it, add \`--leader ${url}\`.`);
+    context.out.once('warn', `${finding}. Another engine or user may have started it.\nTo use it, add \`--leader ${url}\`.`);
     return;
   }
   const failure = project === undefined ? null : await explainFailure(project);
@@ -71,4 +82,8 @@ function warnOfRefusal({ out }: Context, { finding }: KvctlError): void {
     'warn',
     `cannot look for the containers of the Compose file: ${finding}\nIf they run, add \`--leader http://127.0.0.1:8000\`, with the port of n1.`,
   );
+}
+
+export async function noteUnusedContainers(context: Context): Promise<void> {
+  await (await import('./other-clusters.ts')).noteContainersBesideDefault(context);
 }

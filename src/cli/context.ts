@@ -9,6 +9,10 @@ export interface Context {
   readonly remote: RemoteAddress | null;
   /** True if -n, --leader or one of their variables selects the cluster. */
   readonly isClusterNamed: boolean;
+  /** True if `clusterName` comes from -n, and not from its variable. */
+  readonly isNameTyped: boolean;
+  /** True if the command must not call Docker only for a note. */
+  readonly mustBeQuick: boolean;
   /** True if `remote` comes from --leader, and not from its variable, which a run on a temporary cluster ignores. */
   readonly isLeaderTyped: boolean;
   readonly out: Output;

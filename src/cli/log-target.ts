@@ -3,30 +3,30 @@
 import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
 import type { LogView } from '../cluster/drivers/driver.ts';
 import { driverOf } from '../cluster/drivers/select-driver.ts';
-import { runningIn } from '../cluster/inspect/compose-cluster.ts';
 import { resolveWithLastLeader } from '../cluster/inspect/resolve-nodes.ts';
 import { namesGroup, namesRole, selectNodes } from '../cluster/spec/selector.ts';
 import type { ClusterState } from '../cluster/state/cluster-state.ts';
-import { clusterPaths } from '../cluster/state/paths.ts';
-import { loadState, readableStates, readState } from '../cluster/state/state-file.ts';
+import { noClusterError, readableStates } from '../cluster/state/state-file.ts';
 import { sleep } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { composeProjectsOf, noteUsedContainers } from './compose-target.ts';
 import type { Context } from './context.ts';
 import { usage } from './options/parsers.ts';
-import { clusterOf, isStopped } from './target.ts';
+import { selectCluster, stoppedIn } from './select-cluster.ts';
+import { clusterOf } from './target.ts';
 
 const STATE_POLL_MS = 200;
 
 /** @param count the number of lines per node */
 export async function logsOf(context: Context, selector: string, count: number): Promise<LogView> {
-  const project = await projectOf(context);
-  if (project === undefined) {
-    const state = stateOf(context.clusterName);
+  const source = await sourceOf(context);
+  if ('state' in source) {
+    const { state } = source;
     const ids = await resolveWithLastLeader(state, selector);
     const view = await (await driverOf(state)).logs(state, ids, count);
     return namesGroup(selector) ? withAddedNodes(view, state) : view;
   }
+  const { project } = source;
   noteUsedContainers(context, project.name);
   const { viewProjectLogs } = await import('../cluster/drivers/compose/logs.ts');
   return viewProjectLogs(project, await selectContainers(context, project, selector), count);
@@ -56,19 +56,25 @@ function withAddedNodes(view: LogView, { name, nodes }: ClusterState): LogView {
   };
 }
 
-/** A cluster of `kvctl up` comes first, unless it is stopped and the containers of one project run. */
-async function projectOf(context: Context): Promise<UserProject | undefined> {
-  if (context.isClusterNamed) return undefined;
-  const state = readState(clusterPaths(context.clusterName));
-  if (state !== null && !(await isStopped(state))) return undefined;
-  const projects = await composeProjectsOf(context);
-  const [first, ...others] = projects;
-  if (first === undefined) return undefined;
-  if (others.length === 0 && (state === null || runningIn(first).length > 0)) return first;
+type LogSource = { readonly state: ClusterState } | { readonly project: UserProject };
+
+/** If no cluster is selected, containers that have ended still have their logs. */
+async function sourceOf(context: Context): Promise<LogSource> {
+  const selection = await selectCluster(context, { containers: true });
+  if (selection.kind === 'running') return selection;
+  const projects = selection.kind === 'containers' ? selection.projects : await composeProjectsOf(context);
+  const [project, ...others] = projects;
+  const stopped = stoppedIn(selection);
+  const isUsable = selection.kind === 'containers' || stopped === null;
+  if (project !== undefined && others.length === 0 && isUsable) return { project };
   const commands = projects.map(({ command }) => `\`${command} logs\``).join(', or ');
-  if (state === null) throw usage(`${projects.length} projects of the Compose file run: use ${commands}`);
-  context.out.note(`these are the logs of the stopped cluster "${state.name}"; for the containers, use ${commands}`);
-  return undefined;
+  if (stopped === null)
+    throw project === undefined
+      ? noLogsError(context.clusterName)
+      : usage(`${projects.length} projects of the Compose file run: use ${commands}`);
+  if (project !== undefined)
+    context.out.note(`these are the logs of the stopped cluster "${stopped.name}"; for the containers, use ${commands}`);
+  return { state: stopped };
 }
 
 async function selectContainers(context: Context, { containers }: UserProject, selector: string): Promise<string[]> {
@@ -80,11 +86,8 @@ async function selectContainers(context: Context, { containers }: UserProject, s
 }
 
 /** In docker and tail -n is the number of lines. */
-function stateOf(name: string): ClusterState {
-  try {
-    return loadState(name);
-  } catch (error) {
-    if (!(error instanceof KvctlError) || error.code !== 'no_cluster' || !/^\d+$/.test(name)) throw error;
-    throw new KvctlError(error.code, `${error.message}; for the number of lines type --lines ${name}`, error.detail, error);
-  }
+function noLogsError(name: string): KvctlError {
+  const error = noClusterError(name);
+  if (!/^\d+$/.test(name)) return error;
+  return new KvctlError(error.code, `${error.message}; for the number of lines type --lines ${name}`, error.detail, error);
 }

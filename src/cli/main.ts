@@ -48,11 +48,11 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
       interrupts.isGraceful = entry.cleansUp ?? false;
       if (entry.cleansUp) keepModules(import.meta.dirname);
       const options = commandOptions(program, chosen) as never;
-      // The command itself reports a state file that cannot be read.
-      if (entry.hasComposeEquivalent) await (await import('./target.ts')).stoppedClusterOf(context).catch(() => null);
       const attempt = async () => (await run(context as Context, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
       exitCode = await attempt().catch(async (error: unknown) => {
-        if (!(error instanceof KvctlError) || error.code !== 'no_cluster') return afterUpgrade(error, context as Context, attempt);
+        if (!(error instanceof KvctlError)) throw error;
+        if (error.code === 'port_taken') throw await (await import('./taken-port.ts')).explainTakenPort(error);
+        if (error.code !== 'no_cluster') return afterUpgrade(error, context as Context, attempt);
         throw await (await import('./no-cluster.ts')).explainNoCluster(error, context as Context, chosen, entry.isLocal ?? false);
       });
     });
@@ -93,11 +93,11 @@ function typedProgram(): string {
 
 /** Tries again if the first attempt failed because nodes of an older kvctl have lost their files (cluster/lifecycle/restart-after-upgrade.ts). */
 async function afterUpgrade(
-  error: unknown,
+  error: KvctlError,
   { clusterName, remote, out, signal }: Context,
   attempt: () => Promise<number>,
 ): Promise<number> {
-  if (!(error instanceof KvctlError) || error.code !== 'internal' || remote !== null) throw error;
+  if (error.code !== 'internal' || remote !== null) throw error;
   const { restartOlderNodes } = await import('../cluster/lifecycle/restart-after-upgrade.ts');
   const renewed = await out.step('looking for nodes of an older kvctl', () => restartOlderNodes(clusterName, signal));
   if (renewed.length === 0) throw error;
@@ -137,6 +137,8 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
     clusterName: globals.name,
     remote,
     isClusterNamed: remote !== null || program.getOptionValueSource('name') !== 'default',
+    isNameTyped: program.getOptionValueSource('name') === 'cli',
+    mustBeQuick: entry.mustBeQuick ?? false,
     isLeaderTyped: program.getOptionValueSource('leader') === 'cli',
     out,
     signal: interrupts.signal,

@@ -52,7 +52,8 @@ export async function composeAdvice(
     restart: selectors.length === 0 ? 'start' : 'restart',
   };
   const words = equivalents[command];
-  if (words === undefined || purge) return `${finding}, and this command needs one of ${suggest('up --target compose')}`;
+  // A stopped `default` may have the ports of the containers, or another target, so the advice is a new name.
+  if (words === undefined || purge) return `${finding}, and this command needs a cluster of ${suggest('up --name NAME')}`;
   const byDefault = command === 'resume' ? idsIn('paused') : [];
   return `${finding}: use ${line(words, ...(selectors.length === 0 ? byDefault : await resolveNodes(cluster, selectors.join())))}`;
 }

@@ -1,5 +1,5 @@
 /**
- * Finds the cluster and the nodes that a command works on. A cluster of this machine is read from its state file, one elsewhere from the node
+ * Finds the nodes of the selected cluster (select-cluster.ts). A cluster of this machine is read from its state file, one elsewhere from the node
  * that --leader names, and that of the Compose file from Docker. The leader is looked up each time, because it may have changed.
  */
 
@@ -11,6 +11,7 @@ import {
   discover,
   failoverMsOf,
   memberWarnings,
+  type RemoteCluster,
   reach,
   responseTimeoutOf,
 } from '../cluster/inspect/cluster-ref.ts';
@@ -18,15 +19,15 @@ import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import { askNodes, type Leadership, mostAdvancedOf } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
+import { describeTooFewFollowers } from '../cluster/model/quorum-limit.ts';
 import { selectNodes } from '../cluster/spec/selector.ts';
-import type { ClusterState } from '../cluster/state/cluster-state.ts';
-import { clusterPaths } from '../cluster/state/paths.ts';
-import { loadState, readState } from '../cluster/state/state-file.ts';
+import { loadState, noClusterError } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { setCurrentCluster } from '../lib/suggested-command.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';
 import { usage } from './options/parsers.ts';
+import { type Selection, selectCluster, stoppedIn, type WorksOn } from './select-cluster.ts';
 
 const POLL_MS = 100;
 /** On a busy machine, a node may need this long from its decision to lead until it accepts writes. */
@@ -55,38 +56,34 @@ interface Wanted {
   readonly readFrom?: (id: string) => string;
 }
 
-/**
- * Returns the named cluster; else the default one if it runs; else the running containers of the Compose file; else the stopped
- * default one. Throws `no_cluster`, and for a cluster elsewhere the errors of `discover`.
- */
-export async function clusterOf(context: Context, timeoutMs?: number, needs?: NeededNodes): Promise<Cluster> {
-  const cluster = await findCluster(context, timeoutMs, needs);
-  if (cluster.target === 'remote') setCurrentCluster(commandsFor(cluster));
+interface ClusterQuery extends Pick<Wanted, 'timeoutMs' | 'needs'>, Pick<WorksOn, 'stopped'> {}
+
+/** Returns the selected cluster, for a command that sends requests to nodes. Throws `no_cluster`, and the errors of `discover`. */
+export async function clusterOf(context: Context, query: ClusterQuery = {}): Promise<Cluster> {
+  const selection = await selectCluster(context, { containers: true, stopped: query.stopped ?? false });
+  const running = await openRunning(context, selection, query);
+  if (running !== null) return running;
+  const stopped = stoppedIn(selection);
+  if (stopped === null) throw noClusterError(context.clusterName);
+  await (await import('./compose-target.ts')).warnOfMissedContainers(context);
+  return stopped;
+}
+
+/** Returns the running cluster of a selection, after its containers have started; null if none runs. */
+export async function openRunning(
+  context: Context,
+  selection: Selection,
+  { timeoutMs, needs }: ClusterQuery = {},
+): Promise<Cluster | null> {
+  if (selection.kind === 'running') return selection.state;
+  let cluster: RemoteCluster | null = null;
+  if (selection.kind === 'remote') cluster = await discover(selection.address, timeoutMs);
+  if (selection.kind === 'containers') {
+    const { connectToContainers } = await import('./compose-target.ts');
+    cluster = await connectToContainers(context, selection.projects, { timeoutMs, needs });
+  }
+  if (cluster !== null) setCurrentCluster(commandsFor(cluster));
   return cluster;
-}
-
-async function findCluster(context: Context, timeoutMs?: number, needs?: NeededNodes): Promise<Cluster> {
-  if (context.remote !== null) return discover(context.remote, timeoutMs);
-  if (context.isClusterNamed) return loadState(context.clusterName);
-  const state = readState(clusterPaths(context.clusterName));
-  if (state !== null && !(await isStopped(state))) return state;
-  const { composeClusterOf } = await import('./compose-target.ts');
-  const containers = await composeClusterOf(context, { timeoutMs, needs });
-  return containers ?? loadState(context.clusterName);
-}
-
-/** Returns the default cluster if it is selected and stopped, for a command that works in that state. Names any running containers. */
-export async function stoppedClusterOf(context: Context): Promise<ClusterState | null> {
-  const state = context.isClusterNamed ? null : readState(clusterPaths(context.clusterName));
-  if (state === null || !(await isStopped(state))) return null;
-  const { noteUnusedContainers } = await import('./compose-target.ts');
-  await noteUnusedContainers(context);
-  return state;
-}
-
-export async function isStopped(cluster: ClusterState): Promise<boolean> {
-  const observed = await observeNodes(cluster);
-  return observed.every(({ state }) => state === 'stopped');
 }
 
 /**
@@ -95,7 +92,7 @@ export async function isStopped(cluster: ClusterState): Promise<boolean> {
  */
 export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promise<TargetNode> {
   const { selector = 'leader', timeoutMs, readFrom, needs = neededFor(selector) } = wanted;
-  const cluster = wanted.cluster ?? (await clusterOf(context, timeoutMs, needs));
+  const cluster = wanted.cluster ?? (await clusterOf(context, { timeoutMs, needs }));
   warnOfMemberChange(context, cluster);
   let node: TargetNode['node'];
   try {
@@ -107,6 +104,13 @@ export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promi
   // The leader has just responded.
   if (selector !== 'leader') await requireReachable(cluster, node.id);
   return { cluster, node, client: clientOf(cluster, timeoutMs) };
+}
+
+/** Returns a node's refusal of a quorum with the name of the cluster, which the node lacks. Returns other errors as they are. */
+export function withClusterOfQuorum(error: unknown, { name, nodes }: Cluster, quorum: number | undefined): unknown {
+  const followers = nodes.length - 1;
+  if (!(error instanceof KvctlError) || error.code !== 'invalid_quorum' || quorum === undefined || quorum <= followers) return error;
+  return new KvctlError(error.code, describeTooFewFollowers(name, followers, quorum), error.detail, error);
 }
 
 export function warnOfMemberChange({ out }: Context, cluster: Cluster): void {
@@ -149,7 +153,7 @@ async function requireReachable(cluster: Cluster, id: string): Promise<void> {
   const { requireRunning } = await import('../cluster/inspect/liveness.ts');
   const observed = await observeNodes(cluster);
   const onThisMachine = observed.filter(({ node, state }) => node.id === id && state !== 'elsewhere');
-  requireRunning(cluster.name, onThisMachine);
+  requireRunning(cluster.name, onThisMachine, observed);
 }
 
 function clientOf(cluster: Cluster, timeoutMs: number | undefined): KvClient {

@@ -121,6 +121,30 @@ test.each([
   expect(await runHere(home, ['put', 'a', '1'], options)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(advice) });
 });
 
+test('a node that has reached its memory limit is reported so', async () => {
+  const home = homeOfTest();
+  const container = {
+    State: { Status: 'exited', ExitCode: 137, OOMKilled: true },
+    HostConfig: { Memory: 2 ** 30 },
+    Config: { Env: ['NODE_ID=n1'], Labels: { 'com.docker.compose.project': 'one', 'com.docker.compose.service': 'n1' } },
+    NetworkSettings: {},
+  };
+  const { stderr } = await runHere(home, ['status'], install(home, await freePorts(1), reporting(home, [container])));
+  expect(stderr).toMatch(/n1 .* has failed: its container reached the memory limit of 1024 MiB\s+Increase NODE_MEMORY/);
+});
+
+test('a container of another project that Docker lists, but cannot inspect, does not hide the others', async () => {
+  const home = homeOfTest();
+  const container = {
+    State: { Status: 'running' },
+    Config: { Env: ['NODE_ID=n1', 'PORT=8000'], Labels: { 'com.docker.compose.project': 'one', 'com.docker.compose.service': 'n1' } },
+    NetworkSettings: { Ports: { '8000/tcp': [{ HostIp: '127.0.0.1', HostPort: '1' }] } },
+  };
+  const failing = "if (process.argv[2] === 'inspect') { console.error('Error: No such object: broken'); process.exitCode = 1 }";
+  const options = install(home, await freePorts(1), `${reporting(home, [container])}; ${failing}`);
+  expect((await runHere(home, ['ls'], options)).stdout).toContain('Compose project "one": 1 of 1');
+});
+
 test('bench warns of a node that the engine does not list, and still plans a temporary cluster', async () => {
   const home = homeOfTest();
   const nodes = await NodesHere.plan({ followers: 0 });

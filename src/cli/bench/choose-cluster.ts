@@ -7,7 +7,6 @@ import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { waitForOtherBenchmark } from '../../cluster/admin/settings-lease.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
-import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { requireProgramFiles } from '../../cluster/lifecycle/restart-after-upgrade.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
@@ -18,9 +17,10 @@ import { readState } from '../../cluster/state/state-file.ts';
 import type { DelayPlan } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
-import { composeClusterOf, noteUnusedContainers, warnOfMissedContainers } from '../compose-target.ts';
+import { warnOfMissedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
-import { clusterOf, interactiveQuery, warnOfMemberChange } from '../target.ts';
+import { selectCluster } from '../select-cluster.ts';
+import { interactiveQuery, openRunning, warnOfMemberChange } from '../target.ts';
 
 export type ClusterChoiceOptions = Pick<ClusterSpecInput, 'followers' | 'delay' | 'store' | 'port' | 'seed' | 'target'>;
 
@@ -106,14 +106,11 @@ async function restoreFirst({ out }: Context, cluster: Cluster): Promise<void> {
 
 /** Returns the selected cluster if it runs, the one elsewhere, or that of Compose if the options fit it; null if a cluster has to be made. */
 async function runningCluster(context: Context, options: ClusterChoiceOptions): Promise<Cluster | null> {
-  if (context.remote !== null) return clusterOf(context);
-  const state = readState(clusterPaths(context.clusterName));
-  const local = state !== null && (await isRunning(state)) ? state : null;
   const fits = (shape: ComposeShape): boolean => differencesOf({ ...shape, target: 'remote' }, options).length === 0;
-  const containers = local === null ? await composeClusterOf(context, { fits, needs: 'all' }) : null;
-  if (containers === null) await noteUnusedContainers(context);
-  if (local === null && containers === null) await warnOfMissedContainers(context);
-  return local ?? containers;
+  const selection = await selectCluster(context, { containers: fits, temporary: true });
+  const cluster = await openRunning(context, selection, { needs: 'all' });
+  if (cluster === null) await warnOfMissedContainers(context);
+  return cluster;
 }
 
 interface ClusterShape {

@@ -1,12 +1,20 @@
 import { describePlan, planExperiment, planSizes } from '../../bench/plan/command-plans.ts';
 import { sharedClientWarnings } from '../../bench/plan/load.ts';
-import { type ClusterChoice, type ClusterExperiment, followerCount, rowsOf, storeOfCluster } from '../../bench/plan/plan.ts';
+import {
+  type ClusterChoice,
+  type ClusterExperiment,
+  type ClusterView,
+  followerCount,
+  rowsOf,
+  storeOfCluster,
+} from '../../bench/plan/plan.ts';
 import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { quorums as quorumsText } from '../../bench/report/format.ts';
 import { composeFileOfKvctl } from '../../cluster/inspect/compose-cluster.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
+import { describeTooFewFollowers } from '../../cluster/model/quorum-limit.ts';
 import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
-import { traitsOf } from '../../databases/traits.ts';
+import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { workingDirectory } from '../../io/working-directory.ts';
 import { hasComposeFile } from '../../labs/source-files.ts';
 import { EXIT } from '../../lib/errors.ts';
@@ -83,8 +91,24 @@ async function planRun(context: Context, options: BenchOptions): Promise<Pick<Cl
   if (sizes.length > 1) return { plan: planSizeComparison(context, options) };
   const load = loadOf(options);
   const { cluster, seed, delay, openTestbed } = await chooseCluster(context, firstCluster(options), options.dryRun);
+  if (cluster.kind === 'running') requireQuorums(context, cluster.view, options.quorums ?? []);
   const plan = orUsage(planExperiment({ cluster, seed, delay, quorums: quorumsFor(cluster, options), load }));
   return { plan, openTestbed };
+}
+
+/** Throws `usage` for a quorum that a running cluster cannot have. The error names that cluster, because the user may have forgotten it. */
+function requireQuorums({ isClusterNamed }: Context, { name, store, nodes }: ClusterView, quorums: readonly number[]): void {
+  const followers = nodes.length - 1;
+  const { title, onlyQuorum } = traitsOf(store);
+  const majority = onlyQuorum?.(followers);
+  const { most, why } = quorumLimit(store, followers);
+  const refused = quorums.findLast((quorum) => quorum > most || quorum !== (majority ?? quorum));
+  if (refused === undefined) return;
+  const adviceWith = (option: string): string => (isClusterNamed ? '' : `: to measure a temporary cluster instead, add ${option}`);
+  if (majority === undefined && most === followers)
+    throw usage(`--quorums: ${describeTooFewFollowers(name, followers, refused)}${adviceWith(`--followers ${refused}`)}`);
+  const limit = majority === undefined ? `a quorum from 0 to ${most} ${why}` : `${majority} (${title} always waits for a majority)`;
+  throw usage(`--quorums: expected ${limit} for the running cluster "${name}", got ${refused}${adviceWith('--store memory')}`);
 }
 
 /** Returns the quorums to measure; null for the default of the planner. */

@@ -1,8 +1,9 @@
 /** `kvctl bench --restore`: restores the quorum and the delays of a cluster after a run was killed. */
 import { restoreAfterKilled } from '../../bench/testbeds/cluster/open-cluster.ts';
-import { benchmarkOf, describeSuspended } from '../../cluster/admin/backup-store.ts';
+import { benchmarkOf, describeSuspended, keepsBackupOfKilledRun } from '../../cluster/admin/backup-store.ts';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { EXIT } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { clusterOf } from '../target.ts';
 import type { BenchMode } from './mode.ts';
@@ -22,6 +23,10 @@ async function restoreSettings(context: Context): Promise<number> {
 
 function whyNothingIsRestored(cluster: Cluster): string {
   const benchmark = benchmarkOf(cluster);
+  if (benchmark === null && !keepsBackupOfKilledRun(cluster)) {
+    const finding = `nothing was restored, because kvctl keeps the settings of a killed run only for clusters of ${suggest('up', '')}`;
+    return `${finding}: check and correct them with ${suggest('quorum')} and ${suggest('network')}`;
+  }
   if (benchmark === null) return 'nothing to restore: no run on this cluster was killed';
   const finding = `nothing was restored, because a benchmark (pid ${benchmark.pid}) still uses this cluster`;
   if (!benchmark.isSuspended) return `${finding}: it restores the settings when it ends`;

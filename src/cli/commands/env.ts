@@ -2,12 +2,12 @@
 
 import type { Command } from 'commander';
 import { accessOf, connectionVariables, prepareApplication } from '../../cluster/admin/application.ts';
-import { loadState } from '../../cluster/state/state-file.ts';
 import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
+import { selectLocalCluster } from '../select-cluster.ts';
 import { targetNodeOf } from '../target.ts';
 
 interface EnvOptions {
@@ -29,7 +29,7 @@ On Windows, the lines are for PowerShell: \`kvctl env | Invoke-Expression\`.`,
 
 export async function run(context: Context, { admin: isAdmin = false }: EnvOptions): Promise<void> {
   const { out } = context;
-  const state = loadState(context.clusterName);
+  const { state } = await selectLocalCluster(context);
   const access = accessOf(state.spec.store);
   if (isAdmin && access === null)
     throw usage(`--admin: expected a cluster of PostgreSQL, MariaDB or Redis; ${suggest('token')} prints the token of others`);

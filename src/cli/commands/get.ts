@@ -53,7 +53,7 @@ export async function run(context: Context, options: GetOptions, key: string): P
   const get = (client: KvClient, url: string): Promise<ReadResponse> =>
     client.get(url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : timeout });
   const isList = namesGroup(selector) || listItems(selector).length > 1;
-  const cluster = await clusterOf(context, timeout, isList ? 'leader' : neededFor(selector));
+  const cluster = await clusterOf(context, { timeoutMs: timeout, needs: isList ? 'leader' : neededFor(selector) });
   warnOfMemberChange(context, cluster);
   const ids = selector === 'leader' ? [] : await resolveWithLastLeader(cluster, selector, { timeoutMs: timeout });
   if (ids.length > 1) {

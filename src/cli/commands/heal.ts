@@ -6,7 +6,9 @@ import type { Command } from 'commander';
 import { endHold } from '../../cluster/admin/end-hold.ts';
 import { heal } from '../../cluster/faults/partitions.ts';
 import { adviceFor, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { describeStopped, isClusterStopped } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
@@ -23,17 +25,23 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: { readonly hold?: boolean }, selectors: readonly string[]): Promise<void> {
   if (!options.hold) return healPartitions(context, selectors);
   if (selectors.length > 0) throw usage('--hold cannot be used with nodes, because a hold applies to all followers');
-  const cluster = await clusterOf(context, undefined, 'all');
-  const wasHeld = await context.out.step('ending the hold', () => endHold(cluster));
+  const cluster = await clusterOf(context, { needs: 'all' });
+  if (await isClusterStopped(cluster)) throw new KvctlError('unreachable', describeStopped(cluster.name));
+  const wasHeld = await context.out.change('ending the hold', () => endHold(cluster), Boolean);
   const result = { name: cluster.name, was_held: wasHeld };
   const text = wasHeld ? 'ended the hold: the followers apply writes again' : 'there was no hold';
   context.out.result({ table: () => text, json: result, rows: [result] });
 }
 
 async function healPartitions(context: Context, selectors: readonly string[]): Promise<void> {
-  const cluster = await clusterOf(context, undefined, 'all');
+  const cluster = await clusterOf(context, { needs: 'all' });
   const groups = await resolveGroups(cluster, selectors);
-  const outcome = await context.out.step('healing partitions', () => heal(cluster, groups));
+  const isStopped = await isClusterStopped(cluster);
+  const outcome = await context.out.change(
+    'healing partitions',
+    () => heal(cluster, groups),
+    () => !isStopped,
+  );
   if (outcome.unreached.length > 0) {
     const ids = outcome.unreached.join(',');
     const why =
@@ -44,6 +52,7 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
       outcome.unreached.length === 1 ? `${ids} may still drop messages, because it is` : `${ids} may still drop messages, because they are`;
     context.out.warn(`${who} ${why}; then heal again`);
   }
-  context.out.result(healResult(cluster.name, outcome, selectors.length === 0));
+  const result = healResult(cluster.name, outcome, selectors.length === 0);
+  context.out.result(isStopped ? { ...result, table: () => describeStopped(cluster.name) } : result);
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
 }

@@ -3,14 +3,15 @@ import type { Command } from 'commander';
 import { fallbackNotice } from '../../cluster/admin/application.ts';
 import { KILL_SIGNALS, type KillSignal, kill } from '../../cluster/faults/process-faults.ts';
 import { successionWithout } from '../../cluster/inspect/failover-warnings.ts';
+import { describeStopped } from '../../cluster/inspect/liveness.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
-import { loadState } from '../../cluster/state/state-file.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples, parsedBy } from '../options/parsers.ts';
-import { faultResult } from '../views/faults.ts';
+import { selectLocalCluster } from '../select-cluster.ts';
+import { faultResult, hasChangedAny } from '../views/faults.ts';
 
 interface KillOptions {
   readonly signal?: KillSignal;
@@ -25,13 +26,14 @@ export function describe(command: Command): void {
 
 export async function run(context: Context, options: KillOptions, selectors: readonly string[]): Promise<void> {
   const name = context.clusterName;
-  const state = loadState(name);
+  const { state, isStopped } = await selectLocalCluster(context);
   const ids = await resolveNodes(state, selectors.join(','));
   const next = await successionWithout(state, ids);
   const signal = options.signal ?? 'SIGKILL';
-  const outcomes = await context.out.step(`killing ${ids.join(', ')} (${signal})`, () => kill(name, ids, signal));
+  const outcomes = await context.out.change(`killing ${ids.join(', ')} (${signal})`, () => kill(name, ids, signal), hasChangedAny);
   const fallback = await fallbackNotice(state, ids);
-  context.out.result(faultResult(name, outcomes, next, fallback, `start again: ${suggest(`restart ${ids.join(',')}`, nameOption(name))}`));
+  const undo = isStopped ? describeStopped(name) : `start again: ${suggest(`restart ${ids.join(',')}`, nameOption(name))}`;
+  context.out.result(faultResult(name, outcomes, next, fallback, undo));
 }
 
 /** Accepts `TERM`, `term` and `SIGTERM`. */

@@ -32,7 +32,10 @@ export function describe(command: Command): void {
     .option('--loss <share>', 'probability that a record is lost, 0 to 1', share)
     .option('--node <nodes>', 'for these followers only, like n2,n3')
     .option('--seed <n>', 'restart the random delays and losses with this seed', integer(0))
-    .addHelpText('after', '\nThe settings stay until they are changed again, also after a failover or restart.')
+    .addHelpText(
+      'after',
+      '\nIn a cluster of `kvctl up`, the settings stay until they are changed again, also after a failover or restart. In other clusters, such as that of `docker compose up`, they end when the leader restarts.',
+    )
     .addHelpText('after', examples('kvctl network', 'kvctl network --delay 0-200', 'kvctl network --node n2 --delay 500 --loss 0.1'));
 }
 
@@ -63,6 +66,7 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
   }
   const { answer: after, warning } = await changeNetwork({ ...target, signal: context.signal }, change);
   if (warning !== null) context.out.warn(warning);
+  if (target.cluster.target === 'remote') context.out.note(`this setting ends when the leader, ${node.id}, restarts`);
   context.out.result({
     table: () => differences(before, after).join('\n') || 'nothing changed: the network is like that already',
     json: { leader: node.id, ...after, previous: { seed: before.seed, nodes: before.nodes } },

@@ -3,12 +3,12 @@ import type { Command } from 'commander';
 import { disconnect, partition } from '../../cluster/faults/partitions.ts';
 import { optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
-import { loadState } from '../../cluster/state/state-file.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
+import { selectLocalCluster } from '../select-cluster.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
-import { faultResult, partitionResult } from '../views/faults.ts';
+import { faultResult, hasChangedAny, partitionResult } from '../views/faults.ts';
 
 interface PartitionOptions {
   readonly disconnect?: boolean;
@@ -38,12 +38,12 @@ export async function run(context: Context, options: PartitionOptions, selectors
   if (options.disconnect) {
     if (context.remote !== null)
       throw usage('--disconnect cannot be used with --leader, because it needs the containers of a cluster that kvctl started');
-    const state = loadState(name);
+    const { state } = await selectLocalCluster(context);
     const ids = await resolveNodes(state, selectors.join(','));
-    const outcomes = await context.out.step(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids));
+    const outcomes = await context.out.change(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids), hasChangedAny);
     return context.out.result(faultResult(name, outcomes, `undo: ${suggest('heal', optionOf(state))}`));
   }
-  const cluster = await clusterOf(context, undefined, 'all');
+  const cluster = await clusterOf(context, { needs: 'all' });
   const groups = await resolveGroups(cluster, selectors);
   const change = options.oneWay ? 'one-way' : 'cut';
   const outcome = await context.out.step(`cutting ${selectors.join(' from ')}`, () => partition(cluster, groups, { change }));

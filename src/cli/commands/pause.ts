@@ -5,11 +5,11 @@ import { successionWithout } from '../../cluster/inspect/failover-warnings.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
-import { loadState } from '../../cluster/state/state-file.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
-import { faultResult } from '../views/faults.ts';
+import { selectLocalCluster } from '../select-cluster.ts';
+import { faultResult, hasChangedAny } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command
@@ -19,12 +19,11 @@ export function describe(command: Command): void {
 
 export async function run(context: Context, _options: object, selectors: readonly string[]): Promise<void> {
   const name = context.clusterName;
-  const state = loadState(name);
+  const { state } = await selectLocalCluster(context);
   const ids = await resolveNodes(state, selectors.join(','));
   const next = await successionWithout(state, ids);
-  const outcomes = await context.out.step(`pausing ${ids.join(', ')}`, () =>
-    pause(name, ids, { leavesStopped: namesGroup(selectors.join(',')) }),
-  );
+  const leavesStopped = namesGroup(selectors.join(','));
+  const outcomes = await context.out.change(`pausing ${ids.join(', ')}`, () => pause(name, ids, { leavesStopped }), hasChangedAny);
   const paused = outcomes.filter(({ after }) => after === 'paused').map(({ node }) => node);
   const undo = paused.length === 0 ? null : `resume: ${suggest(`resume ${paused.join(',')}`, nameOption(name))}`;
   context.out.result(faultResult(name, outcomes, next, undo));

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { changeQuorum } from '../../cluster/admin/change-settings.ts';
-import { failoverMsOf, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { describeUnusedQuorumVariable, failoverMsOf, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
@@ -13,7 +13,7 @@ import type { NodeStatus } from '../../store/api/api.ts';
 import { quorumCurl } from '../../store/api/curl.ts';
 import type { Context } from '../context.ts';
 import { examples, integer } from '../options/parsers.ts';
-import { targetNodeOf } from '../target.ts';
+import { targetNodeOf, withClusterOfQuorum } from '../target.ts';
 import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settings.ts';
 
 interface QuorumOptions {
@@ -50,13 +50,17 @@ After \`kvctl up --set DIALECT=lab-2\`, this request needs no token, as in that 
 export async function run(context: Context, options: QuorumOptions, k: number | undefined): Promise<void> {
   const target = await targetNodeOf(context);
   const { cluster, client, node } = target;
-  const { write_quorum, previous } =
-    k === undefined ? await client.quorum(node.url) : await changeQuorum({ ...target, signal: context.signal }, k, options.force);
+  const request = k === undefined ? client.quorum(node.url) : changeQuorum({ ...target, signal: context.signal }, k, options.force);
+  const { write_quorum, previous } = await request.catch((error: unknown) => {
+    throw withClusterOfQuorum(error, cluster, k);
+  });
   const followers = cluster.nodes.length - 1;
   const promotionAt = (quorum: number): Promotion => promotionOf(quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
   const useless = k === undefined || failoverMsOf(cluster) === 0 ? null : failoverWarning(write_quorum, followers);
   if (useless !== null) context.out.warn(useless);
   noteRunningBenchmark(context, target.cluster);
+  const unusedVariable = describeUnusedQuorumVariable(cluster, write_quorum);
+  if (unusedVariable !== null) context.out.note(unusedVariable);
   if (k === undefined) await warnOfKilledRun(context, cluster);
   const status = await client.status(node.url).catch((error: unknown) => {
     // A change has succeeded even if the leader no longer responds.

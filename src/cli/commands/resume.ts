@@ -5,11 +5,11 @@ import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
-import { loadState } from '../../cluster/state/state-file.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
-import { faultResult } from '../views/faults.ts';
+import { selectLocalCluster } from '../select-cluster.ts';
+import { faultResult, hasChangedAny } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command
@@ -19,12 +19,12 @@ export function describe(command: Command): void {
 
 export async function run(context: Context, _options: object, selectors: readonly string[]): Promise<void> {
   const name = context.clusterName;
-  const ids = await resolveNodes(loadState(name), selectors.join(','));
-  const outcomes = await context.out.step(`resuming ${ids.join(', ')}`, () =>
-    resume(name, ids, { leavesStopped: namesGroup(selectors.join(',')) }),
-  );
+  const { state } = await selectLocalCluster(context);
+  const ids = await resolveNodes(state, selectors.join(','));
+  const leavesStopped = namesGroup(selectors.join(','));
+  const outcomes = await context.out.change(`resuming ${ids.join(', ')}`, () => resume(name, ids, { leavesStopped }), hasChangedAny);
   const stopped = outcomes.flatMap(({ node, after }) => (after === 'stopped' ? [node] : []));
   const advice = stopped.length === 0 ? null : `start again: ${suggest(`restart ${stopped.join(',')}`, nameOption(name))}`;
   context.out.result(faultResult(name, outcomes, advice));
-  for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
+  for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
 }

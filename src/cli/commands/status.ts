@@ -3,7 +3,7 @@
 import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
-import { adviceFor, commandsFor, memberWarnings, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { adviceFor, commandsFor, describeUnusedQuorumVariable, memberWarnings, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { lostFilesWarning } from '../../cluster/inspect/data-files.ts';
 import { readSettings } from '../../cluster/inspect/read-settings.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
@@ -26,7 +26,7 @@ import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import type { CommandResult } from '../output/output.ts';
 import type { Style } from '../output/terminal.ts';
-import { clusterOf, stoppedClusterOf } from '../target.ts';
+import { clusterOf } from '../target.ts';
 
 const STYLES: Readonly<Record<NodeRow['state'], Style>> = {
   running: 'green',
@@ -98,7 +98,7 @@ export async function run(context: Context, options: StatusOptions): Promise<voi
 }
 
 async function fetchStatus(context: Context, { wide: isWide = false, watch }: StatusOptions): Promise<CommandResult> {
-  const cluster = (await stoppedClusterOf(context)) ?? (await clusterOf(context));
+  const cluster = await clusterOf(context, { stopped: true });
   const status = await clusterStatus(cluster);
   const [diagnosis, leftovers, settings] = await Promise.all([
     diagnoseStatus(cluster, status),
@@ -113,6 +113,8 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
   // The advice on a weakened quorum consists of these warnings.
   const isAdvised = status.effective_quorum !== undefined && diagnosis?.next.length === 0;
   const drifts = isAdvised ? [] : driftWarnings(status, commandsFor(cluster).option);
+  const unusedVariable = describeUnusedQuorumVariable(cluster, status.write_quorum);
+  const variableLines = unusedVariable === null ? [] : [unusedVariable];
   const warnings = [...memberWarnings(cluster), ...tablespaceWarnings(cluster), ...drifts];
   const warningLines = warnings.map((warning) => context.out.paint('red', `warning: ${warning}`));
   const lostFiles = lostFilesWarning(cluster, status);
@@ -126,7 +128,14 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
   const view = { isWide, caveat, settings, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
   return {
     table: () =>
-      [renderStatus(context, status, diagnosis, view), ...rollbacks, ...formatCopies(copies), ...leftoverLines, ...warningLines].join('\n'),
+      [
+        renderStatus(context, status, diagnosis, view),
+        ...rollbacks,
+        ...formatCopies(copies),
+        ...leftoverLines,
+        ...variableLines,
+        ...warningLines,
+      ].join('\n'),
     json: {
       ...status,
       trouble: diagnosis && { ...diagnosis, advice: adviceLine(diagnosis, view), next: encodePlans(diagnosis.next) },

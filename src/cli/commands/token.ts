@@ -1,8 +1,8 @@
 /** `kvctl token`: prints the token of a cluster of this machine, for requests to /admin that other programs send. */
 import type { Command } from 'commander';
-import { loadState } from '../../cluster/state/state-file.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
+import { selectLocalCluster } from '../select-cluster.ts';
 
 export function describe(command: Command): void {
   command.addHelpText(
@@ -13,7 +13,7 @@ Keep it secret: it allows changes of the leader, the quorum and the network. \`k
   );
 }
 
-export async function run({ clusterName, out }: Context): Promise<void> {
-  const { name, token } = loadState(clusterName);
-  out.result({ table: () => token, json: { name, token }, content: 'data' });
+export async function run(context: Context): Promise<void> {
+  const { name, token } = (await selectLocalCluster(context)).state;
+  context.out.result({ table: () => token, json: { name, token }, content: 'data' });
 }

@@ -18,15 +18,16 @@ import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, 
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
 import { quorumCaveat, quorumLimit, traitsOf } from '../../databases/traits.ts';
+import type { ProgressText } from '../../io/progress.ts';
 import { encodePlans } from '../../lib/next-step.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import { noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { warnOfIgnoredVariables } from '../options/ignored-variables.ts';
 import { examples } from '../options/parsers.ts';
+import { noteContainersBesideDefault } from '../other-clusters.ts';
 import { describeTemporary } from '../views/temporary.ts';
 
 interface UpOptions extends ClusterOptions {
@@ -68,11 +69,13 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   if (failoverProblem !== null) context.out.warn(failoverProblem);
   await prepare(context, spec);
   const startMs = performance.now();
-  const outcome = await context.out.step(`starting cluster "${spec.name}"`, async (progress) => {
+  const start = async (progress: ProgressText): Promise<WritableOutcome> => {
     const onLoss = (warning: string): void => context.out.warn(warning);
     const launch = { onLoss, waitTimeoutMs: options.waitTimeout, signal: context.signal, onStep: progress.detail };
     return makeWritable(await up(spec, { ...launch, isQuorumExplicit: options.quorum !== undefined }), launch);
-  });
+  };
+  const hasStartedAny = ({ isAlreadyRunning, restarted }: WritableOutcome): boolean => !isAlreadyRunning || restarted.length > 0;
+  const outcome = await context.out.change(`starting cluster "${spec.name}"`, start, hasStartedAny);
   const tookMs = performance.now() - startMs;
   const { state, restarted, trouble, settings } = outcome;
   const nodes = state.nodes.map(({ id, role, url, pid, data_dir, log }) => ({ node: id, role, url, pid, data_dir, log }));
@@ -91,7 +94,7 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   context.out.result({ table: () => describeOutcome(context, spec, outcome, tookMs), json, rows: nodes });
   const temporary = describeTemporary(state, 'running');
   if (temporary !== null) context.out.warn(temporary);
-  await noteUnusedContainers(context, `commands now use cluster "${state.name}", and not`);
+  await noteContainersBesideDefault(context, `commands now use cluster "${state.name}", and not`);
   for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
 }
 

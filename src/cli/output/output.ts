@@ -264,6 +264,18 @@ export class Output {
     return (outcome as unknown as { value: T }).value;
   }
 
+  /** Runs a step that may find nothing to do, and returns its result. The step gets a tick only if `hasChanged` accepts the result. */
+  async change<T>(title: string, work: (progress: ProgressText) => Promise<T>, hasChanged: (value: T) => boolean): Promise<T> {
+    const results: T[] = [];
+    const run = async (progress: ProgressText): Promise<'done' | 'unchanged'> => {
+      const value = await work(progress);
+      results.push(value);
+      return hasChanged(value) ? 'done' : 'unchanged';
+    };
+    await this.steps([{ title, run }]);
+    return results[0] as T;
+  }
+
   /**
    * Headings may have several lines, and are aligned at the bottom. Their first line is the table's header, and the others are bold rows.
    */

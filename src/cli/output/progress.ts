@@ -5,7 +5,7 @@ import { heightOf, type Paint, sanitize } from './terminal.ts';
 
 export interface ShownStep {
   readonly title: string;
-  /** Resolves to `'failed'` if the step is to be marked as failed, although the next ones run. */
+  /** Resolves to `'failed'` to mark the step as failed, although the next ones run, and to `'unchanged'` if it had nothing to do. */
   readonly run: (progress: ProgressText) => Promise<unknown>;
   /** Asked when its turn comes. */
   readonly isSkipped?: () => boolean;
@@ -68,7 +68,9 @@ async function runLive(steps: readonly ShownStep[], { paint, stderr }: ProgressS
         const title = (text: string) => {
           task.title = sanitize(text);
         };
-        if ((await step.run({ detail, title })) !== 'failed') return;
+        const outcome = await step.run({ detail, title });
+        if (outcome === 'unchanged') task.skip(sanitize(`${step.title}: nothing to do`));
+        if (outcome !== 'failed') return;
         onlyMarked.add(step);
         throw new Error(step.title);
       },

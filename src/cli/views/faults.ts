@@ -5,6 +5,10 @@ import type { FaultOutcome } from '../../cluster/faults/process-faults.ts';
 import type { CutChange } from '../../cluster/spec/runtime-settings.ts';
 import type { CommandResult } from '../output/output.ts';
 
+export function hasChangedAny(outcomes: readonly FaultOutcome<string>[]): boolean {
+  return outcomes.some(({ before, after }) => before !== after);
+}
+
 /** @param more what follows from it, and how to undo it */
 export function faultResult(name: string, outcomes: readonly FaultOutcome<string>[], ...more: readonly (string | null)[]): CommandResult {
   const lines = outcomes.map(({ node, before, after }) => `${node}: ${before === after ? `already ${after}` : `${before} → ${after}`}`);

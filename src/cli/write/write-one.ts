@@ -14,7 +14,7 @@ import { lacksIfVersion } from '../../store/api/older-messages.ts';
 import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { duration, integer, writtenVersion } from '../options/parsers.ts';
-import { awaitFailover, failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
+import { awaitFailover, failoverTimeoutMs, type TargetNode, targetNodeOf, withClusterOfQuorum } from '../target.ts';
 
 const olderNodeMessage = (): string =>
   'expected a leader that can compare versions, but it runs an older kvctl, which has written nothing: ' +
@@ -82,7 +82,7 @@ export async function timedWrite(
       throw new KvctlError(error.code, `${error.message}\n${readJson} shows value and version`, error.detail, error);
     if (lacksIfVersion(error)) throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
     if (error.code === 'not_open') throw await withAdviceOfCluster(error, cluster, quorum);
-    if (error.definite || isRefusedConnection(error)) throw error;
+    if (error.definite || isRefusedConnection(error)) throw withClusterOfQuorum(error, cluster, quorum);
     // The node's own message says this already.
     const isSaid = error.code === 'quorum_not_met';
     const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).diagnoseWrite(cluster, quorum) : null;

@@ -36,6 +36,11 @@ export function readBackup(cluster: Cluster): SettingsBackup | null {
   }
 }
 
+/** Returns false if `readBackup` cannot tell whether a benchmark on this cluster was killed. */
+export function keepsBackupOfKilledRun(cluster: Cluster): boolean {
+  return holderOf(cluster).target !== 'remote';
+}
+
 /** Replaces the backup, or removes it for null. */
 export async function writeBackup(cluster: Cluster, backup: SettingsBackup | null): Promise<void> {
   try {

@@ -46,8 +46,8 @@ export function disconnect(
   ids: readonly string[],
   options: LifecycleOptions = {},
 ): Promise<FaultOutcome<NetworkConnection>[]> {
-  return onNodes(name, ids, { ...options, doing: 'kvctl partition' }, async ({ driver, state, observed }) => {
-    requireRunning(name, stoppedOf(observed));
+  return onNodes(name, ids, { ...options, doing: 'kvctl partition' }, async ({ driver, state, observed, all }) => {
+    requireRunning(name, stoppedOf(observed), all);
     await driver.setConnected(state, observed, false);
     return observed.map((item) => ({ node: item.node.id, before: connectionOf(item), after: 'disconnected' }));
   });
@@ -150,7 +150,7 @@ async function tell(cluster: Cluster, ids: readonly string[], links: Pick<Settin
 /** Returns the nodes of this machine that cannot receive a request. Throws `node_failed` if one of the named is among them. */
 function awayFrom({ name }: ClusterState, observed: readonly ObservedNode[], named: readonly string[]): string[] {
   const wanted = observed.filter(({ node }) => named.includes(node.id));
-  requireRunning(name, wanted);
+  requireRunning(name, wanted, observed);
   const away = observed.filter((item) => item.state !== 'running' || connectionOf(item) === 'disconnected').map(({ node }) => node.id);
   const disconnected = named.filter((id) => away.includes(id));
   if (disconnected.length > 0) throw offNetwork(name, disconnected);

@@ -58,9 +58,9 @@ export function resume(name: string, ids: readonly string[], options: PauseOptio
 function setPaused(name: string, ids: readonly string[], isPaused: boolean, options: PauseOptions): Promise<FaultOutcome[]> {
   const command = isPaused ? 'pause' : 'resume';
   if (isPaused) requireFeature('pause', command);
-  return onNodes(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, state: cluster, observed }) => {
+  return onNodes(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, state: cluster, observed, all }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
-    if (!options.leavesStopped || living.length === 0) requireRunning(name, stoppedOf(observed));
+    if (!options.leavesStopped || living.length === 0) requireRunning(name, stoppedOf(observed), all);
     await driver.setPaused(living, isPaused);
     if (!isPaused) {
       const missed = living.flatMap(({ node, state }) => (state === 'paused' ? [node.id] : []));
@@ -76,6 +76,7 @@ interface AffectedNodes {
   readonly state: ClusterState;
   /** Only the nodes that were asked for. */
   readonly observed: readonly ObservedNode[];
+  readonly all: readonly ObservedNode[];
 }
 
 /**
@@ -92,8 +93,8 @@ export function onNodes<T>(
   const { lock } = clusterPaths(name, options.home);
   return withLock(lock, options, async () => {
     const state = loadState(name, options.home);
-    const observed = await observeForChange(state);
-    return work({ driver: await driverOf(state), state, observed: observed.filter(({ node }) => ids.includes(node.id)) });
+    const all = await observeForChange(state);
+    return work({ driver: await driverOf(state), state, all, observed: all.filter(({ node }) => ids.includes(node.id)) });
   });
 }
 

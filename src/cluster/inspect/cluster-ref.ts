@@ -10,7 +10,7 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import type { CommandsFor } from '../../lib/suggested-command.ts';
+import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { describeMemberChange, type MemberChange } from '../../store/api/members.ts';
 import type { StoreName } from '../../store/api/store.ts';
@@ -59,8 +59,10 @@ export interface RemoteCluster {
     /** When the oldest running container was started, by Date.now(). */
     readonly startedAt: number;
     readonly processes: ReadonlyMap<string, ProcessState>;
+    /** The value of WRITE_QUORUM; null if it is unknown. */
+    readonly configuredQuorum: number | null;
     /** The containers that have ended with an error. */
-    readonly failed: readonly Pick<NodeContainer, 'id' | 'containerId' | 'hasRefusedSetting'>[];
+    readonly failed: readonly Pick<NodeContainer, 'id' | 'containerId' | 'hasRefusedSetting' | 'exceededMemoryBytes'>[];
   };
 }
 
@@ -171,6 +173,14 @@ export function commandsFor(cluster: Cluster): CommandsFor {
 export function memberWarnings(cluster: Cluster): string[] {
   if (cluster.target !== 'remote' || cluster.memberChange === undefined) return [];
   return [describeMemberChange(cluster.memberChange, cluster.compose?.command)];
+}
+
+/** Returns a sentence if WRITE_QUORUM of the containers differs from the quorum in force; otherwise null. */
+export function describeUnusedQuorumVariable(cluster: Cluster, quorum: number | null): string | null {
+  const configured = cluster.target === 'remote' ? (cluster.compose?.configuredQuorum ?? null) : null;
+  if (configured === null || quorum === null || configured === quorum) return null;
+  const finding = `WRITE_QUORUM is ${configured}, but quorum ${quorum} is in force, because the variable applies only when its value changes`;
+  return `${finding}: ${suggest(`quorum ${configured}`)} returns to it`;
 }
 
 /** Returns what a client needs to recognise the nodes of the cluster. */

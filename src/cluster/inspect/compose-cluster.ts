@@ -17,6 +17,8 @@ import { compareMembers, type MemberChange } from '../../store/api/members.ts';
 import { DEFAULT_TIMEOUT_MS } from '../../store/client/kv-client.ts';
 import { containerProgram } from '../drivers/compose/program.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
+import { portCount } from '../spec/spec.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
 import { findsOtherData, whyStuck } from './leader.ts';
 import { askNodes, newestOf } from './leader-rules.ts';
@@ -45,16 +47,20 @@ export function composeFileOfKvctl(directory: string | null): string | null {
   return dirname(directory) === directory ? null : composeFileOfKvctl(dirname(directory));
 }
 
-/**
- * Returns the projects that run, or else one that is stopped; none without that file, without containers of it, or without Docker.
- * @param onRefusal called if containers may run, but Docker does not list them
- */
-export async function findComposeProjects(directory: string | null, onRefusal?: (error: KvctlError) => void): Promise<UserProject[]> {
+interface ProjectQuery {
+  /** Called if containers may run, but Docker does not list them. */
+  readonly onRefusal?: ((error: KvctlError) => void) | undefined;
+  /** The timeout of each call of Docker. */
+  readonly timeoutMs?: number;
+}
+
+/** Returns the projects that run, or else one that is stopped; none without that file, without containers of it, or without Docker. */
+export async function findComposeProjects(directory: string | null, { onRefusal, timeoutMs }: ProjectQuery = {}): Promise<UserProject[]> {
   const file = composeFileOfKvctl(directory);
   if (file === null || containerProgram() === null) return [];
   const { projectsOf } = await import('../drivers/compose/user-project.ts');
   const { isEngineDown } = await import('../drivers/compose/docker.ts');
-  const projects = await projectsOf(file).catch((error: unknown) => {
+  const projects = await projectsOf(file, timeoutMs).catch((error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
     if (!isEngineDown(error)) onRefusal?.(error);
     return [];
@@ -79,6 +85,18 @@ function shapeOf({ containers }: UserProject): ComposeShape {
   };
 }
 
+/** Returns the projects that pass the test; all for true, and none for false. */
+export function fitting(projects: readonly UserProject[], fits: boolean | ((shape: ComposeShape) => boolean)): UserProject[] {
+  return projects.filter((project) => (typeof fits === 'boolean' ? fits : fits(shapeOf(project))));
+}
+
+/** Returns true if a container has published a port that the cluster needs. */
+export function usesPortOf({ containers }: UserProject, { nodes, spec }: ClusterState): boolean {
+  const firstPort = nodes[0]?.port ?? 0;
+  const published = containers.flatMap(({ url }) => (url === null ? [] : Number(new URL(url).port)));
+  return published.some((port) => port >= firstPort && port < firstPort + portCount(spec));
+}
+
 type RunningContainer = NodeContainer & { readonly url: string };
 
 export function runningIn({ containers }: UserProject): RunningContainer[] {
@@ -92,7 +110,8 @@ export interface ComposeQuery {
   /** By default the leader. */
   readonly needs?: NeededNodes | undefined;
   readonly signal: AbortSignal;
-  readonly fits?: ((shape: ComposeShape) => boolean) | undefined;
+  /** The projects to choose from, as Docker has just listed them. By default, all projects of the file. */
+  readonly projects?: readonly UserProject[];
   /** Limits the wait for nodes that are starting or slow. */
   readonly timeoutMs?: number | undefined;
   readonly onRefusal?: (error: KvctlError) => void;
@@ -105,9 +124,18 @@ interface Observation {
   readonly answers: readonly NodeStatus[];
 }
 
-async function observeProject(directory: string | null, query: ComposeQuery): Promise<Observation | null> {
-  const { signal, fits = () => true, timeoutMs = DEFAULT_TIMEOUT_MS, onRefusal } = query;
-  const projects = (await findComposeProjects(directory, onRefusal)).filter((each) => fits(shapeOf(each)));
+/** Returns a function that lists the projects of the query. Its first call uses the query's own list, which saves two calls of Docker. */
+function projectLister(directory: string | null, { projects: chosen, onRefusal }: ComposeQuery): () => Promise<readonly UserProject[]> {
+  let listed = chosen;
+  return async () => {
+    const projects = listed ?? (await findComposeProjects(directory, { onRefusal }));
+    listed = undefined;
+    return projects.filter(({ name }) => chosen?.some((each) => each.name === name) ?? true);
+  };
+}
+
+async function observeProject(projects: readonly UserProject[], query: ComposeQuery): Promise<Observation | null> {
+  const { signal, timeoutMs = DEFAULT_TIMEOUT_MS } = query;
   if (projects.length > 1) {
     const choices = projects.map((each) => `--leader ${runningIn(each)[0]?.url} for ${each.name}`);
     throw new KvctlError('usage', `${projects.length} projects of the Compose file run: choose one with ${choices.join(', or ')}`);
@@ -149,8 +177,8 @@ function configuredMembersOf({ environment }: NodeContainer): { readonly id: str
 }
 
 /**
- * Waits for nodes that are starting, because `docker compose up -d` returns before they listen. Returns null if no project runs that
- * fits. Throws `usage` if several do, and `unreachable` if the containers do not respond at their ports.
+ * Waits for nodes that are starting, because `docker compose up -d` returns before they listen. Returns null if no project
+ * runs. Throws `usage` if several do, and `unreachable` if the containers do not respond at their ports.
  */
 export async function findComposeCluster(directory: string | null, query: ComposeQuery): Promise<RemoteCluster | null> {
   const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
@@ -164,7 +192,8 @@ export async function findComposeCluster(directory: string | null, query: Compos
     onWait?.(describeProgress(observed));
     return false;
   };
-  const observed = await pollFor(() => observeProject(directory, query), isFinal, { ...POLLING, withinMs, signal });
+  const listProjects = projectLister(directory, query);
+  const observed = await pollFor(async () => observeProject(await listProjects(), query), isFinal, { ...POLLING, withinMs, signal });
   signal.throwIfAborted();
   if (observed === null) return null;
   const { project, answers } = observed;
@@ -196,9 +225,16 @@ export async function findComposeCluster(directory: string | null, query: Compos
       command,
       startedAt: Math.min(...running.map(({ startedAt }) => startedAt)),
       processes: new Map(containers.map(({ id, url, process }) => [id, url === null ? 'stopped' : process])),
+      configuredQuorum: configuredQuorumOf(running),
       failed: containers.filter(({ hasFailed }) => hasFailed),
     },
   };
+}
+
+/** Returns null if the variable is not set, or if the containers disagree. */
+function configuredQuorumOf(containers: readonly NodeContainer[]): number | null {
+  const [text = '', ...others] = new Set(containers.map(({ environment }) => environment.get('WRITE_QUORUM')?.trim()));
+  return others.length === 0 && /^\d+$/.test(text) ? Number(text) : null;
 }
 
 /** Returns true if a response of the other nodes would not change what the command can do. */

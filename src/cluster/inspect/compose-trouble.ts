@@ -5,7 +5,7 @@ import { readText } from '../../io/read-text.ts';
 import { isAtLeast } from '../../lib/program-version.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { lastErrorOf } from '../drivers/compose/logs.ts';
-import type { UserProject } from '../drivers/compose/user-project.ts';
+import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
 import { readableStates } from '../state/state-file.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import { askNodes } from './leader-rules.ts';
@@ -25,9 +25,14 @@ export async function explainFailure(project: UserProject): Promise<string | nul
     const advice = `Install ${OLDEST_PODMAN_COMPOSE} or newer, and run \`${command} up -d --force-recreate\`.`;
     return `${finding}, because podman-compose ${version} is too old for this Compose file.\n${advice}`;
   }
-  const cause = (await lastErrorOf(failed.id, failed.containerId)) ?? `exit code ${failed.exitCode}`;
-  const firstStep = isRefusal ? 'Correct the setting' : `Remove the cause, which ${suggest(`logs ${failed.id}`)} may show`;
-  return `${finding}: ${cause}\n${firstStep}, and run \`${command} up -d\`.`;
+  const cause = (await lastErrorOf(failed.id, failed)) ?? `exit code ${failed.exitCode}`;
+  return `${finding}: ${cause}\n${remedyFor(failed)}, and run \`${command} up -d\`.`;
+}
+
+function remedyFor({ id, hasRefusedSetting, exceededMemoryBytes }: NodeContainer): string {
+  if (hasRefusedSetting) return 'Correct the setting';
+  if (exceededMemoryBytes !== null && exceededMemoryBytes > 0) return 'Increase NODE_MEMORY';
+  return `Remove the cause, which ${suggest(`logs ${id}`)} may show`;
 }
 
 /** Returns the file's address of n1 if a node responds there that kvctl has not started; otherwise null. It sends no token. */

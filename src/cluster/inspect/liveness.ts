@@ -18,11 +18,28 @@ export function hasRunningNodes(observed: readonly ObservedNode[]): boolean {
   return observed.some(({ state }) => state === 'running' || state === 'paused');
 }
 
-/** Throws `node_failed`, with the command to type, unless all of the nodes run. */
-export function requireRunning(name: string, nodes: readonly ObservedNode[]): void {
+export async function isClusterStopped(cluster: Cluster): Promise<boolean> {
+  return cluster.target !== 'remote' && areAllStopped(await observeNodes(cluster));
+}
+
+function areAllStopped(all: readonly ObservedNode[]): boolean {
+  return all.every(({ state }) => state === 'stopped');
+}
+
+/** A single node of a stopped cluster cannot become ready, so the advice for such a cluster is always `up`. */
+export function describeStopped(name: string): string {
+  return `cluster "${name}" is stopped: ${suggest('up', nameOption(name))} starts it again`;
+}
+
+/**
+ * Throws `node_failed`, with the command to type, unless all of the nodes run.
+ * @param all the nodes of the whole cluster
+ */
+export function requireRunning(name: string, nodes: readonly ObservedNode[], all: readonly ObservedNode[]): void {
   const away = nodes.filter(({ state }) => state !== 'running');
   if (away.length === 0) return;
   const ids = away.map(({ node }) => node.id);
+  if (areAllStopped(all)) throw new KvctlError('node_failed', describeStopped(name), { nodes: ids });
   const states = [...new Set(away.map(({ state }) => state))].join(' or ');
   const error = new KvctlError('node_failed', `expected ${ids.join(', ')} to run, but it is ${states}`, { nodes: ids });
   throw error.shownAt({ option: nameOption(name), hasProcesses: true }, [recoveryOf(away)]);

@@ -7,6 +7,7 @@ import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
+import type { FailedContainer } from '../drivers/compose/logs.ts';
 import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { Candidacy } from '../model/diagnosis.ts';
@@ -22,8 +23,8 @@ export interface InspectedNode extends NodeAddress {
   readonly pid: number | null;
   /** True if its container was taken off the network. */
   readonly isDisconnected: boolean;
-  /** The id of its container, if that has ended with an error. */
-  readonly failedContainer: string | null;
+  /** Its container, if that has ended with an error. */
+  readonly failedContainer: FailedContainer | null;
   readonly data_dir: string | null;
   /** Null if it is not on this machine. */
   readonly log: string | null;
@@ -36,13 +37,13 @@ export async function inspectNodes(cluster: Cluster): Promise<readonly Inspected
       process: remoteProcessOf(cluster, node.id),
       pid: null,
       isDisconnected: false,
-      failedContainer: cluster.compose?.failed.find(({ id }) => id === node.id)?.containerId ?? null,
+      failedContainer: cluster.compose?.failed.find(({ id }) => id === node.id) ?? null,
       data_dir: null,
     }));
   const observed = await observeNodes(cluster);
   return observed.map(({ node: { id, url, data_dir, log }, state, identity, container }) => {
     const isDisconnected = container?.isConnected === false;
-    const failedContainer = container?.hasFailed ? container.id : null;
+    const failedContainer = container?.hasFailed ? { containerId: container.id, exceededMemoryBytes: container.exceededMemoryBytes } : null;
     return { id, url, process: state, pid: identity?.pid ?? null, isDisconnected, failedContainer, data_dir, log };
   });
 }

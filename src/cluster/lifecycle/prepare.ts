@@ -20,6 +20,7 @@ import { notedLeaderOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
+import { describeTooFewFollowers } from '../model/quorum-limit.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
 import { type ClusterSpec, type ClusterSpecInput, DEFAULT_BASE_PORT, differences, parseSpec, portCount } from '../spec/spec.ts';
@@ -37,6 +38,8 @@ import { readableStates, readState, removeState, writeState } from '../state/sta
 export function resolveSpec(input: ClusterSpecInput & { readonly name: string }, home = stateHome()): ClusterSpec {
   const existing = readState(clusterPaths(input.name, home))?.spec;
   if (existing === undefined) return parseSpec(input);
+  if (input.followers === undefined && input.quorum !== undefined && input.quorum > existing.followers)
+    throw new KvctlError('usage', `--quorum: ${describeTooFewFollowers(input.name, existing.followers, input.quorum)}`);
   const { quorum, delay, ...others } = existing;
   const kept = (input.followers ?? existing.followers) === existing.followers ? { quorum, delay, ...others } : others;
   return parseSpec({ ...kept, ...input, settings: { ...existing.settings, ...input.settings } });
@@ -71,12 +74,27 @@ export function requireSame(running: ClusterState, spec: ClusterSpec): void {
   const isAsked = asked !== undefined && asked.delay === spec.delay && asked.seed === spec.seed;
   const found = differences({ ...running.spec, ...(isAsked ? asked : {}) }, running.nodes[0]?.port ?? null, spec);
   if (found.length === 0) return;
-  const what = `cluster "${spec.name}" runs already, but not as asked`;
+  const what = `cluster "${spec.name}" is already running with other options`;
   const option = nameOption(spec.name);
+  if (fixedDifferences(running, spec).length > 0)
+    throw differs(
+      spec.name,
+      what,
+      found,
+      `leave these options out, delete the cluster and its data with ${suggest('down --purge', option)}`,
+    );
   const advice =
     `leave these options out, change quorum and delay while it runs (${suggest('quorum', option)}, ` +
     `${suggest('network', option)}), stop it first with ${suggest('down', option)}`;
   throw differs(spec.name, what, found, advice);
+}
+
+/** Returns the differences in those options that the data of a cluster fix. */
+function fixedDifferences(existing: ClusterState, spec: ClusterSpec): string[] {
+  const { followers, store, target } = spec;
+  const port = traitsOf(existing.spec.store).storesPorts ? spec.port : null;
+  const asked: ClusterSpec = { ...existing.spec, followers, store, port, target };
+  return differences(existing.spec, existing.nodes[0]?.port ?? null, asked);
 }
 
 /**
@@ -92,10 +110,7 @@ export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Pro
     throw differs(spec.name, `there is data of a cluster "${spec.name}" in ${paths.dataRoot}, but no state file`, [], keep);
   }
   if (!(await (await driverOf(existing)).hasData(existing, paths))) return null;
-  const { followers, store, target } = spec;
-  const port = traitsOf(existing.spec.store).storesPorts ? spec.port : null;
-  const asked: ClusterSpec = { ...existing.spec, followers, store, port, target };
-  const found = differences(existing.spec, existing.nodes[0]?.port ?? null, asked);
+  const found = fixedDifferences(existing, spec);
   if (found.length === 0) return existing;
   throw differs(
     spec.name,

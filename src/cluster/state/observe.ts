@@ -22,6 +22,8 @@ export interface ObservedNode {
     /** False if the container was taken off its network, where no client can reach it. */
     readonly isConnected: boolean;
     readonly hasFailed: boolean;
+    /** See `ServiceContainer`. */
+    readonly exceededMemoryBytes: number | null;
   } | null;
 }
 

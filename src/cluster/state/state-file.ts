@@ -24,10 +24,14 @@ import { type ClusterPaths, clusterPaths, requirePrivateHome, stateHome, suggest
 /** Returns the cluster of that name. Throws `no_cluster`, which says how to start one. */
 export function loadState(name: string, home = stateHome()): ClusterState {
   const state = readState(clusterPaths(name, home));
-  if (state !== null) return state;
-  const others = listNames(home);
+  if (state === null) throw noClusterError(name, home);
+  return state;
+}
+
+export function noClusterError(name: string, home = stateHome()): KvctlError {
+  const others = listNames(home).filter((other) => other !== name);
   const known = others.length === 0 ? '' : ` (known: ${others.join(', ')}; choose one by -n)`;
-  throw new KvctlError('no_cluster', `no cluster "${name}" is known${known}: start one with ${suggest('up', nameOption(name))}`, {
+  return new KvctlError('no_cluster', `no cluster "${name}" is known${known}: start one with ${suggest('up', nameOption(name))}`, {
     name,
     known: others,
   });

@@ -1,12 +1,12 @@
 /** Chooses the cluster that the dashboard shows: one that runs, or else a temporary one that it starts. */
 
-import { composeClusterOf, noteUnusedContainers } from '../../cli/compose-target.ts';
 import type { Context } from '../../cli/context.ts';
 import { failoverSetting } from '../../cli/options/failover.ts';
 import { usage } from '../../cli/options/parsers.ts';
-import { type Cluster, discover, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
-import { type ComposeShape, findComposeCluster } from '../../cluster/inspect/compose-cluster.ts';
-import { isRunning } from '../../cluster/inspect/liveness.ts';
+import { selectCluster } from '../../cli/select-cluster.ts';
+import { openRunning } from '../../cli/target.ts';
+import { type Cluster, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
+import { type ComposeShape, findComposeCluster, findComposeProjects } from '../../cluster/inspect/compose-cluster.ts';
 import { startTemporary, type TemporaryCluster, temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, parseTemporarySpec } from '../../cluster/spec/spec.ts';
@@ -53,20 +53,14 @@ export async function chooseCluster(context: Context, wanted: Wanted): Promise<C
 }
 
 async function findRunning(context: Context, { failoverMs, port }: Wanted): Promise<ChosenCluster | null> {
-  const { clusterName: name, remote, signal } = context;
-  if (remote !== null) {
-    const cluster = await discover(remote);
-    return { name, find: () => cluster };
-  }
-  const state = readState(clusterPaths(name));
-  if (state === null && port === undefined) {
-    const fits = (shape: ComposeShape): boolean => failoverMs === undefined || failoverMs === shape.failoverMs;
-    const containers = await composeClusterOf(context, { fits });
-    if (containers !== null) return { name: containers.name, find: followContainers(containers, signal, fits) };
-  }
-  await noteUnusedContainers(context);
-  if (state === null || !(await isRunning(state))) return null;
-  requireSuitable(state, failoverMs);
+  const { clusterName: name, signal } = context;
+  const fits = (shape: ComposeShape): boolean => port === undefined && (failoverMs ?? shape.failoverMs) === shape.failoverMs;
+  const selection = await selectCluster(context, { containers: fits, stopped: true, temporary: true });
+  const cluster = await openRunning(context, selection);
+  if (cluster === null) return null;
+  if (selection.kind === 'containers') return { name: cluster.name, find: followContainers(cluster, signal) };
+  if (cluster.target === 'remote') return { name, find: () => cluster };
+  requireSuitable(cluster, failoverMs);
   return { name, find: () => readState(clusterPaths(name)) };
 }
 
@@ -102,12 +96,16 @@ async function startOwn(context: Context, wanted: Wanted): Promise<ChosenCluster
 }
 
 /** Returns the cluster as Docker last reported it, and asks again in the background, because containers are stopped and started. */
-function followContainers(first: Cluster, signal: AbortSignal, fits: (shape: ComposeShape) => boolean): () => Cluster | null {
+function followContainers(first: Cluster, signal: AbortSignal): () => Cluster | null {
   let latest: Cluster | null = first;
   let dueMs = 0;
+  const findProject = async (): Promise<Cluster | null> => {
+    const projects = (await findComposeProjects(process.cwd())).filter(({ name }) => name === first.name);
+    return findComposeCluster(process.cwd(), { signal, projects });
+  };
   const refresh = async (): Promise<void> => {
     dueMs = Number.POSITIVE_INFINITY;
-    latest = await findComposeCluster(process.cwd(), { signal, fits }).catch(() => null);
+    latest = await findProject().catch(() => null);
     dueMs = performance.now() + CONTAINER_POLL_MS;
   };
   return () => {

@@ -35,6 +35,8 @@ export function watchedContext(signal = new AbortController().signal) {
     clusterName: 'default',
     remote: null, // Otherwise a test would use the containers that a developer has started in the repository.
     isClusterNamed: true,
+    isNameTyped: true,
+    mustBeQuick: false,
     isLeaderTyped: false,
     out,
     signal,

@@ -52,6 +52,7 @@ function composeCluster(urls: readonly string[], ageMs: number): RemoteCluster {
       command: 'docker compose',
       startedAt: Date.now() - ageMs,
       processes: new Map(IDS.map((id) => [id, 'running'])),
+      configuredQuorum: null,
       failed: [],
     },
   };

@@ -23,8 +23,13 @@ export async function observeContainers(state: ClusterState): Promise<ObservedNo
   return state.nodes.map((node) => {
     const found = containers.find(({ service }) => service === node.id);
     if (found === undefined) return { node, state: 'stopped', identity: null, container: null };
-    const { id, isConnected, hasFailed } = found;
-    return { node, state: STATES[found.state] ?? 'stopped', identity: null, container: { id, isConnected, hasFailed } };
+    const { id, isConnected, hasFailed, exceededMemoryBytes } = found;
+    return {
+      node,
+      state: STATES[found.state] ?? 'stopped',
+      identity: null,
+      container: { id, isConnected, hasFailed, exceededMemoryBytes },
+    };
   });
 }
 

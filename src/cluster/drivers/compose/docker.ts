@@ -36,6 +36,8 @@ export interface CommandOptions {
   readonly onLine?: ((line: string) => void) | undefined;
   /** What the command reads from its standard input; by default nothing. */
   readonly input?: string | Uint8Array | undefined;
+  /** Returns true if this output of a failed command is a result, because the command has failed for only some of its arguments. */
+  readonly acceptsPartial?: ((stdout: string) => boolean) | undefined;
   /** An open file descriptor that receives stdout and stderr; the result is then empty. */
   readonly into?: number | undefined;
 }
@@ -192,6 +194,7 @@ export async function engineResources(): Promise<EngineResources> {
 async function run(command: readonly string[], options: CommandOptions): Promise<string> {
   const { exitCode, isMissing, isCanceled, timedOut, stdout, words } = await execute(command, options);
   if (exitCode === 0) return stdout;
+  if (exitCode !== null && options.acceptsPartial?.(stdout)) return stdout;
   const shown = nameOf(command);
   if (isMissing) throw new KvctlError('no_engine', `expected ${command[0]} on the PATH, it is gone`);
   if (isCanceled) throw new KvctlError('interrupted', `interrupted while running \`${shown}\``);

@@ -4,6 +4,7 @@
  * It asks `ps` only for ids, and reads the rest from `inspect`, because the templates of `ps` differ between Docker and the versions of
  * Podman. The list is that of one engine and one user: containers may run although it is empty.
  */
+import { parseJson } from '../../../lib/text.ts';
 import { docker } from './docker.ts';
 
 /** Time limit of listing and inspecting, in ms, which is slow while Docker is busy. */
@@ -18,6 +19,8 @@ const ONE_OFF_LABEL = 'com.docker.compose.oneoff';
 const SHORT_ID_LENGTH = 12;
 /** Higher exit codes come from a signal, as after `compose kill`. */
 const LAST_ERROR_CODE = 128;
+/** The exit code after SIGKILL, which the kernel also sends at the memory limit. */
+const KILLED = 137;
 
 export type Labels = Readonly<Record<string, string>>;
 /** The published addresses of each port, such as `8000/tcp`. */
@@ -31,9 +34,12 @@ export interface ServiceContainer {
   /** The engine's word: running, paused, exited, … */
   readonly state: string;
   readonly exitCode: number;
-  /** True if its program has ended with an error, and was not stopped or killed. */
+  /** True if its program has ended with an error or for lack of memory, and was not stopped or killed on purpose. */
   readonly hasFailed: boolean;
+  /** True if any of its processes was killed for lack of memory. */
   readonly isOutOfMemory: boolean;
+  /** The memory limit at which the container was ended: 0 if it has none, and null if it was not ended for lack of memory. */
+  readonly exceededMemoryBytes: number | null;
   /** In ms since 1970. */
   readonly startedAt: number;
   readonly isConnected: boolean;
@@ -49,13 +55,14 @@ interface Inspected {
   readonly Name: string;
   readonly State: { readonly Status: string; readonly ExitCode: number; readonly OOMKilled: boolean; readonly StartedAt: string };
   readonly Config: { readonly Hostname: string; readonly Env: readonly string[] | null; readonly Labels: Labels };
+  readonly HostConfig?: { readonly Memory: number };
   readonly NetworkSettings: { readonly Ports: Ports | null; readonly Networks?: object | null };
 }
 
 interface ContainerQuery {
   /** By default, all projects. */
   readonly project?: string;
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
 }
 
 /** Returns the containers, running or not, except those of `compose run`. Throws what `docker` throws. */
@@ -66,10 +73,12 @@ export async function listContainers({ project, timeoutMs = ASK_MS }: ContainerQ
     const text = await docker(['ps', '--all', '--quiet', ...filters], { timeoutMs });
     return text.split('\n').filter(Boolean);
   };
+  // Docker can list a broken container for months, and refuse to inspect it. That of another project must not hide the others.
+  const acceptsPartial = project === undefined ? (stdout: string): boolean => Array.isArray(parseJson(stdout)) : undefined;
   let ids = await listIds();
   while (ids.length > 0) {
     try {
-      const inspected: readonly Inspected[] = JSON.parse(await docker(['inspect', ...ids], { timeoutMs }));
+      const inspected: readonly Inspected[] = JSON.parse(await docker(['inspect', ...ids], { timeoutMs, acceptsPartial }));
       return inspected.filter((each) => !isOfComposeRun(each)).map(containerOf);
     } catch (error) {
       const present = await listIds();
@@ -88,15 +97,18 @@ function isOfComposeRun({ Name, Config: { Labels } }: Inspected): boolean {
   return PODMAN_COMPOSE_LABEL in Labels && /[_-]tmp\d{1,5}$/.test(Name);
 }
 
-function containerOf({ Id, State, Config, NetworkSettings }: Inspected): ServiceContainer {
+function containerOf({ Id, State, Config, HostConfig, NetworkSettings }: Inspected): ServiceContainer {
+  const hasExited = State.Status === 'exited';
+  const lackedMemory = hasExited && State.OOMKilled && State.ExitCode === KILLED;
   return {
     id: Id.slice(0, SHORT_ID_LENGTH),
     project: Config.Labels[PROJECT_LABEL] ?? '',
     service: Config.Labels[SERVICE_LABEL] ?? '',
     state: State.Status,
     exitCode: State.ExitCode,
-    hasFailed: State.Status === 'exited' && State.ExitCode > 0 && State.ExitCode <= LAST_ERROR_CODE,
+    hasFailed: lackedMemory || (hasExited && State.ExitCode > 0 && State.ExitCode <= LAST_ERROR_CODE),
     isOutOfMemory: State.OOMKilled,
+    exceededMemoryBytes: lackedMemory ? (HostConfig?.Memory ?? 0) : null,
     startedAt: Date.parse(State.StartedAt),
     isConnected: Object.keys(NetworkSettings.Networks ?? {}).length > 0,
     hostname: Config.Hostname,

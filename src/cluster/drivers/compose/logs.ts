@@ -59,8 +59,16 @@ export function viewProjectLogs({ name, containers }: UserProject, ids: readonly
   return viewOf(logs, count);
 }
 
-/** Returns the error with which the node of a failed container has ended; null if its log does not end with one. */
-export async function lastErrorOf(node: string, containerId: string): Promise<string | null> {
+export interface FailedContainer {
+  readonly containerId: string;
+  /** See `ServiceContainer`. */
+  readonly exceededMemoryBytes: number | null;
+}
+
+/** Returns why the node of a failed container has ended; null if it had enough memory, and its log does not end with an error. */
+export async function lastErrorOf(node: string, { containerId, exceededMemoryBytes }: FailedContainer): Promise<string | null> {
+  if (exceededMemoryBytes === 0) return 'the machine ran out of memory';
+  if (exceededMemoryBytes !== null) return `its container reached the memory limit of ${Math.round(exceededMemoryBytes / 2 ** 20)} MiB`;
   // Docker cannot read the logs of every logging driver.
   const tail = await tailOf({ node, kept: [], containerId }, 2).catch(() => null);
   const refusal = refusalInLines(tail?.lines ?? []);

@@ -26,6 +26,7 @@ export interface NodeContainer {
   readonly hasFailed: boolean;
   /** True if the node has failed because of its variables. */
   readonly hasRefusedSetting: boolean;
+  readonly exceededMemoryBytes: ServiceContainer['exceededMemoryBytes'];
   readonly hostname: string;
   /** In ms since 1970. */
   readonly startedAt: number;
@@ -48,8 +49,8 @@ export async function findContainerId(project: string, service: string): Promise
 }
 
 /** Returns the projects that have nodes of this file, running or not. Throws what `docker` throws. */
-export async function projectsOf(file: string): Promise<UserProject[]> {
-  const all = await listContainers();
+export async function projectsOf(file: string, timeoutMs?: number): Promise<UserProject[]> {
+  const all = await listContainers({ timeoutMs });
   const nodes = all.filter(({ service, environment, labels }) => environment.get('NODE_ID') === service && isOfFile(labels, file));
   nodes.sort((a, b) => a.service.localeCompare(b.service, 'en', { numeric: true }));
   return [...Map.groupBy(nodes, ({ project }) => project)].map(([name, members]) => {
@@ -59,6 +60,15 @@ export async function projectsOf(file: string): Promise<UserProject[]> {
   });
 }
 
+/** Returns the project of any Compose file that has published the port; null if none has. Throws what `docker` throws. */
+export async function findProjectWithPort(port: number): Promise<{ readonly name: string; readonly command: string } | null> {
+  const hasPort = ({ ports }: ServiceContainer): boolean =>
+    Object.values(ports).some((all) => all?.some(({ HostPort }) => Number(HostPort) === port));
+  const container = (await listContainers()).find(hasPort);
+  if (container === undefined) return null;
+  return { name: container.project, command: `${composeOf(container.labels)} -p ${host.quoteForShell(container.project)}` };
+}
+
 function isOfFile({ [DIRECTORY_LABEL]: directory = '', [FILES_LABEL]: files = '' }: Labels, file: string): boolean {
   // docker-compose 1 records the files as they were typed. A comma separates them, but may also be part of a path.
   const paths = [files, ...files.split(',')].map((name) => resolve(directory, basename(name)));
@@ -66,12 +76,25 @@ function isOfFile({ [DIRECTORY_LABEL]: directory = '', [FILES_LABEL]: files = ''
   return paths.some((path) => existsSync(path) && realpathSync.native(path) === realpathSync.native(file));
 }
 
-function nodeOf({ id, service, state, exitCode, hasFailed, startedAt, hostname, environment, ports }: ServiceContainer): NodeContainer {
+function nodeOf(container: ServiceContainer): NodeContainer {
+  const { id, service, state, exitCode, hasFailed, exceededMemoryBytes, startedAt, hostname, environment, ports } = container;
   const published = ports[`${environment.get('PORT')}/tcp`]?.find(({ HostIp }) => WITH_LOOPBACK.includes(HostIp));
   const url = published === undefined ? null : `http://127.0.0.1:${published.HostPort}`;
   const hasRefusedSetting = hasFailed && exitCode === INVALID_SETTING;
   const process = STATES[state] ?? 'stopped';
-  return { id: service, containerId: id, process, exitCode, hasFailed, hasRefusedSetting, startedAt, hostname, url, environment };
+  return {
+    id: service,
+    containerId: id,
+    process,
+    exitCode,
+    hasFailed,
+    hasRefusedSetting,
+    exceededMemoryBytes,
+    startedAt,
+    hostname,
+    url,
+    environment,
+  };
 }
 
 function commandOf(project: string, labels: Labels): string {
