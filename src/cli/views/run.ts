@@ -1,6 +1,6 @@
 /** The result of a benchmark, a scenario or a chaos run in each format of the command line. */
 
-import { isAbsolute, join, relative } from 'node:path';
+import { join } from 'node:path';
 import type { RunResult } from '../../bench/analysis/result-schema.ts';
 import { hasMeasurements } from '../../bench/analysis/run-verdict.ts';
 import { describeFinding } from '../../bench/analysis/verdict/finding.ts';
@@ -12,11 +12,10 @@ import { describeLosses } from '../../bench/report/scenario/losses.ts';
 import { uncheckedLines } from '../../bench/report/verdict.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
-import { host } from '../../io/host/host.ts';
-import { workingDirectory } from '../../io/working-directory.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 import { documentText } from './document.ts';
+import { folderWord, shortPath } from './paths.ts';
 
 export interface RunView {
   readonly result: RunResult;
@@ -84,19 +83,11 @@ function fileLines({ result, folder: absolute, hasReport, plot }: RunView): stri
   const folder = shortPath(absolute);
   const history = result.chaos === null ? [] : [`history  ${join(folder, RUN_FILES.history)}`];
   if (hasReport) return [...history, ...reportLines(absolute, plot)];
-  const advice = hasMeasurements(result) ? `: ${suggest(`report ${host.quoteForShell(folder)}`)} draws its report` : '';
+  const advice = hasMeasurements(result) ? `: ${suggest(`report ${folderWord(absolute)}`)} draws its report` : '';
   return [...history, `run      ${folder}${advice}`];
 }
 
 export function reportLines(folder: string, plot: string | null): string[] {
   const report = `report   ${reportPath(shortPath(folder))}`;
   return plot === null ? [report] : [`plot     ${shortPath(plot)}`, report];
-}
-
-/** Returns a path below the current directory as a relative one, so that it fits a line. */
-function shortPath(path: string): string {
-  const directory = workingDirectory();
-  if (directory === null) return path;
-  const short = relative(directory, path);
-  return short === '' || /^[.-]/.test(short) || isAbsolute(short) ? path : short;
 }
