@@ -59,6 +59,8 @@ test.each([
   expect(stderr).toContain(`warm-up   50 unmeasured writes in run 1${laterWrites === 0 ? '' : ', then 30 per run'} (`);
   const runs = ['1', '2'].map((run): RunResult => JSON.parse(readFileSync(join(home.path, run, 'summary.json'), 'utf8')));
   expect(runs.map((run) => run.initial_warmup_writes)).toEqual([50, laterWrites]);
+  const reports = ['1', '2'].map((run) => readFileSync(join(home.path, run, 'report.html'), 'utf8'));
+  expect(reports.map((report) => report.includes('An earlier run of the series has warmed up'))).toEqual([false, true]);
   const reads = runs.flatMap(({ sweeps }) => sweeps[0]?.results[0]?.reads ?? []);
   expect(reads.map((each) => each.without_value ?? 0)).toEqual(laterWrites === 0 ? [] : [0, 0]);
 });

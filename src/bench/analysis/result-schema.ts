@@ -52,6 +52,8 @@ export const runSchema = z.object({
   seed: number,
   /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs. */
   initial_warmup_writes: number.optional(),
+  /** Present if an earlier run of the series has warmed up the cluster. The writes above then only fill the keys. */
+  is_warm: z.literal(true).optional(),
   /** One for each cluster whose warm-up rehearsed a row: the rate of each round, and whether it became steady within the limit. */
   rehearsals: z.array(z.object({ writes_per_s: z.array(number), is_steady: z.boolean() })).optional(),
   /** What every report of the run begins with. Absent in runs of older versions, and while the run lasts. */

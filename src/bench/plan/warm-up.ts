@@ -108,7 +108,8 @@ export function fillingOf(plan: ClusterExperiment, row: MeasureStep): Filling {
 
 /** Returns the plan of a run that follows a measured one. Only a running cluster stays warm, because other testbeds begin anew. */
 export function afterEarlierRun(plan: ExperimentPlan): ExperimentPlan {
-  return isOnCluster(plan) && plan.testbed.kind === 'running' ? { ...plan, isWarm: true } : plan;
+  const staysWarm = isOnCluster(plan) && plan.testbed.kind === 'running' && warmUpOf(plan).writes > 0;
+  return staysWarm ? { ...plan, isWarm: true } : plan;
 }
 
 function describeLaterRuns(plan: ClusterExperiment, runs: number): string {

@@ -25,13 +25,14 @@ export function scenarioTerms({ timelines = [], stale_reads: stale }: RunResult)
 }
 
 /** Runs of older versions did not record their warm-up. */
-export function warmUpTerms({ initial_warmup_writes: writes, rehearsals, sweeps }: RunResult): Terms {
+export function warmUpTerms({ initial_warmup_writes: writes, is_warm: isWarm, rehearsals, sweeps }: RunResult): Terms {
   if (writes === undefined) return {};
   const further = Math.max(0, ...sweeps.map(({ workload }) => workload.warmup));
   const perLoad = further === 0 ? '' : `, and up to ${further} more before each load`;
-  if (writes + further === 0) return { 'Warm-up': 'none.' };
+  const earlier = isWarm ? ' An earlier run of the series has warmed up the cluster.' : '';
+  if (writes + further === 0) return { 'Warm-up': `none.${earlier}` };
   const amount = `${count(writes, 'unmeasured write')} before the measurement${perLoad}.`;
-  if (rehearsals === undefined) return { 'Warm-up': amount };
+  if (rehearsals === undefined) return { 'Warm-up': amount + earlier };
   const end = rehearsals.every((each) => each.is_steady) ? 'until its rate was steady' : 'and ended before its rate had proved steady';
   return { 'Warm-up': `${amount} The warm-up rehearsed the planned load, ${end}.` };
 }
