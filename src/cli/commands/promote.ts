@@ -5,6 +5,7 @@
 
 import { type Command, Option } from 'commander';
 import { promote } from '../../cluster/admin/change-settings.ts';
+import { forcedQuorumWarning } from '../../cluster/admin/promotion-checks.ts';
 import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
 import { type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
@@ -24,6 +25,14 @@ interface PromoteOptions {
   readonly quorum?: number;
   readonly gather: 'all' | 'none';
   readonly waitTimeout: number;
+}
+
+interface Outcome extends PromoteResponse, Pick<PromoteOptions, 'gather'> {
+  readonly store: StoreName;
+  /** What happens to the writes that are lost. */
+  readonly fate: string;
+  /** True if the old leader may have acknowledged writes with a quorum that the others have not stored. */
+  readonly hasForcedQuorum: boolean;
 }
 
 const DEFAULT_WAIT_MS = 30_000;
@@ -64,9 +73,10 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     promote({ ...target, signal: context.signal }, request),
   );
   for (const warning of warnings) context.out.warn(warning);
+  const hasForcedQuorum = forcedQuorumWarning(cluster, answer) !== null;
   const outcome = (painter: typeof paint): string =>
     describeAnswer(
-      { ...answer, gather, store: storeOf(cluster), fate: fateOfLostWrites(cluster) },
+      { ...answer, gather, store: storeOf(cluster), fate: fateOfLostWrites(cluster), hasForcedQuorum },
       wasLeader,
       cluster.nodes.length,
       painter,
@@ -109,12 +119,7 @@ function fateOfLostWrites(cluster: Cluster): string {
   return isKept ? `a node sets them aside when it rejoins, and ${suggest('status')} shows where` : 'a node discards them when it rejoins';
 }
 
-function describeAnswer(
-  answer: PromoteResponse & Pick<PromoteOptions, 'gather'> & { readonly store: StoreName; readonly fate: string },
-  wasLeader: boolean,
-  nodes: number,
-  paint: Context['out']['paint'],
-): string {
+function describeAnswer(answer: Outcome, wasLeader: boolean, nodes: number, paint: Context['out']['paint']): string {
   const { node, dry_run: isDryRun, missing, recovered, write_quorum: quorum } = answer;
   const isAgain = wasLeader && !answer.forced;
   const leads = `${node} leads ${isAgain ? 'already' : 'now'}, with write quorum ${quorum}`;
@@ -150,21 +155,31 @@ function describeNodes(answer: PromoteResponse & Pick<PromoteOptions, 'gather'>,
 }
 
 /** Returns what was compared for a promotion that was not forced, and which writes it therefore keeps. */
-function describeKept(answer: PromoteResponse & { readonly store: StoreName }): string[] {
-  const { node, store, log, dry_run: isDryRun, lossless_for_quorum: quorum } = answer;
+function describeKept(answer: Outcome): string[] {
+  const { store, doubts } = answer;
+  if (doubts !== undefined)
+    return doubts.map((doubt) => `acknowledged writes may be lost: ${doubt.node} may lack them, because its ${doubt.setting} was changed`);
   const { hasGateway, successor } = traitsOf(store);
-  const [has, is] = isDryRun ? ['would get', 'would be'] : ['has', 'is'];
-  const kept = quorum === 0 ? `no acknowledged write ${is} lost` : `no write that waited for ${count(quorum, 'follower')} ${is} lost`;
-  if (answer.doubts !== undefined)
-    return answer.doubts.map(
-      (doubt) => `acknowledged writes may be lost: ${doubt.node} may lack them, because its ${doubt.setting} was changed`,
-    );
-  if (!hasGateway || successor === 'elected') return [`${kept}: each is on a node that answered`];
+  return hasGateway && successor !== 'elected' ? describeLog(answer) : [describeGathered(answer)];
+}
+
+function describeGathered({ store, dry_run: isDryRun, lossless_for_quorum: quorum, hasForcedQuorum }: Outcome): string {
+  const lost = isDryRun ? 'would be lost' : 'is lost';
+  const reason = 'each is on a node that answered';
+  if (quorum === 0 || traitsOf(store).hasGateway) return `no acknowledged write ${lost}: ${reason}`;
+  if (hasForcedQuorum) return `no write that waited for ${count(quorum, 'follower')} ${lost}: ${reason}`;
+  // Only the old leader has seen such a request.
+  return `no acknowledged write ${lost}, unless it asked for a lower quorum`;
+}
+
+/** Promises only the log, because a replica can be made to skip a write and still report its position. */
+function describeLog({ node, store, log, dry_run: isDryRun, lossless_for_quorum: quorum }: Outcome): string[] {
   if (log === undefined) return ["only kvctl's own writes were compared, because the cluster was started by an earlier version of kvctl"];
+  const has = isDryRun ? 'would get' : 'has';
   if (quorum === 0 && log.source === node) return [];
-  if (quorum === 0)
-    return [`${kept}: ${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`];
+  if (quorum === 0) return [`${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`];
   const compared = log.compared.length === 1 ? 'the only complete log' : `the longest log of ${list(log.compared)}`;
   const caveat = quorumCaveat(store, quorum);
-  return [`${kept}: ${node} ${has} ${compared}`, ...(caveat === null ? [] : [caveat])];
+  const kept = `${node} ${has} ${compared}; it contains every write that waited for ${count(quorum, 'follower')}`;
+  return caveat === null ? [kept] : [kept, caveat];
 }
