@@ -169,7 +169,10 @@ test.each([
   const target = join(home.path, 'other-disk');
   renameSync(link, target);
   symlinkSync(target, link);
-  expect(await succeed(home, 'down', '--purge')).toMatch(/it has left .*other-disk\n$/);
+  const { exitCode, stdout, stderr } = await runHere(home, ['down', '--purge', '-o', 'json']);
+  expect(exitCode).toBe(0);
+  expect(JSON.parse(stdout)).toMatchObject({ is_purged: false, left_paths: [expect.stringMatching(/other-disk$/)] });
+  expect(stderr).toMatch(/warning: .* it has left .*other-disk\n$/);
   expect(existsSync(join(target, file))).toBe(true);
   expect(existsSync(join(home.path, 'clusters/default'))).toBe(false);
 });

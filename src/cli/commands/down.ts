@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import { driverOf } from '../../cluster/drivers/select-driver.ts';
 import { nodesWithoutFiles } from '../../cluster/inspect/data-files.ts';
+import { readGatewayStatus } from '../../cluster/inspect/gateway-status.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
 import { findOrphans } from '../../cluster/lifecycle/orphans.ts';
@@ -31,8 +32,6 @@ interface Stopped extends DownOutcome {
   /** The nodes whose data should be kept, but were not found. */
   readonly withoutData?: readonly string[];
 }
-
-const STATUS_TIMEOUT_MS = 2_000;
 
 export function describe(command: Command): void {
   command
@@ -104,7 +103,14 @@ function isInUse(name: string): boolean {
   return state !== null && isOwnerAlive(state);
 }
 
-async function stop({ out, signal }: Context, name: string, { purge = false }: DownOptions): Promise<Stopped> {
+async function stop(context: Context, name: string, options: DownOptions): Promise<Stopped> {
+  const outcome = await stopOrPurge(context, name, options);
+  const { leftPaths } = outcome;
+  if (leftPaths.length > 0) context.out.warn(`--purge follows no link, so it has left ${leftPaths.join(', ')}`);
+  return outcome;
+}
+
+async function stopOrPurge({ out, signal }: Context, name: string, { purge = false }: DownOptions): Promise<Stopped> {
   // Refuses a copy of another cluster before anything is said to be stopped. Deleting a copy is possible.
   if (!purge) readState(clusterPaths(name));
   // Without a state file there are no nodes to stop, but perhaps files to remove.
@@ -126,13 +132,11 @@ async function findNodesWithoutData(name: string, { ended }: DownOutcome): Promi
   return (await driver.hasData(state, paths)) ? [] : nodeIdsOf(state);
 }
 
-/** Returns a warning for each setting of a running database that was changed outside kvctl. Any node reports those of all. */
+/** Returns a warning for each setting of a running database that was changed outside kvctl. */
 async function findDrifts(name: string): Promise<string[]> {
   const state = readState(clusterPaths(name));
-  if (state?.gateway === undefined) return [];
-  const { askNodes } = await import('../../cluster/inspect/leader-rules.ts');
-  const [status] = await askNodes(state.nodes, { timeoutMs: STATUS_TIMEOUT_MS }, () => true);
-  return status === undefined ? [] : driftWarnings(status, nameOption(name));
+  const status = state && (await readGatewayStatus(state));
+  return status === null ? [] : driftWarnings(status, nameOption(name));
 }
 
 function rowOf(name: string, { store, ended, isPurged, leftPaths, withoutData = [] }: Stopped): object {
@@ -143,8 +147,7 @@ function sentence(name: string, outcome: Stopped): string {
   const { ended, isPurged, leftPaths, store } = outcome;
   const unknown = `no cluster "${name}" is known: nothing to stop`;
   const stopped = ended.length === 0 ? `cluster "${name}" was stopped already` : `cluster "${name}" is stopped (${ended.join(', ')})`;
-  if (leftPaths.length > 0)
-    return `${store === null ? unknown : stopped}; it is removed, but --purge follows no link, so it has left ${leftPaths.join(', ')}`;
+  if (leftPaths.length > 0 && !isPurged) return `${store === null ? unknown : stopped}; it is removed, but its data is not deleted`;
   if (store === null) return isPurged ? `${unknown}; what was left of it is removed` : unknown;
   if (outcome.lackedVolumes) return `${stopped}; it is removed, but this container engine had none of its volumes`;
   return `${stopped}; ${isPurged ? 'its data is deleted' : describeData(name, outcome)}`;

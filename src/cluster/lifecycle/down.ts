@@ -23,6 +23,7 @@ import { stopNodes } from './stop-nodes.ts';
 export interface DownOutcome {
   /** Ids of the nodes that were running. */
   readonly ended: readonly string[];
+  /** False also if a link has kept the data from being deleted. */
   readonly isPurged: boolean;
   /** True if a purge has found none of the cluster's volumes. Another container engine may have them. */
   readonly lackedVolumes?: boolean;
@@ -63,8 +64,7 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   const copy = isPurged ? readCopy(paths) : null;
   if (copy !== null) {
     // The processes and containers that its state file names are those of the original.
-    const leftPaths = removeClusterDirectory(paths);
-    return { ended: [], isPurged, leftPaths, store: copy.state.spec.store };
+    return { ended: [], ...removeClusterDirectory(paths), store: copy.state.spec.store };
   }
   const state = readState(paths);
   const hasStateFile = existsSync(paths.stateFile);
@@ -73,9 +73,9 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
   // Without the state file, the nodes were found in its spare. An older kvctl may have started others without updating that.
   if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
-  const leftPaths = isPurged ? removeClusterDirectory(paths) : [];
+  const removal = isPurged ? removeClusterDirectory(paths) : { isPurged, leftPaths: [] };
   if (!isPurged && state !== null) recordStop(state, paths);
-  return { ended, isPurged, lackedVolumes, leftPaths, store: state?.spec.store ?? null };
+  return { ended, ...removal, lackedVolumes, store: state?.spec.store ?? null };
 }
 
 async function lacksVolumes(state: ClusterState, paths: ClusterPaths): Promise<boolean> {
@@ -97,15 +97,16 @@ function recordStop(state: ClusterState, paths: ClusterPaths): void {
  * Removes the cluster's directory, even if the state file is missing. It follows no link, and returns their targets. Throws
  * `node_failed` if a process still uses the data.
  */
-function removeClusterDirectory({ directory, dataRoot }: ClusterPaths): string[] {
+function removeClusterDirectory({ directory, dataRoot }: ClusterPaths): Pick<DownOutcome, 'isPurged' | 'leftPaths'> {
   for (const id of existsSync(dataRoot) ? readdirSync(dataRoot) : []) {
     const holder = holderOf(join(dataRoot, id));
     if (holder === null) continue;
     throw new KvctlError('node_failed', `process ${holder} uses the data of ${id}: end that process first`);
   }
   const leftPaths = linkedPaths(directory);
+  const leavesData = isLink(directory) || linkedPaths(dataRoot).some((path) => leftPaths.includes(path));
   // The state file goes last, so that it still names the owner if this fails.
   if (!isLink(directory)) removePath(dataRoot);
   removePath(directory);
-  return leftPaths;
+  return { isPurged: !leavesData, leftPaths };
 }
