@@ -5,10 +5,12 @@
 
 import type { Command } from 'commander';
 import { failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
+import { readGatewayStatus } from '../../cluster/inspect/gateway-status.ts';
 import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
+import { ownWritesWarnings } from '../../cluster/model/drift-text.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import type { ClusterState } from '../../cluster/state/cluster-state.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
@@ -43,6 +45,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   const { waitTimeout: waitTimeoutMs, purge = false, force = false } = options;
   const state = loadState(name);
   const leaderLines: string[] = [];
+  const drifts = (await readGatewayStatus(state))?.drifts ?? [];
   const nodes = await context.out.step(`restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`, (progress) =>
     restart(name, ids, {
       waitTimeoutMs,
@@ -66,6 +69,8 @@ export async function run(context: Context, options: RestartFlags, selectors: re
     rows,
     columns: ['node', 'url', 'pid', 'removed'],
   });
+  const restarted = nodes.map(({ id }) => id);
+  for (const warning of ownWritesWarnings(drifts, restarted)) context.out.warn(warning);
   for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
 }
 

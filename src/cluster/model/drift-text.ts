@@ -1,5 +1,5 @@
 /** Names the settings of a database that were changed outside kvctl, each with what restores it. */
-import { isDataSetting } from '../../databases/data-settings.ts';
+import { isDataSetting, READ_ONLY } from '../../databases/data-settings.ts';
 import { isExternalReplica } from '../../databases/external-replicas.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count, list, visible } from '../../lib/text.ts';
@@ -24,6 +24,14 @@ export function driftWarnings({ drifts = [], write_quorum: quorum }: DriftReport
     const purge = suggest(`restart ${group.map(({ node }) => node).join(',')} --purge`, option);
     return `${finding}, so the data there may differ from the leader's; ${purge} restores the setting and the data`;
   });
+}
+
+/** Returns a line for each of these restarted nodes that was a writable replica. `drifts` are those before the restart. */
+export function ownWritesWarnings(drifts: readonly Drift[], restarted: readonly string[]): string[] {
+  const writable = drifts.filter(({ node, name }) => name === READ_ONLY && restarted.includes(node));
+  return writable.map(
+    ({ node, name, value }) => `${name} was ${visible(value)} on ${node}: the leader's data replace what clients wrote there`,
+  );
 }
 
 /** `psql -c` would run several statements as one transaction, in which PostgreSQL refuses ALTER SYSTEM. */

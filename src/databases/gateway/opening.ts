@@ -6,7 +6,7 @@
 import { within } from '../../io/wait.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import { UNKNOWN_POSITION } from '../engine.ts';
+import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
 import type { Context } from './context.ts';
 import type { Phase } from './leadership.ts';
 import type { WatchedLog } from './rewind-watch.ts';
@@ -141,7 +141,12 @@ export class Opening {
     this.#comparisons.delete(node);
     this.#failures.delete(node);
     if (relation instanceof Error) this.#failures.set(node, relation.message);
-    else if (incarnation === phase.incarnation) replicas.compared(node, compared, relation, phase.name === 'open');
+    else if (incarnation === phase.incarnation) replicas.compared(node, compared, this.#explained(node, relation), phase.name === 'open');
+  }
+
+  /** The writes of a replica's own clients make its log longer, so that the comparison says nothing about the primary. */
+  #explained(node: number, relation: LogRelation): LogRelation {
+    return relation === 'ahead' && this.#context.readings.mayHaveOwnWrites(node) ? 'unknown' : relation;
   }
 
   /** Returns what the primary waits for; null if it does not. */

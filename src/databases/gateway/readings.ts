@@ -18,6 +18,8 @@ export class Readings {
   readonly #byNode = new Map<number, Reading>();
   /** By node: the last reading that had a setting of data-settings.ts. */
   readonly #withDataSetting = new Map<number, Reading>();
+  /** By node: the incarnation of the primary when the node was last seen to accept the writes of clients. */
+  readonly #writableUnder = new Map<number, string | null>();
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
@@ -26,6 +28,13 @@ export class Readings {
   record(node: number, reading: Reading): void {
     this.#byNode.set(node, reading);
     if (reading.drifts.some(isDataSetting)) this.#withDataSetting.set(node, reading);
+    if (reading.drifts.some(({ name }) => name === READ_ONLY)) this.#writableUnder.set(node, this.#leadership.phase.incarnation);
+  }
+
+  /** Returns true if clients could write to this replica, and the primary has had no occasion to lose writes since. */
+  mayHaveOwnWrites(node: number): boolean {
+    const { incarnation } = this.#leadership.phase;
+    return incarnation !== null && this.#writableUnder.get(node) === incarnation;
   }
 
   /** Restoring such a setting does not restore the data, so it counts until they are replaced. */

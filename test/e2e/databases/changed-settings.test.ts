@@ -216,7 +216,7 @@ test('mariadb: a replica with a filter gets no promise, and is refused once it h
   await put('b', '1');
   await expect.poll(() => printed('promote n2 --dry-run')).toContain('acknowledged writes may be lost');
   await run('restart', 'n2', '--purge');
-  expect(await run('promote', 'n2')).toContain('no acknowledged write is lost');
+  expect(await run('promote', 'n2')).toMatch(/^n2 has the whole log of n1/m);
   expect(await run('get', 'a')).toContain('1');
 });
 
@@ -232,7 +232,21 @@ test('redis: a replica that was writable gets no promise, and status advises ano
   expect(await printed('status')).toContain('`kvctl promote n3`');
   const text = await run('promote', 'n2');
   expect(text).toContain('n2 may lack them, because its replica-read-only was changed');
-  expect(text).not.toContain('is lost');
+  expect(text).not.toContain('longest log');
+});
+
+test('redis: the restart of a writable replica succeeds, names the setting, and sets the writes of its clients aside', async (context) => {
+  requireEngine(context, 'redis');
+  await start('redis', '--quorum', '2');
+  await put('a', '1');
+  await sendTo('redis', 'n2', 'config set replica-read-only no');
+  await untilDrifts('replica-read-only');
+  await sendTo('redis', 'n2', 'set own 1');
+  const { exitCode, stderr } = await home.kvctl(['restart', 'n2']);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr).toContain('replica-read-only was no on n2');
+  expect(stderr).toContain('n2.replaced.1');
+  expect(await run('list', '--node', 'n2', '-o', 'ndjson')).not.toContain('own');
 });
 
 /** Returns when the node has a new append-only file, and the gateway's mark is in it. */
