@@ -77,12 +77,14 @@ export class WriteAudit {
     const ledger = this.#ledger;
     if (ledger === null) return;
     const { cluster, control } = context;
-    await control.leadership.refresh();
+    await findLeader(context);
     this.#noteChanges(context);
     const plannedMs = Math.min(TIMEOUTS_PER_FAILOVER * cluster.failoverMs, MAX_FAILOVER_MS);
     const failoverMs = electsLeader(cluster.store) ? MAX_FAILOVER_MS : plannedMs;
     const staysDown = failoverMs === 0 && control.faults.unavailable.has(cluster.leader.id);
     await this.#read(context, staysDown ? 0 : OPENING_MS + failoverMs);
+    // Ctrl-C has ended the wait, so there may be a leader.
+    if (context.signal.aborted) return;
     if (ledger.needsReading) ledger.settleByVersions(this.#marksOf(context));
     this.#hasEndedWithoutLeader ||= ledger.needsReading;
     this.#ledger = null;
@@ -217,7 +219,7 @@ export class WriteAudit {
       const leader = leaderOf(await askNodes(control.faults.responsive(cluster.nodes), { timeoutMs: STATUS_TIMEOUT_MS, signal }));
       // A leader that is not open yet may still collect writes from its followers.
       if (leader?.phase !== 'open' || ledger.isOutdated(leader.epoch)) return null;
-      if (leader.node !== cluster.leader.id) await control.leadership.refresh();
+      if (leader.node !== cluster.leader.id) await findLeader(context);
       this.#noteChanges(context);
       if (leader.node !== cluster.leader.id || !(await hasAppliedLog(context))) return null;
       const judge = ledger.judge();
@@ -243,6 +245,15 @@ export async function readLeader({ cluster: { client, leader } }: StepContext, j
     return epoch;
   } catch {
     return null;
+  }
+}
+
+/** A new leader that fails while it gets its settings must not fail the run. The reading that follows then finds no leader. */
+async function findLeader({ control }: StepContext): Promise<void> {
+  try {
+    await control.leadership.refresh();
+  } catch (error) {
+    if (!(error instanceof KvctlError)) throw error;
   }
 }
 
