@@ -275,7 +275,7 @@ export class Recorder {
       ...(testbed.kind === 'running' && { cluster_settings: testbed.view.settings }),
       seed,
       ...(this.#warmUpWrites === null ? {} : { initial_warmup_writes: this.#warmUpWrites }),
-      ...(isOnCluster(this.#plan) && this.#plan.isWarm && { is_warm: true }),
+      ...(isOnCluster(this.#plan) && this.#plan.isWarm && { is_warm: true as const }),
       ...(this.#rehearsals.length > 0 && { rehearsals: [...this.#rehearsals] }),
       sweeps: this.#sweeps.map((_, index) => this.#sweepResult(index)),
       stale_reads: [...this.#staleReads],
