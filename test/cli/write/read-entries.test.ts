@@ -85,6 +85,7 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   [`{"count":2,"digest":"0"}\n${LINES}`, ['x', 'é'], []],
   ['{"key":"t","value":1,"items":[{"key":"u","value":2}]}', [1], ['ignored field: "items"']],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
+  ['key;value\na;31,95\nb;x,y', ['31,95', 'x,y'], [/"31,95" were kept as text, because they have a comma/]],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
   [
