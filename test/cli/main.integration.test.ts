@@ -102,3 +102,8 @@ describe('the result', () => {
     });
   });
 });
+
+test('run suggests the file whose name was typed without its ending', async () => {
+  writeFileSync(join(home.path, 'mine.yaml'), 'name: mine');
+  expect(await home.kvctl(['run', 'mine'])).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('kvctl run mine.yaml`') });
+});

@@ -2,6 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { packageRoot } from '#entry';
+import { host } from '../../io/host/host.ts';
 import { readFileWithin, textOf } from '../../io/incoming.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -36,9 +37,15 @@ export function scenarioNames(): string[] {
  */
 export async function readScenario(nameOrPath: string, overrides: readonly string[] = [], signal?: AbortSignal): Promise<ScenarioFile> {
   const names = scenarioNames();
-  const isFile = !names.includes(nameOrPath) && statSync(nameOrPath, { throwIfNoEntry: false })?.isFile() === true;
+  const isFile = !names.includes(nameOrPath) && existsAsFile(nameOrPath);
   const isPath = nameOrPath.includes(sep) || nameOrPath.includes('/') || ENDING_OF_A_PATH.test(nameOrPath) || isFile;
   if (!isPath && !names.includes(nameOrPath)) {
+    const own = ['yaml', 'yml', 'json'].map((ending) => `${nameOrPath}.${ending}`).find(existsAsFile);
+    if (own !== undefined)
+      throw new KvctlError(
+        'usage',
+        `no scenario is named ${JSON.stringify(nameOrPath)}: to run your file, type ${suggest(`run ${host.quoteForShell(own)}`)}`,
+      );
     const meant = similarNames(nameOrPath, names);
     const guess = meant.length === 0 ? '' : `. Did you mean ${list(meant, 'or')}?`;
     throw new KvctlError(
@@ -51,6 +58,10 @@ export async function readScenario(nameOrPath: string, overrides: readonly strin
   const loaded = loadScenario(await readText(file, signal), overrides);
   if (!loaded.ok) throw new KvctlError('invalid_scenario', inFile(file, loaded.message), { file });
   return { file, ...loaded.value };
+}
+
+function existsAsFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
 /** Returns the names that are the same except for case and punctuation, or else those that begin in this way or differ in one letter. */

@@ -2,8 +2,10 @@
 import type { z } from 'zod';
 import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { list } from '../../lib/text.ts';
 import { exampleAt, meantField } from './hints.ts';
-import { withUsualSpelling } from './normalize.ts';
+import { findUnindented, type UnindentedFields } from './indentation.ts';
+import { withoutEmptySections, withUsualSpelling } from './normalize.ts';
 import { readSource } from './overrides.ts';
 import { ACTION_KINDS, type Scenario, STEP_KINDS, STEPS, scenarioSchema } from './schema.ts';
 
@@ -22,6 +24,9 @@ export interface LoadedScenario {
 /** The largest number of mistakes that are reported at once. */
 const MAX_MISTAKES = 20;
 
+const SWEEP_WITHOUT_LOAD =
+  'a sweep needs `load` in the same step: write `load: { writes: 100 }` below `sweep`, with the same indentation and without a dash';
+
 /** Makes the allowed fields the message of an issue about unknown ones, because zod's final issues do not refer to their schema. */
 const WITH_FIELDS: z.core.ParseContext<Issue> = {
   error: ({ code, inst }) => (code === 'unrecognized_keys' ? Object.keys((inst as z.ZodObject).shape).join() : undefined),
@@ -37,8 +42,11 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   const source = readSource(text, [...strictness, ...overrides]);
   if (!source.ok) return source;
   const where = (path: Path) => `${formatPath(path)} (${source.value.placeOf(path)})`;
-  const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutExtensions(source.value.data)), WITH_FIELDS);
-  const mistakes = [...explainAll(parsed.error?.issues ?? [], source.value, []), ...lostSelectors(source.value)];
+  const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutEmptySections(withoutExtensions(source.value.data))), WITH_FIELDS);
+  const unindented = parsed.success ? [] : findUnindented(source.value.data, scenarioSchema).map(indentationMistake);
+  // The other mistakes mostly follow from a wrong indentation.
+  const ofSchema = unindented.length > 0 ? unindented : explainAll(parsed.error?.issues ?? [], source.value, []);
+  const mistakes = [...ofSchema, ...lostSelectors(source.value)];
   if (parsed.success && mistakes.length === 0) {
     const { why, description } = parsed.data;
     const isInFile = (path: Path): boolean => Number.isFinite(source.value.offsetOf(path));
@@ -73,6 +81,12 @@ interface Mistake {
   readonly insteadOf?: readonly Path[];
 }
 
+function indentationMistake({ section, fields }: UnindentedFields): Mistake {
+  const pronoun = fields.length === 1 ? 'it' : 'them';
+  const finding = `${list(fields)} ${fields.length === 1 ? 'is' : 'are'} not indented`;
+  return { path: section, message: `${finding}: move ${pronoun} two spaces further to the right than \`${section.at(-1)}:\`` };
+}
+
 type Issue = z.core.$ZodIssue;
 type UnionIssue = Extract<Issue, { code: 'invalid_union' }>;
 
@@ -90,10 +104,16 @@ function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
     // The step is a sweep with a mistake in it. Because a sweep has the member `load`, too, zod reports it as a load with an unknown
     // member.
     const isSweep = isStep(path) && issue.keys.includes('sweep');
-    if (isSweep) return explainAll(STEPS.sweep.safeParse(withUsualSpelling(got), WITH_FIELDS).error?.issues ?? [], source, path);
+    if (isSweep)
+      return explainAll(
+        STEPS.sweep.safeParse(withUsualSpelling(withoutEmptySections(got, path)), WITH_FIELDS).error?.issues ?? [],
+        source,
+        path,
+      );
     return issue.keys.map((key) => unknownField(path, key, got, issue.message.split(',')));
   }
   if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);
+  if (got === undefined && path.at(-1) === 'load' && isStep(path.slice(0, -1))) return [{ path, message: SWEEP_WITHOUT_LOAD }];
   // YAML ends an item of a list at the comma of `mean<0,5`.
   const hint = path[0] === 'expect' && typeof got === 'number' ? '; a fraction is written with a point, as in mean<0.5' : '';
   return [

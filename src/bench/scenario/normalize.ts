@@ -1,4 +1,5 @@
-/** Accepts the usual other spellings of a scenario file: numbers in quotes, and words with capital letters. */
+/** Accepts the usual other spellings of a scenario file: numbers in quotes, words with capital letters, and empty sections. */
+import type { Path } from '../../io/yaml.ts';
 
 /** Members whose values are numbers. */
 const NUMBERS: ReadonlySet<string> = new Set([
@@ -33,6 +34,41 @@ function spelled(name: string, value: unknown): unknown {
   if (NUMBERS.has(name) && /^ *\d+(\.\d+)? *$/.test(value)) return Number(value);
   if (name === 'store') return storeNamed(value);
   return WORDS.has(name) ? value.trim().toLowerCase() : value;
+}
+
+/** The optional sections, with `*` for the index of a step, or for a selector of `expect`. */
+const SECTIONS: readonly (readonly string[])[] = [
+  ['cluster'],
+  ['cluster', 'network'],
+  ['cluster', 'settings'],
+  ['expect'],
+  ['expect', '*'],
+  ['steps', '*', 'during'],
+  ['steps', '*', 'load', 'stages'],
+  ['steps', '*', 'put', 'expect'],
+  ['steps', '*', 'get', 'expect'],
+  ['steps', '*', 'del', 'expect'],
+];
+/** A load cannot be absent, because it is what its step does. Without entries, it has the defaults. */
+const LOAD = ['steps', '*', 'load'];
+const DEEPEST_SECTION = Math.max(...SECTIONS.map(({ length }) => length));
+
+/**
+ * Leaves out the sections whose entries are all commented out, which YAML reads as null.
+ * @param path the place of the data in the file
+ */
+export function withoutEmptySections(data: unknown, path: Path = []): unknown {
+  if (data === null && isAt(path, LOAD)) return {};
+  if (typeof data !== 'object' || data === null || path.length >= DEEPEST_SECTION) return data;
+  if (Array.isArray(data)) return data.map((item, index) => withoutEmptySections(item, [...path, index]));
+  const isEmptySection = (name: string, value: unknown): boolean =>
+    value === null && SECTIONS.some((section) => isAt([...path, name], section));
+  const kept = Object.entries(data).filter(([name, value]) => !isEmptySection(name, value));
+  return Object.fromEntries(kept.map(([name, value]) => [name, withoutEmptySections(value, [...path, name])]));
+}
+
+function isAt(path: Path, pattern: readonly string[]): boolean {
+  return path.length === pattern.length && pattern.every((member, index) => member === '*' || member === path[index]);
 }
 
 /** The names that `--engine` takes, too. */

@@ -3,7 +3,7 @@ import { describeLoad } from '../../bench/plan/load.ts';
 import { type ClusterExperiment, describeCluster, formatEstimate, type MeasureStep, type Step } from '../../bench/plan/plan.ts';
 import { describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { LoadedScenario } from '../../bench/scenario/loader.ts';
-import { describeAction } from '../../cluster/model/action.ts';
+import { type Action, describeAction } from '../../cluster/model/action.ts';
 import { oneLine } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { ExperimentOptions } from '../experiment/run-and-print.ts';
@@ -70,13 +70,14 @@ export function planDocument(plan: ClusterExperiment) {
 
 /** The load is only described at the first row of a sweep. */
 function describeStep(step: Step, index: number, steps: readonly Step[]): string[] {
+  if ('action' in step) return [`${step.step}: ${step.title}${explainPartition(step.action)}`];
   if (step.kind !== 'measure') return [`${step.step}: ${step.title}`];
   const isFirst = steps.findIndex((each) => each.kind === 'measure' && each.sweep === step.sweep) === index;
   const model =
     step.modelMs === null
       ? ' (no prediction, because of the earlier faults)'
       : ` (the delays alone cost ${formatMs(step.modelMs)}, by the model)`;
-  const during = step.during.map(({ atMs, action }) => `  at ${formatMs(atMs)}: ${describeAction(action)}`);
+  const during = step.during.map(({ atMs, action }) => `  at ${formatMs(atMs)}: ${describeAction(action)}${explainPartition(action)}`);
   const timeouts = timeoutNotes([step]).map((note) => `  ${note}`);
   return [
     `${step.step}${model}`,
@@ -97,4 +98,13 @@ function describeSettings({ quorum, quorumFrom, network }: MeasureStep): string 
 
 function labelled(label: string, lines: readonly string[]): string[] {
   return lines.map((line, index) => `${index === 0 ? label.padEnd(10) : ' '.repeat(10)}${line}`);
+}
+
+/** Returns the end of a line that says whom a partition separates, because `[n2, n3]` and `[[n2, n3]]` look alike. */
+function explainPartition(action: Action): string {
+  if (action.kind !== 'partition') return '';
+  const [first, second, ...more] = action.groups;
+  if (second === undefined) return ` (cuts ${first} off from all other nodes)`;
+  const cut = more.length === 0 ? `cuts ${first} off from ${second}` : `cuts these ${action.groups.length} groups off from each other`;
+  return ` (${cut}, and keeps all other links)`;
 }
