@@ -83,7 +83,3 @@ function warnOfRefusal({ out }: Context, { finding }: KvctlError): void {
     `cannot look for the containers of the Compose file: ${finding}\nIf they run, add \`--leader http://127.0.0.1:8000\`, with the port of n1.`,
   );
 }
-
-export async function noteUnusedContainers(context: Context): Promise<void> {
-  await (await import('./other-clusters.ts')).noteContainersBesideDefault(context);
-}

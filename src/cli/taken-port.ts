@@ -1,6 +1,5 @@
 /** Names the Compose project behind a port that is in use, because the owner of such a port is only a proxy of the container engine. */
 
-import { containerProgram } from '../cluster/drivers/compose/program.ts';
 import { findProjectWithPort } from '../cluster/drivers/compose/user-project.ts';
 import { host } from '../io/host/host.ts';
 import { KvctlError } from '../lib/errors.ts';
@@ -11,7 +10,7 @@ const PORT_PROXY = /docker|vpnkit|rootless|conmon|gvproxy|pasta/i;
 /** Returns a `port_taken` error that names the project; or the same error if no project has the port. */
 export async function explainTakenPort(error: KvctlError): Promise<KvctlError> {
   const { port } = error.detail;
-  if (typeof port !== 'number' || containerProgram() === null) return error;
+  if (typeof port !== 'number') return error;
   const owner = host.portOwner(port);
   if (owner !== null && !PORT_PROXY.test(owner.command)) return error;
   const project = await findProjectWithPort(port).catch(() => null);

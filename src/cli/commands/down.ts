@@ -4,7 +4,6 @@ import type { Command } from 'commander';
 import { driverOf } from '../../cluster/drivers/select-driver.ts';
 import { nodesWithoutFiles } from '../../cluster/inspect/data-files.ts';
 import { readGatewayStatus } from '../../cluster/inspect/gateway-status.ts';
-import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
 import { findOrphans } from '../../cluster/lifecycle/orphans.ts';
 import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
@@ -13,12 +12,12 @@ import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
 import { nodeIdsOf } from '../../cluster/state/cluster-state.ts';
 import { isOwnerAlive } from '../../cluster/state/observe.ts';
 import { clusterPaths, stateHome } from '../../cluster/state/paths.ts';
-import { hasState, listNames, readableStates, readState } from '../../cluster/state/state-file.ts';
+import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
+import { findRunningClusters, noteContainersBesideDefault } from '../other-clusters.ts';
 import { describeTemporary } from '../views/temporary.ts';
 
 interface DownOptions {
@@ -49,19 +48,15 @@ export async function run(context: Context, options: DownOptions): Promise<void>
   const name = context.clusterName;
   const outcome = await stop(context, name, options);
   const advice = outcome.store === null ? await (await import('../no-cluster.ts')).composeAdvice(context, 'down', options) : null;
-  if (advice === null) await noteUnusedContainers(context);
+  if (advice === null) await noteContainersBesideDefault(context);
   context.out.result({ table: () => advice ?? sentence(name, outcome), json: rowOf(name, outcome) });
   if (outcome.ended.length === 0) await noteRunningClusters(context);
 }
 
 /** A user who has stopped nothing has probably forgotten or mistyped a name. */
 async function noteRunningClusters({ out }: Context): Promise<void> {
-  for (const state of readableStates()) {
-    if (isOwnerAlive(state)) continue;
-    // A failure of Docker for another cluster is no failure of this command.
-    const isKnownToRun = await isRunning(state).catch(() => false);
-    if (isKnownToRun) out.note(`cluster "${state.name}" keeps running: ${suggest('down', ` -n ${state.name}`)} stops it`);
-  }
+  for (const { name } of await findRunningClusters())
+    out.note(`cluster "${name}" keeps running: ${suggest('down', ` -n ${name}`)} stops it`);
 }
 
 /** Stops one cluster after the other. If one cannot be stopped, the others are, and then its error is thrown. */
@@ -88,7 +83,7 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
     rows,
     columns: ['name', 'was_known', 'ended', 'is_purged', 'left_paths', 'without_data'],
   });
-  await noteUnusedContainers(context);
+  await noteContainersBesideDefault(context);
   const orphans = await findOrphans(stateHome());
   for (const { finding, advice } of orphans.found) out.warn(`${finding}: ${advice}`);
   if (stopped.length === 0) for (const doubt of orphans.doubts) out.note(doubt);
@@ -117,7 +112,12 @@ async function stopOrPurge({ out, signal }: Context, name: string, { purge = fal
   if (!hasState(clusterPaths(name))) return down(name, { purge, signal });
   const drifts = purge ? [] : await findDrifts(name);
   for (const drift of drifts) out.warn(drift);
-  const outcome = await out.step(`stopping cluster "${name}"`, (progress) => down(name, { purge, signal, onStep: progress.detail }));
+  const hasChanged = ({ ended }: DownOutcome): boolean => purge || ended.length > 0;
+  const outcome = await out.change(
+    `stopping cluster "${name}"`,
+    (progress) => down(name, { purge, signal, onStep: progress.detail }),
+    hasChanged,
+  );
   return { ...outcome, hasDrifted: drifts.length > 0, withoutData: await findNodesWithoutData(name, outcome) };
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { type Command, Option } from 'commander';
-import { promote } from '../../cluster/admin/change-settings.ts';
+import { type Promoted, promote } from '../../cluster/admin/change-settings.ts';
 import { forcedQuorumWarning } from '../../cluster/admin/promotion-checks.ts';
 import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
 import { type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
@@ -17,7 +17,7 @@ import type { PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { durationOption, examples, integer, usage } from '../options/parsers.ts';
-import { targetNodeOf } from '../target.ts';
+import { targetNodeOf, withClusterOfQuorum } from '../target.ts';
 
 interface PromoteOptions {
   readonly dryRun?: boolean;
@@ -65,13 +65,13 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   const noCopy = dryRun ? null : noCopyWarning(cluster);
   if (noCopy !== null) context.out.warn(noCopy);
   if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);
-  const {
-    response: answer,
-    wasLeader,
-    warnings,
-  } = await context.out.step(`${dryRun ? 'checking the promotion of' : 'promoting'} ${node.id}`, () =>
-    promote({ ...target, signal: context.signal }, request),
-  );
+  const send = (): Promise<Promoted> =>
+    promote({ ...target, signal: context.signal }, request).catch((error: unknown) => {
+      throw withClusterOfQuorum(error, cluster, request.quorum);
+    });
+  const hadWork = ({ wasLeader }: Promoted): boolean => dryRun || !wasLeader || request.force === true || request.quorum !== undefined;
+  const title = `${dryRun ? 'checking the promotion of' : 'promoting'} ${node.id}`;
+  const { response: answer, wasLeader, warnings } = await context.out.change(title, send, hadWork);
   for (const warning of warnings) context.out.warn(warning);
   const hasForcedQuorum = forcedQuorumWarning(cluster, answer) !== null;
   const outcome = (painter: typeof paint): string =>

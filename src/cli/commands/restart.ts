@@ -12,12 +12,14 @@ import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
 import { ownWritesWarnings } from '../../cluster/model/drift-text.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
-import type { ClusterState } from '../../cluster/state/cluster-state.ts';
+import type { ClusterState, NodeState } from '../../cluster/state/cluster-state.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
 import { traitsOf } from '../../databases/traits.ts';
+import type { ProgressText } from '../../io/progress.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { duration, examples } from '../options/parsers.ts';
+import { selectLocalCluster } from '../select-cluster.ts';
 
 interface RestartFlags {
   readonly waitTimeout?: number;
@@ -41,12 +43,12 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: RestartFlags, selectors: readonly string[]): Promise<void> {
   const name = context.clusterName;
   context.setCleanUpMessage(`some nodes may have been restarted; see ${suggest('status', nameOption(name))}`);
-  const ids = selectors.length === 0 ? null : await resolveWithLastLeader(loadState(name), selectors.join(','));
+  const { state } = await selectLocalCluster(context);
+  const ids = selectors.length === 0 ? null : await resolveWithLastLeader(state, selectors.join(','));
   const { waitTimeout: waitTimeoutMs, purge = false, force = false } = options;
-  const state = loadState(name);
   const leaderLines: string[] = [];
   const drifts = (await readGatewayStatus(state))?.drifts ?? [];
-  const nodes = await context.out.step(`restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`, (progress) =>
+  const restartNodes = (progress: ProgressText): Promise<readonly NodeState[]> =>
     restart(name, ids, {
       waitTimeoutMs,
       purge,
@@ -55,8 +57,9 @@ export async function run(context: Context, options: RestartFlags, selectors: re
       onLeader: (id) => void (mayBeNewLeader(state, id) && leaderLines.push(`${id} is the leader`)),
       onStep: progress.detail,
       onLoss: (warning) => context.out.warn(warning),
-    }),
-  );
+    });
+  const title = `restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`;
+  const nodes = await context.out.change(title, restartNodes, (restarted) => restarted.length > 0);
   const rows = nodes.map(({ id, url, pid, data_dir }) => ({ node: id, url, pid, removed: purge ? data_dir : null }));
   const lines = rows.map(({ node, url, pid, removed }) => {
     const line = `${node} runs again at ${url}${pid === null ? '' : ` (pid ${pid})`}`;

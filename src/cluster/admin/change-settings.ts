@@ -85,7 +85,7 @@ export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quo
  */
 const GATEWAY_OVERRUN_MS = 30_000;
 
-interface Promoted {
+export interface Promoted {
   readonly response: PromoteResponse;
   readonly wasLeader: boolean;
   readonly warnings: readonly string[];
