@@ -10,7 +10,10 @@ const POSIX_ONLY: Readonly<Record<string, readonly RegExp[]>> = {
     /^(?:labs\/(?:compose\/sandbox|source-files|submission\/plan)|grader\/report\/(?:course-pages|stored-results))/,
     /^cli\/main.*`kvctl check`/,
   ],
-  'the stand-in for Docker is a script of bash': [/^(?:support\/docker-stand-in|cluster\/drivers\/compose)\/\S+\.integration/],
+  'the stand-in for Docker is a script of bash': [
+    /^(?:support\/docker-stand-in|cluster\/drivers\/compose)\/\S+\.integration/,
+    /^cli\/select-cluster/,
+  ],
   'pause needs WSL 2': [
     /^cli\/scenario.*(?:a run shows its marks|a paused)/,
     /^cluster\/faults\/injector/,

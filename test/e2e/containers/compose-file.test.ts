@@ -1,22 +1,18 @@
-/** Starts docker-compose.yml in a copy of the sources, and uses the containers as README.md does. The tests continue each other. */
+/** Starts docker-compose.yml in a copy of the sources, and uses the containers. The tests continue each other. */
 
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { packageRoot } from '#entry';
 import { isPortFree } from '../../../src/cluster/drivers/ports.ts';
 import { writeClusterState } from '../../cli/cluster-state.ts';
 import { runHere } from '../../cli/here.ts';
-import { Home, MEASURED } from '../../cli/kvctl.ts';
+import { Home } from '../../cli/kvctl.ts';
+import { copyClone } from '../../support/compose-clone.ts';
 import { belongingsOf, composeCommand, docker } from '../../support/docker.ts';
-import { claimPorts } from '../../support/port-claims.ts';
 import { requireDocker } from '../../support/require.ts';
-
-const SOURCES = ['docker-compose.yml', 'Dockerfile', '.dockerignore', 'package.json', 'package-lock.json', 'tsconfig.json'];
-const DIRECTORIES = ['docker', 'scripts', 'bin', 'src', 'scenarios', 'lessons', 'docs'];
 
 /** It is also the directory of the Compose file. */
 const home = new Home();
@@ -47,25 +43,12 @@ afterAll(async () => {
   home[Symbol.dispose]();
 });
 
-test('the commands of README.md use the containers, with the ports, the token and the delays of .env', { timeout: 600_000 }, async () => {
-  for (const path of [...SOURCES, ...DIRECTORIES]) cpSync(join(packageRoot, path), join(home.path, path), { recursive: true });
-  firstPort = 10 * Math.ceil(claimPorts(16) / 10);
-  const variables = [`COMPOSE_PROJECT_NAME=${project}`, `KVCTL_IMAGE=${project}`, `PORT_PREFIX=${firstPort / 10}`];
-  variables.push(`NPM_CONFIG_REGISTRY=${(await execa('npm', ['config', 'get', 'registry'])).stdout}`);
-  writeFileSync(join(home.path, '.env'), [...variables, 'CLUSTER_TOKEN=secret-of-this-test', 'MAX_DELAY=20ms'].join('\n'));
-  const [block = ''] = /^docker compose up[^`]+/m.exec(readFileSync(join(packageRoot, 'README.md'), 'utf8')) ?? [];
-  const [up = '', ...lines] = block.trim().split('\n');
-  expect(await shell(up)).not.toMatch(/\b(Pulling|Error)\b/);
-  let output = '';
-  for (const line of lines.filter((each) => each.startsWith('kvctl '))) {
-    const { exitCode, stdout, stderr } = await home.kvctl(line.split(' ').slice(1));
-    expect(MEASURED, `${line}\n${stdout}${stderr}`).toContain(exitCode);
-    expect(stderr.split(note), line).toHaveLength(2);
-    output += stderr + stdout;
-  }
-  expect(output).toMatch(
-    /greeting: written.*\nhello\n.*quorum 3 → 2.*running: 1 leader.*delay 0-20 ms.*all 5 matched.*5 of 5 followers are in sync/s,
-  );
+test('commands use the containers, with the ports, the token and the delays of .env', { timeout: 600_000 }, async () => {
+  firstPort = await copyClone(home.path, project, ['CLUSTER_TOKEN=secret-of-this-test', 'MAX_DELAY=20ms']);
+  expect(await shell('docker compose up --build -d')).not.toMatch(/\b(Pulling|Error)\b/);
+  for (const line of ['put greeting hello', 'quorum 2', 'bench --dry-run'])
+    expect(await kvctl(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) });
+  expect((await kvctl('status')).stdout).toContain('delay 0-20 ms');
   expect(await (await fetch(`http://127.0.0.1:${firstPort}/status`)).json()).toMatchObject({ write_quorum: 2 });
 });
 

@@ -98,7 +98,13 @@ async function up(project: Project, service: string, recreates: 'never' | 'chang
     if (recreates === 'never' || (recreates === 'changed' && old.definition === definition)) return engine.start(old);
     await engine.remove(old);
   }
-  const labels = { [PROJECT_LABEL]: name, [SERVICE_LABEL]: service, 'com.docker.compose.container-number': '1' };
+  const labels = {
+    [PROJECT_LABEL]: name,
+    [SERVICE_LABEL]: service,
+    'com.docker.compose.container-number': '1',
+    [`${PROJECT_LABEL}.working_dir`]: dirname(project.files[0] ?? ''),
+    [`${PROJECT_LABEL}.config_files`]: project.files.join(),
+  };
   const container = engine.create(launchOf(project, service), labels, definition);
   engine.networks.set(`${name}_default`, { [PROJECT_LABEL]: name });
   container.networks.add(`${name}_default`);

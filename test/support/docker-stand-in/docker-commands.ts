@@ -1,5 +1,6 @@
 /** The commands of `docker` that kvctl uses. golden/contract holds them against the real Docker. */
 import { cpSync, statSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { FLAG, fill, type Handler, handlersFor, parseWords, VALUE, VALUES } from './call.ts';
 import { type Container, DockerFailure, type Engine, isUp, type Labels, PROJECT_LABEL, SERVICE_LABEL, UnknownToStandIn } from './engine.ts';
@@ -46,13 +47,17 @@ const named = (items: ReadonlyMap<string, Labels>): Listed[] =>
   [...items].map(([name, labels]) => ({ name, labels, fields: { '.Name': name } }));
 const labelsOf = (pairs: readonly string[] = []): Labels => Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/, 2)));
 
-function inspected({ id, state, exitCode, program, labels, networks }: Container): object {
+function inspected(container: Container): object {
+  const { id, state, exitCode, startedAt, program, labels, networks, launch } = container;
+  const published = launch.ports.map((port) => ({ HostIp: '127.0.0.1', HostPort: `${port}` }));
+  // The port within the container is known only from this variable.
+  const ports = isUp(container) && launch.environment['PORT'] ? { [`${launch.environment['PORT']}/tcp`]: published } : {};
   return {
     Id: id,
     Name: `/${id}`,
-    State: { Status: state, ExitCode: exitCode, OOMKilled: program?.isOutOfMemory ?? false },
-    Config: { Labels: labels },
-    NetworkSettings: { Networks: Object.fromEntries([...networks].map((name) => [name, {}])) },
+    State: { Status: state, ExitCode: exitCode, OOMKilled: program?.isOutOfMemory ?? false, StartedAt: startedAt },
+    Config: { Labels: labels, Hostname: hostname(), Env: Object.entries(launch.environment).map((pair) => pair.join('=')) },
+    NetworkSettings: { Networks: Object.fromEntries([...networks].map((name) => [name, {}])), Ports: ports },
   };
 }
 

@@ -48,6 +48,7 @@ export interface Container {
   readonly networks: Set<string>;
   state: 'created' | 'running' | 'paused' | 'exited';
   exitCode: number;
+  startedAt: string;
   program: Program | null;
 }
 
@@ -84,6 +85,7 @@ export class Engine {
       networks: new Set(),
       state: 'created',
       exitCode: 0,
+      startedAt: '0001-01-01T00:00:00Z',
       program: null,
     };
     this.containers.set(id, container);
@@ -94,7 +96,7 @@ export class Engine {
     if (isUp(container)) return;
     const print = (text: string) => void container.log.push({ at: new Date().toISOString().replace('Z', '000000Z'), text });
     const program = await this.#runtime(container.launch, print);
-    Object.assign(container, { program, state: 'running', exitCode: 0 });
+    Object.assign(container, { program, state: 'running', exitCode: 0, startedAt: new Date().toISOString() });
     void program.ended.then((exitCode) => Object.assign(container, { state: 'exited', exitCode }));
   }
 
