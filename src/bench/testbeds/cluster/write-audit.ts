@@ -4,6 +4,7 @@
  * After the leader was killed, restarted or replaced, the audit reads the leader: before the next step that could overwrite a lost write,
  * when a `get` misses a write, and at the end. It sends no request while the leader stays the same.
  */
+import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import { askNodes, leaderOf } from '../../../cluster/inspect/leader-rules.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { until } from '../../../io/wait.ts';
@@ -18,8 +19,9 @@ import { beginningOf } from '../../analysis/timeline.ts';
 import type { LoadHistory } from '../../analysis/unprotected-writes.ts';
 import { type Finding, findingAt, runFinding, wholeStep } from '../../analysis/verdict/finding.ts';
 import { type LedgerTotals, type LedgerWrite, WriteLedger } from '../../analysis/write-ledger.ts';
+import type { PlanRun } from '../../execute/execute-plan.ts';
 import type { DataStep, ExperimentPlan, Step } from '../../plan/plan.ts';
-import type { StepContext } from './step-context.ts';
+import type { ExperimentCluster } from './open-cluster.ts';
 
 export const LEADER_UNREAD = 'whether the leader has all acknowledged writes: it did not respond';
 const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
@@ -33,6 +35,12 @@ const TIMEOUTS_PER_FAILOVER = 3;
 const MAX_FAILOVER_MS: Ms = 10_000;
 const STATUS_TIMEOUT_MS: Ms = 2_000;
 const POLL_MS: Ms = 50;
+
+/** The part of a step's context that the audit needs. */
+interface AuditedRun extends PlanRun {
+  readonly cluster: ExperimentCluster;
+  readonly control: ClusterControl;
+}
 
 /** A write that a step has sent itself, and that has just been acknowledged. */
 export interface StepWrite extends Pick<LedgerWrite, 'key' | 'version' | 'sentMs' | 'isDelete'> {
@@ -57,7 +65,7 @@ export class WriteAudit {
   #isComplete = false;
 
   /** Call it when a cluster is ready for its first step. Without a use for them, the writes of a long run would only fill the memory. */
-  open({ plan, cluster }: StepContext): void {
+  open({ plan, cluster }: AuditedRun): void {
     const mayFailOver = cluster.mayChangeLeader || electsLeader(cluster.store);
     const hasUse = mayFailOver || plan.steps.some((step) => step.kind === 'get' || mayLoseWrites(step));
     if (!isScenario(plan) || !hasUse) return;
@@ -67,13 +75,13 @@ export class WriteAudit {
   }
 
   /** Call it when `context` has the present leader. It does not wait for a leader, because the step may be meant to find none. */
-  async beforeStep(context: StepContext, step: Step): Promise<void> {
+  async beforeStep(context: AuditedRun, step: Step): Promise<void> {
     this.#noteChanges(context);
     if (this.#mayHideLoss(step)) await this.#read(context, 0);
   }
 
   /** Call it after the last step on a cluster. */
-  async close(context: StepContext): Promise<void> {
+  async close(context: AuditedRun): Promise<void> {
     const ledger = this.#ledger;
     if (ledger === null) return;
     const { cluster, control } = context;
@@ -91,13 +99,13 @@ export class WriteAudit {
   }
 
   /** Call it after the last step of a run that did not end early. */
-  async finish(context: StepContext): Promise<void> {
+  async finish(context: AuditedRun): Promise<void> {
     await this.close(context);
     this.#isComplete = !context.signal.aborted;
   }
 
   /** @param lost the writes that the load has counted as lost */
-  addLoad(context: StepContext, { samples, beganMs }: Pick<LoadHistory, 'samples' | 'beganMs'>, lost: readonly Sample[]): void {
+  addLoad(context: AuditedRun, { samples, beganMs }: Pick<LoadHistory, 'samples' | 'beganMs'>, lost: readonly Sample[]): void {
     if (this.#ledger === null) return;
     const lostRequests = new Set(lost.map(requestOf));
     const writes = acknowledgedAmong(samples).flatMap((sample): LedgerWrite[] => {
@@ -113,7 +121,7 @@ export class WriteAudit {
     this.#ledger.closeCountedLosses(this.#marksOf(context));
   }
 
-  addWrite({ cluster, control, nowMs }: StepContext, { node, quorum, ...write }: StepWrite): void {
+  addWrite({ cluster, control, nowMs }: AuditedRun, { node, quorum, ...write }: StepWrite): void {
     const acknowledgedMs = nowMs();
     this.#ledger?.add([{ ...write, acknowledgedMs, hasQuorum: quorum > 0 && quorum >= control.settings.quorum }]);
     const isOfReplacedLeader = node !== cluster.leader.id;
@@ -130,7 +138,7 @@ export class WriteAudit {
   }
 
   /** @param version what the step has read; null if it found no value */
-  async judgeRead(context: StepContext, { step, key }: DataStep, version: string | null): Promise<void> {
+  async judgeRead(context: AuditedRun, { step, key }: DataStep, version: string | null): Promise<void> {
     if (this.#ledger?.contradictionOf(key, version) === 'stale_or_lost') await this.#read(context, 0);
     const contradiction = this.#ledger?.contradictionOf(key, version) ?? null;
     if (contradiction !== null) this.#contradictions.set(step, contradiction);
@@ -182,12 +190,12 @@ export class WriteAudit {
     return step.kind === 'measure' || step.kind === 'stale-reads' || step.kind === 'undo';
   }
 
-  #marksOf({ recorder, nowMs }: StepContext): Mark[] {
+  #marksOf({ recorder, nowMs }: AuditedRun): Mark[] {
     return [...recorder.marks.list(nowMs()), ...this.#takeovers].sort((a, b) => a.at_ms - b.at_ms);
   }
 
   /** Passes the changes of the leader since the last call to the ledger. */
-  #noteChanges({ cluster, recorder, nowMs }: StepContext): void {
+  #noteChanges({ cluster, recorder, nowMs }: AuditedRun): void {
     const untilMs = nowMs();
     let { leader } = this.#known;
     for (const mark of recorder.marks.list(untilMs).filter(({ at_ms: atMs }) => atMs > this.#known.untilMs)) {
@@ -211,7 +219,7 @@ export class WriteAudit {
   }
 
   /** Settles the ledger with the data of the leader, if it needs that, and if a leader accepts writes within this time. */
-  async #read(context: StepContext, withinMs: Ms): Promise<void> {
+  async #read(context: AuditedRun, withinMs: Ms): Promise<void> {
     const ledger = this.#ledger;
     if (!ledger?.needsReading) return;
     const { cluster, control, signal, nowMs } = context;
@@ -238,7 +246,7 @@ export function mayLoseWrites(step: Step): boolean {
 }
 
 /** Passes all rows of the leader to the judge, and returns its epoch; null if it did not send them all. */
-export async function readLeader({ cluster: { client, leader } }: StepContext, judge: LostWrites<JudgedWrite>): Promise<number | null> {
+export async function readLeader({ cluster: { client, leader } }: AuditedRun, judge: LostWrites<JudgedWrite>): Promise<number | null> {
   try {
     const { batches, epoch } = await client.openDump(leader.url);
     for await (const batch of batches) for (const row of batch) judge.add(row);
@@ -249,7 +257,7 @@ export async function readLeader({ cluster: { client, leader } }: StepContext, j
 }
 
 /** A new leader that fails while it gets its settings must not fail the run. The reading that follows then finds no leader. */
-async function findLeader({ control }: StepContext): Promise<void> {
+async function findLeader({ control }: AuditedRun): Promise<void> {
   try {
     await control.leadership.refresh();
   } catch (error) {
@@ -258,7 +266,7 @@ async function findLeader({ control }: StepContext): Promise<void> {
 }
 
 /** A database that elects its leader may report it before it has applied its log. A committed read waits for that, and a dump does not. */
-async function hasAppliedLog({ cluster: { client, leader, store } }: StepContext): Promise<boolean> {
+async function hasAppliedLog({ cluster: { client, leader, store } }: AuditedRun): Promise<boolean> {
   if (!electsLeader(store)) return true;
   try {
     await client.get(leader.url, 'any', { read: 'committed', timeoutMs: STATUS_TIMEOUT_MS });
