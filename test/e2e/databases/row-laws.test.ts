@@ -108,9 +108,9 @@ const WRITES = { writes: 8, concurrency: 4, keys: 10_000 };
 const timedSweeps: Sweeps = (store, inOrder) => {
   // The wait lets the messages of the other order leave, because kvctl adds none between steps.
   // MariaDB and etcd acknowledge no write before a follower has it, so only n3 is slow here.
-  const staleReads = { writes: 16, nodes: 'n3', after: ['0ms', '50ms'] };
+  const staleReads = { writes: 16, nodes: 'n3', after: ['0ms', '300ms'] };
   return [
-    { network: { delay: 'n2=1,n3=100' } },
+    { network: { delay: 'n2=1,n3=400' } },
     { quorum: 1 },
     { wait: '2s' },
     { name: 'stale', 'stale-reads': staleReads },

@@ -4,12 +4,29 @@ import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { cutsOf, slowDisksOf } from '../../../cluster/inspect/read-settings.ts';
 import { describeFaults } from '../../../cluster/model/settings-in-force.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
-import type { NetworkResponse } from '../../../store/api/api.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
+import { cutPeers, type RowSettings } from './row-settings.ts';
+import type { StepContext } from './step-context.ts';
+
+/**
+ * Adds the faults that the nodes report to the conditions. A temporary cluster whose leader has just the planned partitions keeps the
+ * words of its scenario.
+ */
+export async function withObservedFaults({ cluster, control, plan }: StepContext, settings: RowSettings): Promise<RowSettings> {
+  const { leader, followers, nodes } = cluster;
+  const { facts, cut, silent } = settings;
+  const isAsPlanned = followers.every(({ id }) => cut.includes(id) === control.settings.isCut(leader.id, id));
+  if (plan.testbed.kind === 'temporary' && isAsPlanned) return settings;
+  const faults = await observeFaults(
+    cluster,
+    nodes.filter(({ id }) => !silent.includes(id)),
+  );
+  return { ...settings, facts: { ...facts, conditions: { ...facts.conditions, faults } } };
+}
 
 /** Returns the value of the condition `faults`. A node that does not respond is left out. */
-export async function observeFaults({ access }: ExperimentCluster, nodes: readonly NodeAddress[]): Promise<string | null> {
+async function observeFaults({ access }: ExperimentCluster, nodes: readonly NodeAddress[]): Promise<string | null> {
   const client = new KvClient({ ...access, timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
   const readCuts = async ({ id, url }: NodeAddress) => {
     const network = await client.network(url).catch(() => null);
@@ -23,9 +40,4 @@ export async function observeFaults({ access }: ExperimentCluster, nodes: readon
   const inOrder = nodes.flatMap(({ id }) => statuses.filter(({ node }) => node === id));
   const isHeld = statuses.some((status) => status.is_held);
   return describeFaults({ cuts: cutsOf(links), slow_disks: slowDisksOf(inOrder), is_held: isHeld }).join(', ') || null;
-}
-
-/** Returns the nodes from which a partition separates the node that has reported this network. */
-export function cutPeers({ nodes }: NetworkResponse): string[] {
-  return Object.entries(nodes).flatMap(([id, link]) => (link.is_partitioned || link.one_way != null ? [id] : []));
 }

@@ -9,9 +9,7 @@ import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { Caveat } from '../../analysis/caveats.ts';
 import { downCondition } from '../../analysis/row-conditions.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
-import { cutPeers, observeFaults } from './observed-faults.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
-import type { StepContext } from './step-context.ts';
 
 /** Simulated delays by follower. */
 export type Delays = ReadonlyMap<string, Distribution>;
@@ -67,20 +65,9 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
   return { quorum, facts, delays, up, cut, silent };
 }
 
-/**
- * Adds the faults that the nodes report to the conditions. A temporary cluster whose leader has just the planned partitions keeps the
- * words of its scenario.
- */
-export async function withObservedFaults({ cluster, control, plan }: StepContext, settings: RowSettings): Promise<RowSettings> {
-  const { leader, followers, nodes } = cluster;
-  const { facts, cut, silent } = settings;
-  const isAsPlanned = followers.every(({ id }) => cut.includes(id) === control.settings.isCut(leader.id, id));
-  if (plan.testbed.kind === 'temporary' && isAsPlanned) return settings;
-  const faults = await observeFaults(
-    cluster,
-    nodes.filter(({ id }) => !silent.includes(id)),
-  );
-  return { ...settings, facts: { ...facts, conditions: { ...facts.conditions, faults } } };
+/** Returns the nodes from which a partition separates the node that has reported this network. */
+export function cutPeers({ nodes }: NetworkResponse): string[] {
+  return Object.entries(nodes).flatMap(([id, link]) => (link.is_partitioned || link.one_way != null ? [id] : []));
 }
 
 /** Returns the delays in force; none if the leader does not respond. */

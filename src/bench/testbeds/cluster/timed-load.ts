@@ -13,8 +13,9 @@ import type { Connect } from '../../workload/connect.ts';
 import { LoadConnections } from '../../workload/load-connections.ts';
 import { type LoadOutcome, runLoadOn } from '../../workload/load-generator.ts';
 import type { LagObserver } from './lag-observer.ts';
+import { withObservedFaults } from './observed-faults.ts';
 import { connectToReadNodes } from './read-nodes.ts';
-import { type RowSettings, readRowSettings, withObservedFaults } from './row-settings.ts';
+import { type RowSettings, readRowSettings } from './row-settings.ts';
 import { perform, type StepContext } from './step-context.ts';
 
 export interface ChangedSettings {
