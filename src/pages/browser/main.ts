@@ -10,7 +10,7 @@ import { type PageMode, start } from './start.ts';
 function chooseWay(): PageMode {
   if (document.documentElement.dataset['source'] === 'dashboard') return dashboardMode();
   const recording = document.getElementById('recording')?.textContent;
-  return recording === undefined ? playgroundMode : recordingMode(JSON.parse(recording));
+  return recording === undefined ? playgroundMode() : recordingMode(JSON.parse(recording));
 }
 
 start(chooseWay());

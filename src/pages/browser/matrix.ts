@@ -33,44 +33,73 @@ const LATE_MS: Ms = 500;
 export const ROUNDED_MS: Ms = 0.01;
 /** With more new columns per second, they could not be followed. */
 const FOLLOWED_RATE = 8;
+/** The counted rate varies, so it changes the columns only if it exceeds the configured rate by this factor. */
+const RATE_TOLERANCE = 1.25;
+/** A write should have reached the slowest follower when it has crossed this share of the columns. */
+const ARRIVAL_SHARE = 0.8;
 
 /** A node that is away keeps what it has, and rolls it back when it returns. */
 export function isAway({ leader }: ShownCluster, node: ShownNode): boolean {
   return !isAvailable(node) && node.id !== leader;
 }
 
+/** A write at one moment. */
+interface WriteAt {
+  readonly write: ShownWrite;
+  readonly ageMs: Ms;
+  /** True if a later leader has replaced the one that accepted the write. */
+  readonly isInherited: boolean;
+}
+
 /** Returns a function that says of any write which nodes have it at `nowMs`. */
 export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCluster, nowMs: Ms): (write: ShownWrite) => Column {
-  const complete = cluster.nodes.map(({ id }) => completeSince(clusters, id));
-  // A new leader collects the writes of the nodes that it reaches. A node that returns later rolls its other writes back.
-  const collectedFrom = (write: ShownWrite): readonly ShownNode[] => {
-    const opened = clusters.find((line) => line.cluster?.leader != null && line.cluster.epoch > epochOf(write));
-    return (opened?.cluster ?? cluster).nodes.filter(isAvailable);
-  };
+  const completeSinceMs = cluster.nodes.map(({ id }) => completeSince(clusters, id));
   return (write) => {
-    const ageMs = nowMs - write.atMs;
-    const isPast = (ms: Ms | null | undefined): boolean => typeof ms === 'number' && ms <= ageMs + ROUNDED_MS;
-    const isAcknowledged = write.ended === 'ok' && isPast(write.endedMs);
-    const isLost = isPast(write.lostMs);
-    // The leader that accepted the write is the only node that it was not sent to.
-    const isNoted = ({ id }: ShownNode): boolean => isPast(id in write.followers ? write.followers[id]?.ackedMs : write.storedMs);
-    const isOld = epochOf(write) < cluster.epoch && cluster.leader !== null;
-    const isKept = !isOld || (!isLost && (isAcknowledged || collectedFrom(write).some(isNoted)));
+    const isInherited = cluster.leader !== null && epochOf(write) < cluster.epoch;
+    const moment: WriteAt = { write, ageMs: nowMs - write.atMs, isInherited };
+    const fate = fateOf(moment, cluster);
+    const wasCollected = (): boolean => collectedFrom(clusters, cluster, write).some((node) => hasConfirmed(moment, node));
+    // A node that returns after a change of the leader rolls back what the new leader lacks.
+    const isDiscarded = isInherited && (fate === 'lost' || (fate === 'failed' && !wasCollected()));
     const has = cluster.nodes.map((node, index) => {
-      if (!isKept && !isAway(cluster, node)) return false;
-      const isOwed = isOld || ageMs > (write.followers[node.id]?.delayMs ?? 0) + LATE_MS;
-      return isNoted(node) || (isKept && isOwed && write.atMs <= (complete[index] ?? 0));
+      if (isDiscarded) return isAway(cluster, node) && hasConfirmed(moment, node);
+      return hasConfirmed(moment, node) || hasCaughtUp(moment, node, completeSinceMs[index] ?? 0);
     });
     const copies = cluster.nodes.filter(({ id }, index) => has[index] && id in write.followers).length;
-    // The client of a leader that is gone gets an error.
-    const isOver = isPast(write.endedMs) || isOld || cluster.leader === null;
-    const fateOf = (): Fate => {
-      if (isLost) return 'lost';
-      if (isAcknowledged) return 'acknowledged';
-      return isOver ? 'failed' : 'waits';
-    };
-    return { write, fate: fateOf(), has, copies };
+    return { write, fate, has, copies };
   };
+}
+
+/** @param afterMs when it happens, counted from the beginning of the write; absent if it never does */
+function hasHappened({ ageMs }: WriteAt, afterMs: Ms | null | undefined): boolean {
+  return typeof afterMs === 'number' && afterMs <= ageMs + ROUNDED_MS;
+}
+
+function fateOf(moment: WriteAt, { leader }: ShownCluster): Fate {
+  const { write, isInherited } = moment;
+  if (hasHappened(moment, write.lostMs)) return 'lost';
+  if (hasHappened(moment, write.endedMs)) return write.ended === 'ok' ? 'acknowledged' : 'failed';
+  // The client of a leader that is gone gets an error.
+  return isInherited || leader === null ? 'failed' : 'waits';
+}
+
+/** Returns true if the node has reported that it stored the write. */
+function hasConfirmed(moment: WriteAt, { id }: ShownNode): boolean {
+  const { followers, storedMs } = moment.write;
+  // The leader that accepted the write is the only node that it was not sent to.
+  return hasHappened(moment, id in followers ? followers[id]?.ackedMs : storedMs);
+}
+
+/** Returns true if the node has received the write together with others that it had missed, for which no ack is shown. */
+function hasCaughtUp({ write, ageMs, isInherited }: WriteAt, { id }: ShownNode, completeSinceMs: Ms): boolean {
+  const isOverdue = isInherited || ageMs > (write.followers[id]?.delayMs ?? 0) + LATE_MS;
+  return isOverdue && write.atMs <= completeSinceMs;
+}
+
+/** Returns the nodes whose writes the next leader after this write has collected, which are those that it reached. */
+function collectedFrom(clusters: Feed['clusters'], present: ShownCluster, write: ShownWrite): readonly ShownNode[] {
+  const opened = clusters.find((line) => line.cluster?.leader != null && line.cluster.epoch > epochOf(write));
+  return (opened?.cluster ?? present).nodes.filter(isAvailable);
 }
 
 /**
@@ -78,12 +107,13 @@ export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCl
  * reached it, whether or not an ack was seen: it got what it had missed at once, and not write by write.
  */
 function completeSince(clusters: Feed['clusters'], id: string): Ms {
-  let [sinceMs, before] = [Number.NEGATIVE_INFINITY, ''];
+  let sinceMs = Number.NEGATIVE_INFINITY;
+  let previousLeadership: string | null = null;
   for (const { atMs, cluster } of clusters) {
     const isComplete = cluster?.leader != null && cluster.nodes.find((node) => node.id === id)?.condition === 'running';
-    const now = isComplete ? `${cluster.epoch} ${cluster.leader}` : '';
-    if (isComplete && now !== before) sinceMs = atMs;
-    before = now;
+    const leadership = isComplete ? `${cluster.epoch} ${cluster.leader}` : null;
+    if (isComplete && leadership !== previousLeadership) sinceMs = atMs;
+    previousLeadership = leadership;
   }
   return sinceMs;
 }
@@ -99,14 +129,7 @@ interface PageTime {
  * 4th, … if they would pass too quickly or leave before they arrive.
  */
 export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: PageTime, count: number): Matrix {
-  const { stride: sent } = cluster;
-  // What is counted varies, and the columns must not change with it.
-  const rate = Math.max(cluster.rate, cluster.writesPerSecond / 1.25) / sent;
-  // Only a leader reports the delays, and the columns must not change when it fails.
-  const led = feed.clusters.findLast((line) => line.cluster?.leader != null)?.cluster ?? cluster;
-  const delayMs = Math.min(longestDelay(delaysOf(cluster.leader === null ? led : cluster)), feed.spanMs / 2);
-  const wanted = Math.max((rate * Math.min(1, speed)) / FOLLOWED_RATE, (rate * delayMs) / 1_000 / (0.8 * count));
-  const stride = sent * 2 ** Math.max(0, Math.ceil(Math.log2(wanted)));
+  const stride = strideOf(feed, cluster, speed, count);
   const columnOf = holdersAt(feed, cluster, nowMs);
   const columns: Column[] = [];
   for (let index = feed.writes.length - 1; index >= 0 && columns.length < count; index -= 1) {
@@ -114,9 +137,23 @@ export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: P
     if (write.atMs > nowMs || seqOf(write) % stride !== 0) continue;
     const column = columnOf(write);
     // Of a write that its leader did not store before it failed, nothing is left.
-    if (column.fate !== 'failed' || write.storedMs !== null || column.has.includes(true)) columns.push(column);
+    const hasVanished = column.fate === 'failed' && write.storedMs === null && !column.has.includes(true);
+    if (!hasVanished) columns.push(column);
   }
   return { stride, columns: columns.reverse() };
+}
+
+/** Returns n if every n-th write gets a column. It is the stride of the feed, times a power of 2. */
+function strideOf(feed: Feed, cluster: ShownCluster, speed: number, count: number): number {
+  const writesPerSecond = Math.max(cluster.rate, cluster.writesPerSecond / RATE_TOLERANCE) / cluster.stride;
+  // Only a leader reports the delays, and the columns must not change when it fails.
+  const lastLed = feed.clusters.findLast((line) => line.cluster?.leader != null)?.cluster ?? cluster;
+  const delayMs = Math.min(longestDelay(delaysOf(cluster.leader === null ? lastLed : cluster)), feed.spanMs / 2);
+  const toBeFollowed = (writesPerSecond * Math.min(1, speed)) / FOLLOWED_RATE;
+  const writesUnderWay = (writesPerSecond * delayMs) / 1_000;
+  const toArrive = writesUnderWay / (ARRIVAL_SHARE * count);
+  const doublings = Math.max(0, Math.ceil(Math.log2(Math.max(toBeFollowed, toArrive))));
+  return cluster.stride * 2 ** doublings;
 }
 
 /** Returns how many acknowledged writes of the last minute each node lacks, by its id. */
