@@ -54,7 +54,7 @@ export function createProgram(commands: CommandTable): Command {
     .addOption(new Option('--color <when>', 'colour the output').choices(['auto', 'always', 'never']).default('auto'))
     .option('--wide', 'all columns of a table, also in Markdown')
     .option('-q, --quiet', 'hide progress and remarks on stderr')
-    .configureHelp({ formatHelp })
+    .configureHelp({ formatHelp, optionDescription })
     .exitOverride();
   program.configureOutput({
     writeOut: (text) => printText(process.stdout, text, { width: process.stdout.columns || 80 }),
@@ -89,6 +89,12 @@ function nameOption(): Option {
  * Returns commander's help for a command, which names the options of every command in one line. The help of the program itself begins with an
  * introduction and lists the commands before the options.
  */
+/** Leaves out what tells the reader nothing: an empty list as the default, and a preset, which the description names. */
+function optionDescription(this: Help, option: Option): string {
+  const hasEmptyDefault = Array.isArray(option.defaultValue) && option.defaultValue.length === 0;
+  return hasEmptyDefault || option.presetArg !== undefined ? option.description : Help.prototype.optionDescription.call(this, option);
+}
+
 function formatHelp(command: Command, help: Help): string {
   if (command.parent !== null)
     return `${Help.prototype.formatHelp.call(help, command, help)}\nEvery command also takes -n, -o, -q and others: see ${suggest('--help')}\n`;

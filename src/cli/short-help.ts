@@ -6,9 +6,9 @@ import { examples } from './options/parsers.ts';
 
 /** The names of the options, and the words of each example after the command. */
 export const SHORT_HELP: Readonly<Record<string, readonly [options: string, ...examples: string[]]>> = {
-  up: ['followers quorum delay failover target', '', '--followers 2 --quorum 1 --delay 0-200', '--engine postgres'],
+  up: ['followers quorum delay failover target', '', '--followers 2 --quorum 1 --delay 0-200', '--target compose'],
   exec: ['engine hold delay', '--engine postgres --hold -- npm test', '--engine mariadb --delay 50 -- pytest', '--engine redis -- sh'],
-  bench: ['quorums delay writes concurrency keys expect', '--quorums 1-5 --delay 0-400', '--quorums 3 --expect "p(95) < 1000"', 'my-lab'],
+  bench: ['quorums delay writes concurrency keys expect', '--quorums 1-5 --delay 0-400', '--quorums 3 --expect "p(95) < 2000"', 'my-lab'],
   compare: ['expect min-change', 'before after', 'before after --expect "p(95) < 10%"', 'my-lab kvctl'],
   run: ['set dry-run out open', 'lab-2', 'lab-2 --dry-run', 'my.yaml --set steps.0.load.writes=20'],
   quorum: ['force', '', '5', '0'],
@@ -31,7 +31,7 @@ export function shortenHelp(command: Command): void {
       `\n${suggest(`${command.name()} --help`)} shows everything.\n`,
     ].join('\n');
   // `addHelpText` adds listeners. The types of commander hide that a command is an EventEmitter.
-  (command.configureHelp({ formatHelp }) as unknown as EventEmitter).removeAllListeners('afterHelp');
+  (command.configureHelp({ ...command.configureHelp(), formatHelp }) as unknown as EventEmitter).removeAllListeners('afterHelp');
 }
 
 /** Returns the usual options of a command with an example; for the program itself, its commands. */

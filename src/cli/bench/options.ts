@@ -129,11 +129,11 @@ export function addBenchOptions(command: Command): void {
     .addOption(initialWarmUpOption())
     .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
     .option('--runs <n>', 'repeat the whole benchmark n times and show the spread between runs', integer(1, MAX_RUNS))
-    .addOption(expectOption('exit with 99 unless every row meets this, for example "p(95) < 200" in ms (repeatable)', parseRowLimit))
+    .addOption(expectOption('exit with 99 unless every row meets this, for example "p(95) < 2000" in ms (repeatable)', parseRowLimit))
     .addOption(
       repeatable(
         '--fail-on <limit>',
-        'exit with 99 if this is true of a row, for example "p(95) > 200" in ms (repeatable)',
+        'exit with 99 if this is true of a row, for example "p(95) > 2000" in ms (repeatable)',
         parsedBy(parseRowLimit),
       ),
     )
@@ -147,12 +147,16 @@ export function addBenchOptions(command: Command): void {
     )
     .option(
       '--delay <delays>',
-      'simulated round-trip time to each follower in ms; ' +
-        `exceptions follow: 0-1000,n2=5,n3=lognormal:20,0.5 (default: ${DEFAULT_DELAY}; a running cluster keeps its own)`,
+      'simulated round-trip time to each follower in ms, for example 50 or 0-1000; ' +
+        `with single followers: 0-1000,n2=5,n3=lognormal:20,0.5 (default: ${DEFAULT_DELAY}; a running cluster keeps its own)`,
     )
     .option('--ping <file>', 'delays from the output of `ping`, one host per follower; - reads stdin')
     .option('--zones <list>', 'which nodes fail together, for example n1=a,n2=a,n3=b', parsedBy(parseZones))
-    .addOption(new Option('--store <kind>', 'store of the temporary cluster (default: sqlite without fsync)').choices(BUILTIN_STORES))
+    .addOption(
+      new Option('--store <kind>', 'store of the temporary cluster; naming sqlite turns on its fsync, which is off by default').choices(
+        BUILTIN_STORES,
+      ),
+    )
     .option('--engine <list>', `store or database, or several: ${ENGINE_CHOICES.join(',')}`, parsedBy(parseEngines))
     .option('--port <port>', 'port of n1 of the temporary cluster', integer(0))
     .addOption(new Option('--target <kind>', 'where the temporary cluster runs (default: local)').choices(TARGETS))

@@ -10,7 +10,7 @@ import { chooseMode } from '../bench/modes.ts';
 import { addBenchOptions, type RawBenchOptions, withoutAliases } from '../bench/options.ts';
 import type { Context } from '../context.ts';
 import { reversedLimitWarnings } from '../options/fail-on.ts';
-import { examples } from '../options/parsers.ts';
+import { examples, exitCodes } from '../options/parsers.ts';
 
 export function describe(command: Command): void {
   command.argument('[directory]', 'your own program: a directory with a Compose file (default: nodes of kvctl)');
@@ -24,7 +24,7 @@ export function describe(command: Command): void {
       'kvctl bench --dry-run --delay n2=0.4,n3=0.9,n4=12',
       'kvctl bench --quorums 3 --rate 50 --duration 30s',
       'kvctl bench --quorums 3 --runs 5',
-      'kvctl bench --quorums 3 --expect "p(95) < 200" --expect "failed==0"',
+      'kvctl bench --quorums 3 --expect "p(95) < 2000" --expect "failed==0"',
       'kvctl bench --durability --quorums 0-5',
       'kvctl bench --database postgres://bench@db1.internal/test --dry-run',
     ) +
@@ -32,8 +32,7 @@ export function describe(command: Command): void {
       '\nWith --durability, it always uses a temporary cluster.' +
       '\nCtrl-C ends it early, and reports what was measured until then.' +
       '\nA running cluster gets its quorum and delays back at the end. If the run was killed, --restore does that.' +
-      '\nExit codes: 0 ok, 1 an error or failed requests that no limit allows, 3 a replica is wrong or a safe promotion lost a write, ' +
-      '5 dropped requests or, without a limit, an unreliable mean, 99 a limit of --expect or --fail-on was broken, 105 interrupted.',
+      `\n${exitCodes({ 0: 'ok', 1: 'an error, or failed requests that no limit allows', 3: 'a replica is wrong, or a safe promotion lost a write', 5: 'dropped requests or, without a limit, an unreliable mean', 99: 'a limit of --expect or --fail-on was broken', 105: 'interrupted' })}`,
   );
 }
 

@@ -11,7 +11,7 @@ import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
 import { encodingOf } from '../../lib/decode.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
-import { durationOption, examples, path, someOf, usage } from '../options/parsers.ts';
+import { durationOption, examples, exitCodes, path, someOf, usage } from '../options/parsers.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { showJudgement } from '../views/history-check.ts';
 
@@ -51,7 +51,7 @@ An event: {"time":17000,"process":3,"type":"invoke","f":"write","key":"a","value
   key      absent at first, and read as null; without it, there is one register
 Optional: index, version, node, error. Events of the process "nemesis" are shown, not checked.
 Checks: ${JUDGES.join(', ')}.
-Exit codes: 0 ok, 2 the file is not a valid history, 3 a violation, 5 unknown: not decided in time, or no read to check. Unknown does not mean passed.`,
+${exitCodes({ 0: 'ok', 2: 'the file is not a valid history', 3: 'a violation', 5: 'unknown, and so not passed: not decided in time, or no read to check' })}`,
     );
 }
 

@@ -37,7 +37,7 @@ import { count, list, markdownText } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
 import { expectOption } from '../options/fail-on.ts';
-import { examples, parsedBy, repeatable, usage } from '../options/parsers.ts';
+import { examples, exitCodes, parsedBy, repeatable, usage } from '../options/parsers.ts';
 import { folderWord } from '../views/paths.ts';
 import { membershipText } from '../views/series.ts';
 
@@ -70,7 +70,7 @@ Figures: ${list(LATENCY_FIGURES.map(({ figure }) => figure))} of the write laten
 ${list(ROW_SHARES.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
 shares of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
 The followers that were in sync with the leader in the end are compared, too. Differences in lost writes, failed reads, stale reads and lag are named without a verdict.
-Exit codes: 99 a limit is broken for certain, or one of --expect is undecided; 5 a run under a limit ended early; otherwise 0.`,
+${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limit ended early', 99: 'a limit is broken for certain, or one of --expect is undecided' })}`,
     );
 }
 

@@ -19,7 +19,7 @@ import { EXIT } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { collectPeers } from '../options/external-servers.ts';
-import { duration, examples, path, usage } from '../options/parsers.ts';
+import { duration, examples, exitCodes, path, usage } from '../options/parsers.ts';
 import { type Program, type ProgramOptions, programOf } from '../options/program.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
 import { type Cause, printRemarks, renderParity } from '../views/replicas.ts';
@@ -54,7 +54,9 @@ export function describe(command: Command): void {
   command
     .argument('[directory]', 'your own program: a directory with a Compose file (default: the running cluster)')
     .addOption(
-      new Option('--wait [duration]', 'wait until all replicas are in sync, at most this long').preset(DEFAULT_WAIT).argParser(duration),
+      new Option('--wait [duration]', `wait until all replicas are in sync, by default at most ${DEFAULT_WAIT}`)
+        .preset(DEFAULT_WAIT)
+        .argParser(duration),
     )
     .option('--full', 'read every row, also to find changes on disk')
     .option('--follower <url>', 'with --leader URL: followers of your own program, for example URL,name=URL', collectPeers)
@@ -62,20 +64,11 @@ export function describe(command: Command): void {
     .option('--trust', 'run a Compose file without restrictions')
     .addHelpText(
       'after',
-      `
-Exit codes: 0 no fault found (with --wait: all in sync), 3 a replica is wrong (with --wait: or still behind), 1 one could not be compared.
-missing, stale, extra, corrupt: keys that a replica does not have, has in an old version, has in addition, or has with another value.
-Reasons for a difference: lag, which is normal; lost-update (the replica claims to have it), corruption (another value of the same version), \
-phantom (a version that the leader never wrote).
-cut off: the replica lags, and cannot catch up while the leader does not reach it. In JSON and CSV its status is lag.
-down, paused: the replica does not run, or is paused. In JSON and CSV its status is unreachable.
-not read: kvctl cannot reach the replica, which has acknowledged every write to the leader. In JSON and CSV its status is unknown.
-Replicas are compared at the version that the leader has at the start, so other clients may write meanwhile.
-unverified: keys that differ, but that a client wrote during the comparison. They do not change the exit code.
-Each node keeps a digest of its data. If it shows that a replica is in sync, kvctl reads no rows of it, unless --full is given.
-log: whether the replica of a database has applied the leader's log. Data of other clients are compared only by this position.
-Your own program gets 200 writes of 10 keys first, because only keys that kvctl knows can be compared.
-${examples('kvctl parity', 'kvctl parity --wait 20s', 'kvctl parity my-lab')}`,
+      `${examples('kvctl parity', 'kvctl parity --wait 20s', 'kvctl parity my-lab')}
+
+Other clients may write meanwhile. docs/parity.md explains each status and column, and how to repair a mismatch.
+Your own program first gets 200 writes of 10 keys, because kvctl can compare only keys that it knows.
+${exitCodes({ 0: 'no fault was found; with --wait, all replicas are in sync', 1: 'a replica could not be compared', 3: 'a replica is wrong; with --wait, also if it still lags' })}`,
     );
 }
 

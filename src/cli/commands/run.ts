@@ -9,7 +9,7 @@ import { parseSpec } from '../../cluster/spec/spec.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
-import { duration, examples, integer, path, repeatable } from '../options/parsers.ts';
+import { duration, examples, exitCodes, integer, path, repeatable } from '../options/parsers.ts';
 import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
 import { afterwards, announceScenario, describeScenario, planDocument } from '../views/plan.ts';
 
@@ -62,7 +62,7 @@ A minimal scenario, my.yaml:
   expect: { all: ["p(95)<1000", failed==0] }
 
 \`kvctl scenarios\` lists files to copy. It runs on a temporary cluster.
-Exit codes: 0 ok, 99 a threshold failed, 104 invalid scenario, 3 data are wrong or lost, 4 nodes were not ready or a promotion was refused, 5 requests failed unexpectedly or a mean is not reliable, 105 interrupted.`,
+${exitCodes({ 0: 'ok', 3: 'data are wrong or lost', 4: 'nodes were not ready, or a promotion was refused', 5: 'requests failed unexpectedly, or a mean is not reliable', 99: 'a threshold failed', 104: 'the scenario is invalid', 105: 'interrupted' })}`,
     );
 }
 

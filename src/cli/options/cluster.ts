@@ -33,7 +33,7 @@ export function addClusterOptions(command: Command, defaults: Readonly<Record<'f
     )
     .option(
       '--delay <delays>',
-      `simulated round-trip time to each follower in ms; exceptions follow: 0-1000,n2=5,n3=lognormal:20,0.5 (default: ${defaults.delay})`,
+      `simulated round-trip time to each follower in ms, for example 50 or 0-1000; with single followers: 0-1000,n2=5,n3=lognormal:20,0.5 (default: ${defaults.delay})`,
     )
     .addOption(
       new Option('--store <kind>', 'sqlite keeps data on disk, memory only while a node runs (default: sqlite)').choices(BUILTIN_STORES),

@@ -35,7 +35,7 @@ export interface RowLimit {
 
 const OPPOSITES: Readonly<Record<string, string>> = { '>': '<=', '>=': '<', '<': '>=', '<=': '>', '==': '!=', '!=': '==' };
 const EXAMPLES: Readonly<Record<LimitOption, string>> = {
-  '--expect': 'p(95) < 200, mean{quorum=3} < 20 or failed < 1%',
+  '--expect': 'p(95) < 2000, mean{quorum=3} < 700 or failed < 1%',
   '--fail-on': 'p(95) > 200, mean{quorum=3} > 20 or failed > 1%',
 };
 
