@@ -41,7 +41,7 @@ const title = z
   .min(1)
   .max(MAX_TITLE)
   .regex(VISIBLE, 'expected a text without control characters')
-  .describe('The title of the report, and part of the name of the run folder.');
+  .describe('Shown above the headline of the report, and part of the name of the run folder.');
 
 const EXPECTED_DURATION = 'expected a duration with its unit, like 500ms, 30s, 2m or 1h, of at most 24h';
 const duration = z
