@@ -7,6 +7,7 @@ import { EXIT, type KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
 import type { Sample } from '../store/client/sample.ts';
 import { addTradeoffs } from './analysis/add-tradeoffs.ts';
+import { addAwayFollowers } from './analysis/away-followers.ts';
 import type { LagSample } from './analysis/lag.ts';
 import type { RunResult } from './analysis/result-schema.ts';
 import { hasMeasurements, withLateInterrupt } from './analysis/run-verdict.ts';
@@ -118,7 +119,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
       error,
     };
   };
-  const analysed = addTimelines(addTradeoffs(outcome.result, raw.samples), raw.samples, raw.lag);
+  const analysed = addTimelines(addTradeoffs(addAwayFollowers(outcome.result), raw.samples), raw.samples, raw.lag);
   const finished = await storeAndReport(analysed);
   // Ctrl-C decides the exit code even after the last step, and the files must agree with it. Its data still count as complete.
   return signal.aborted && !isInterrupted ? storeAndReport(withLateInterrupt(analysed)) : finished;

@@ -3,6 +3,7 @@
  * simulated delay (its floor), so the undisturbed latency lies between the floor and the measurement.
  */
 import type { Caveat } from './caveats.ts';
+import { VARYING_SHARE } from './noise.ts';
 import type { QuorumResult } from './result-schema.ts';
 import { judgeRow, MANY_OTHERS } from './row-reliability.ts';
 
@@ -42,9 +43,6 @@ const EFFECTS: Readonly<Record<Caveat['code'], Effect>> = {
   late_fault: 'other conditions',
   recorded: 'other conditions',
 };
-
-/** The overhead differs between runs even on an idle machine, which one run cannot show. This allows for a factor of two. */
-const VARYING_SHARE = 0.5;
 
 export function doubtOf(row: QuorumResult): Doubt {
   const effects = new Set(codedCaveats(row).map(({ code }) => EFFECTS[code]));

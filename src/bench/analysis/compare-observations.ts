@@ -3,10 +3,11 @@
  * so no interval describes their change.
  */
 
-import { newcombe, type Trials } from '../stats/confidence-intervals.ts';
+import type { Trials } from '../stats/confidence-intervals.ts';
 import type { Bound } from './bound.ts';
 import { greatestLag } from './lag.ts';
 import { readMetric } from './metrics/row-metrics.ts';
+import { areOtherLags, areOtherShares } from './noise.ts';
 import { poolReads } from './pool-runs.ts';
 import type { QuorumResult } from './result-schema.ts';
 
@@ -25,10 +26,6 @@ export const OBSERVED_FIGURES: readonly ObservedFigure[] = [
   { figure: 'reads_stale', noun: 'stale reads', unit: 'share', among: 'successes' },
   { figure: 'lag_max', noun: 'the greatest lag', unit: 'ms' },
 ];
-
-/** The greatest lags of two equal runs differ by the scheduling of their processes. Less than both of these is not named. */
-const MIN_LAG_RATIO = 1.5;
-const MIN_LAG_CHANGE_MS = 50;
 
 export interface Observed {
   readonly value: number;
@@ -75,21 +72,16 @@ function observe({ figure, among }: ObservedFigure, rows: readonly QuorumResult[
 
 type Sides = readonly [before: readonly QuorumResult[], after: readonly QuorumResult[]];
 
-/** A harm that only one run has is always named. Two shares must differ by more than those of independent reads would by chance. */
+/** A harm that only one run has is always named. */
 function isNotable({ a, b }: ObservedDifference, { unit, among }: ObservedFigure, [before, after]: Sides): boolean {
-  if (unit === 'ms') return a !== null && b !== null && isOtherLag(a, b, [...before, ...after]);
-  if (among === undefined || !a?.value || !b?.value) return (a?.value ?? 0) !== (b?.value ?? 0);
-  const trialsOf = (share: number, rows: readonly QuorumResult[]): Trials => {
+  if (unit === 'ms') {
+    const peaks = [...before, ...after].map((row) => greatestLag(row.lag));
+    return a !== null && b !== null && areOtherLags(a.value, b.value, peaks);
+  }
+  if (among === undefined) return (a?.value ?? 0) !== (b?.value ?? 0);
+  const trialsOf = (share: Observed | null, rows: readonly QuorumResult[]): Trials => {
     const trials = poolReads(rows)?.[among] ?? 0;
-    return { hits: Math.round(share * trials), trials };
+    return { hits: Math.round((share?.value ?? 0) * trials), trials };
   };
-  const [low, high] = newcombe(trialsOf(a.value, before), trialsOf(b.value, after));
-  return low > 0 || high < 0;
-}
-
-function isOtherLag(a: Observed, b: Observed, rows: readonly QuorumResult[]): boolean {
-  const least = Math.min(a.value, b.value);
-  const most = Math.max(a.value, b.value);
-  const resolutionMs = Math.max(MIN_LAG_CHANGE_MS, ...rows.map((row) => greatestLag(row.lag)?.poll_ms ?? 0));
-  return most >= MIN_LAG_RATIO * least && most - least >= resolutionMs;
+  return areOtherShares(trialsOf(a, before), trialsOf(b, after));
 }

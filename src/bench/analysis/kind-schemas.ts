@@ -60,7 +60,8 @@ const losses = z.object({
 export const durabilitySchema = z.object({
   /** The number of trials for each quorum and kind of promotion. */
   trials: count,
-  cluster: z.object({ followers: count, store: z.string(), delay: z.string() }),
+  /** `fsync` is present if the nodes did not sync their files. */
+  cluster: z.object({ followers: count, store: z.string(), fsync: z.literal(false).optional(), delay: z.string() }),
   results: z.array(
     z.object({
       quorum: count,

@@ -27,6 +27,8 @@ export const peakLagSchema = z.object({
   max_ms: z.number().nullable(),
   has_gaps: z.boolean(),
   poll_ms: z.number().optional(),
+  /** Present if a fault kept the follower from the leader in this time. */
+  away: z.enum(['down', 'cut off']).optional(),
 });
 export type PeakLag = Document<z.infer<typeof peakLagSchema>>;
 

@@ -37,6 +37,14 @@ export function throughputIn(row: RowFigures): number | null {
   return isUntimed(row) ? null : row.writes_per_s;
 }
 
+/** Returns the successful writes and reads per second; null if they are not known. */
+export function requestsPerSecond(row: RowFigures): number | null {
+  if (isUntimed(row)) return null;
+  const requests = row.successes + (row.reads?.successes ?? 0);
+  if (row.successes > 0) return (row.writes_per_s * requests) / row.successes;
+  return row.ended_ms > row.began_ms ? (1000 * requests) / (row.ended_ms - row.began_ms) : null;
+}
+
 /** Returns how many more followers can fail without stopping writes. */
 export function toleratedOutagesIn(row: Pick<RowFigures, 'quorum' | 'parity_at_last_ack' | 'cut_off' | 'may_be_away'>): number {
   return row.may_be_away ?? toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0));

@@ -21,8 +21,12 @@ const phase = z.object({
   failed: count,
   /** The failed writes that were committed without their copies; absent if there are none. */
   unreplicated: count.optional(),
+  /** The failed writes that waited longer than the mean, and that no later event hit; absent if there are none. */
+  timed_out: count.optional(),
   /** Of the successful writes; null without any. */
   mean_ms: z.number().nullable(),
+  /** The 95 % interval of the mean; null with fewer than two writes, and absent in runs of older versions. */
+  ci95_ms: z.tuple([z.number(), z.number()]).readonly().nullable().optional(),
   p95_ms: z.number().nullable(),
   /** Present if too much of the mean is overhead. It has no effect on the verdict. */
   is_unreliable: z.literal(true).optional(),

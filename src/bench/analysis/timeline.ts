@@ -8,7 +8,8 @@
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
-import { summarise } from '../stats/statistics.ts';
+import { meanInterval95, summarise } from '../stats/statistics.ts';
+import { withAway } from './away-followers.ts';
 import { partAt } from './boundary.ts';
 import { greatestLag, type LagSamples, lagInPart, peakLags } from './lag.ts';
 import { type Load, withLoads } from './loads.ts';
@@ -83,7 +84,10 @@ function timelineOf(load: Load, marks: readonly Mark[], samples: Samples, lag: L
     const phase = { from_ms: cut.fromMs, events: eventsOf(cut.marks), done_ms: cut.doneMs };
     const state = { quorum: quorumAfter(past, load), leader: leaderAfter(past, load), down: downAfter(past, marks, originMs) };
     const greatest = greatestLag(peakLags(lagInPart(lag.get(load.name) ?? [], startsMs, index)));
-    return judgePhase({ ...phase, ...state, ...countsOf(cut.requests), ...(greatest && { lag: greatest }) }, overheadMs);
+    const untilMs = startsMs[index + 1] ?? Number.POSITIVE_INFINITY;
+    const period = { fromMs: originMs + cut.fromMs, toMs: Math.min(originMs + untilMs, load.lastRow.ended_ms), leader: state.leader };
+    const ofLag = greatest && { lag: withAway(greatest, marks, period) };
+    return judgePhase({ ...phase, ...state, ...countsOf(cut.requests, untilMs), ...ofLag }, overheadMs);
   });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
   return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases) };
@@ -173,9 +177,13 @@ function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary
   return [{ marks: [], fromMs: 0, doneMs: 0 }, ...later];
 }
 
-function countsOf(requests: readonly Sample[]): Omit<Phase, 'from_ms' | 'events' | 'done_ms' | 'quorum' | 'leader' | 'down'> {
+/** `untilMs` is the end of the phase. */
+function countsOf(requests: readonly Sample[], untilMs: Ms): Omit<Phase, 'from_ms' | 'events' | 'done_ms' | 'quorum' | 'leader' | 'down'> {
   const { put: writes = [], get: reads = [] } = Object.groupBy(requests, ({ op }) => op);
-  const latency = summarise(writes.filter(({ ok }) => ok).map(latencyOf));
+  const latencies = writes.filter(({ ok }) => ok).map(latencyOf);
+  const latency = summarise(latencies);
+  const longFailures = writes.filter((write) => !write.ok && latency !== null && latencyOf(write) > latency.mean);
+  const timedOut = longFailures.filter(({ endMs }) => endMs < untilMs).length;
   const stale = countStale(reads);
   const unjudged = countUnjudged(reads);
   const unreplicated = writes.filter(({ isUnreplicated }) => isUnreplicated).length;
@@ -183,7 +191,9 @@ function countsOf(requests: readonly Sample[]): Omit<Phase, 'from_ms' | 'events'
     writes: writes.length,
     failed: writes.length - (latency?.n ?? 0),
     ...(unreplicated > 0 && { unreplicated }),
+    ...(timedOut > 0 && { timed_out: timedOut }),
     mean_ms: latency?.mean ?? null,
+    ci95_ms: meanInterval95(latencies),
     p95_ms: latency?.p95 ?? null,
     reads: reads.length,
     reads_failed: reads.filter(({ ok }) => !ok).length,

@@ -300,9 +300,10 @@ export class Recorder {
   #durabilityResult(): DurabilityResult | null {
     const step = this.#plan.steps.find((each): each is DurabilityStep => each.kind === 'durability');
     if (step === undefined) return null;
-    const { followers, store } = this.cluster;
+    const { followers, store, fsync } = this.cluster;
+    const storage = fsync === false ? { store, fsync } : { store };
     const trialsPerMode = step.trials.length / PROMOTION_MODES.length;
-    return durabilityOf(this.#trials, trialsPerMode, { followers, store, delay: formatDelays(step.delay) });
+    return durabilityOf(this.#trials, trialsPerMode, { followers, ...storage, delay: formatDelays(step.delay) });
   }
 
   #sweepResult(index: number): BenchResult {

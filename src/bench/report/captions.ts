@@ -26,12 +26,18 @@ export function captionParts(sweep: BenchResult): string[] {
   return [...describeWithAmount(sharedConditions(sweep.results), [sweep]), ...ofSomeRows];
 }
 
-/** Returns the same for one sweep, or for the same sweep on several stores. */
+/** Returns the same for one sweep, or for the same sweep on several stores, followed by what differs between these. */
 export function sweepsCaptionParts(sweeps: readonly BenchResult[]): string[] {
   if (sweeps.length < 2) return sweeps.flatMap(captionParts);
   const rows = sweeps.flatMap(({ results }) => results);
-  const stores = new Set(rows.flatMap(({ conditions }) => conditions.store ?? []));
-  return [...describeWithAmount(sharedConditions(rows), sweeps.slice(0, 1)), list([...stores])];
+  const stores = sweeps.map(({ name, results }) => ({ name, conditions: sharedConditions(results) }));
+  const differences = describeDifferences(stores, () => ['store', 'quorum']);
+  const ofSomeStores = [...differences].map(([text, own]) => `${text} on ${list(own.map(({ name }) => name))}`);
+  // A database has its name in its version. The line of kvctl's own store has the name of kvctl.
+  const versions = stores.map(({ name, conditions: { store } }) =>
+    store?.startsWith(name) ? store : `${name} (${store ?? 'unknown store'})`,
+  );
+  return [...describeWithAmount(sharedConditions(rows), sweeps.slice(0, 1)), ...ofSomeStores, list([...new Set(versions)])];
 }
 
 /** Groups the rows by the words for the conditions in which they differ, except those that their labels show. */

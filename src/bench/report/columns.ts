@@ -5,8 +5,9 @@ import { withBound } from '../analysis/bound.ts';
 import { greatestLag } from '../analysis/lag.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { QuorumResult, QuorumTradeoffs, ReadResult } from '../analysis/result-schema.ts';
-import { halfInterval, mayHaveStaleReads, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
-import { lagText, lagWithNode, latencyCell, signed, staleShare } from './format.ts';
+import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
+import type { FigureName } from './charts/figures.ts';
+import { lagWithAway, lagWithNode, latencyCell, signed, staleShare } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 
@@ -30,6 +31,8 @@ export interface TableFacts {
   readonly showsProtection: boolean;
   /** True if no other table of the first screen has the reads. */
   readonly showsReads?: boolean;
+  /** The figures that differ between the rows, or whose equal values are a result. */
+  readonly notable?: readonly FigureName[];
   /** True if a fault began, or the leader changed, during a load. */
   readonly isDisturbed: boolean;
 }
@@ -118,6 +121,15 @@ const COLUMNS: readonly Column[] = [
   { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details'], priority: 'wide' },
   { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: latency('max_latency_ms') },
   { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', value: of(throughputIn) },
+  {
+    heading: 'requests',
+    ...COUNT,
+    unit: '/s',
+    tables: ['latency'],
+    priority: 'high',
+    isShown: isNotable('requests'),
+    value: of(requestsPerSecond),
+  },
   { heading: 'reads', ...OF_READS, priority: 'medium', isShown: hasReads(), value: ofReads(({ requests }) => `${requests}`) },
   {
     heading: 'failed reads',
@@ -133,7 +145,13 @@ const COLUMNS: readonly Column[] = [
     value: ofReads((reads) => latencyCell(reads.avg_latency_ms)),
   },
   { heading: 'stale reads', ...OF_READS, isBrief: true, isShown: hasReads(mayHaveStaleReads), value: ofReads(staleShare) },
-  { heading: 'most lag', ...OF_READS, priority: 'high', isShown: hasReads(mayHaveStaleReads), value: of(lagCell) },
+  {
+    heading: 'most lag',
+    ...OF_READS,
+    priority: 'high',
+    isShown: (facts) => hasReads(mayHaveStaleReads)(facts) || isNotable('lag')(facts),
+    value: of(lagCell),
+  },
   {
     heading: 'increase',
     ...MS,
@@ -267,9 +285,13 @@ function hasReads(holds: (row: SweptRow) => boolean = () => true): (facts: Table
   return ({ lines, showsReads = false }) => showsReads && lines.some(({ row }) => row?.reads != null && holds(row));
 }
 
+function isNotable(name: FigureName): (facts: TableFacts) => boolean {
+  return ({ notable = [] }) => notable.includes(name);
+}
+
 function lagCell({ lag }: SweptRow): string | null {
   const greatest = greatestLag(lag);
-  return greatest === undefined ? null : lagText(greatest);
+  return greatest === undefined ? null : lagWithAway(greatest);
 }
 
 /** True if a row sent another number of writes than its title or its label says. */

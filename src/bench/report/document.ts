@@ -97,7 +97,8 @@ export function chartsOf(document: ReportDocument): readonly Chart[] {
     ...chartsIn(mainBlocks(document)),
     ...document.sections.flatMap(({ blocks }) => chartsIn(blocks)).map(({ large: _, ...chart }) => chart),
   ];
-  const others = (document.fileCharts ?? []).filter(({ name }) => !shown.some((chart) => chart.name === name));
+  const byName = Map.groupBy(document.fileCharts ?? [], ({ name }) => name);
+  const others = [...byName].flatMap(([name, alike]) => (shown.some((chart) => chart.name === name) ? [] : alike.slice(0, 1)));
   return [...shown, ...others.map(({ name, alt, spec }) => ({ name, alt, spec }))];
 }
 

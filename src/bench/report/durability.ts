@@ -7,6 +7,7 @@
 
 import { count } from '../../lib/text.ts';
 import { percent } from '../../lib/units.ts';
+import { describeStore } from '../../store/api/store.ts';
 import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
@@ -172,7 +173,7 @@ function panelOf(result: DurabilityResult, rows: readonly AcknowledgedRow[]): Pa
     title: durabilityFinding(result),
     subtitle: [
       `the leader dies at the ack · ${count(trials, 'trial')} per quorum ` +
-        `and kind of promotion · ${count(cluster.followers, 'follower')} · delay ${cluster.delay} ms · ${cluster.store}`,
+        `and kind of promotion · ${count(cluster.followers, 'follower')} · delay ${cluster.delay} ms · ${describeStore(cluster)}`,
       'shaded: 95 % interval (Wilson) · expected: (N − k)/N of the writes, at the latency of the model',
     ],
     alt: altText(rows),

@@ -49,10 +49,15 @@ export function staleText(stale: number, unjudged?: number): string {
   return withBound(`${stale}`, staleBound(unjudged));
 }
 
+/** Adds the follower if it was down or cut off, like `4.1 s (n4, down)`. */
+export function lagWithAway(peak: PeakLag): string | null {
+  return peak.away === undefined || !peak.max_ms ? lagText(peak) : `${lagText(peak)} (${peak.node}, ${peak.away})`;
+}
+
 /** Adds the follower, unless none lagged. */
 export function lagWithNode(peak: PeakLag | undefined): string | null {
   if (peak === undefined) return null;
-  return peak.max_ms ? `${lagText(peak)}, ${peak.node}` : lagText(peak);
+  return peak.max_ms && peak.away === undefined ? `${lagText(peak)}, ${peak.node}` : lagWithAway(peak);
 }
 
 /** Formats a difference with its sign and no unit. Smaller ones than 10 have a decimal. */

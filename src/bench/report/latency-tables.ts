@@ -26,6 +26,8 @@ export interface LatencyOptions {
   readonly showsProtection?: boolean;
   /** True if no other table of the first screen has the reads. */
   readonly showsReads?: boolean;
+  /** The figures that get their optional columns. */
+  readonly notable?: TableFacts['notable'];
   /** True if a percentile that rests on too few writes is left to the details. */
   readonly omitsThin?: boolean;
   /** True if the run has other sweeps, so that the title names this one. */
@@ -86,7 +88,7 @@ export function detailsTable(sweep: BenchResult): Table {
 
 function tableFacts(
   sweeps: readonly BenchResult[],
-  { marks = [], showsProtection = true, showsReads = false }: LatencyOptions,
+  { marks = [], showsProtection = true, showsReads = false, notable = [] }: LatencyOptions,
 ): TableFacts {
   const hasKnownRules = sweeps.every(({ cluster }) => traitsOf(cluster.store).hasKnownRules);
   const disturbances = marks.filter(({ kind, until_ms: until }) => until !== null || kind === 'promote' || kind === 'takeover');
@@ -96,6 +98,7 @@ function tableFacts(
     lines: sweeps.flatMap(withTradeoffs),
     hasKnownRules,
     showsReads,
+    notable,
     showsProtection: showsProtection && hasKnownRules,
     isDisturbed: sweeps.some(({ results }) => results.some(isDisturbed)),
   };

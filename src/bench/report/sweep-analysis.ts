@@ -25,6 +25,8 @@ export interface Facts {
   readonly result: BenchResult;
   /** False for a sweep of anything else than the write quorum, to which explanations of the quorum do not apply. */
   readonly isQuorumSweep: boolean;
+  /** Present if the rows are pooled from several runs. */
+  readonly isSeries?: true;
   /** Number of followers; the largest one if the sweep changes it. */
   readonly followers: number;
   /** All rows in the order of the axis, including those in which every write failed. */

@@ -11,6 +11,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { sampleSchema } from '../../store/client/sample.ts';
 import { addTradeoffs } from '../analysis/add-tradeoffs.ts';
+import { addAwayFollowers } from '../analysis/away-followers.ts';
 import { type DurabilityTrial, trialSchema } from '../analysis/durability.ts';
 import { lagSampleSchema } from '../analysis/lag.ts';
 import { type Load, withLoads } from '../analysis/loads.ts';
@@ -104,7 +105,7 @@ export async function readRun(dir: string): Promise<SavedRun> {
   // No report needs the plan, so a damaged one is no error.
   const upgraded = upgradeRun(checked, await readJson(dir, RUN_FILES.spec).catch(() => null));
   // A run of an older version, or one that was killed, has no stored tradeoffs, timelines and headline, so they are computed here.
-  const result = withHeadline(addTimelines(addTradeoffs(upgraded, samples), samples, lag));
+  const result = withHeadline(addTimelines(addTradeoffs(addAwayFollowers(upgraded), samples), samples, lag));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);

@@ -74,3 +74,9 @@ test('a refusal at another quorum than 0 is reported with that quorum', () => {
     /\. A safe promotion was refused at quorum 2, and the leader had the write when it was back\.$/,
   );
 });
+
+test('the caption of the chart says that the nodes skipped fsync', () => {
+  const result = makeDurability({});
+  const chart = durabilityChart({ ...result, cluster: { ...result.cluster, fsync: false } });
+  expect(JSON.stringify(chart?.spec['title'])).toContain('sqlite without fsync');
+});

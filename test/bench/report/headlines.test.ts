@@ -1,6 +1,6 @@
 /**
  * Every sentence that the report of a scenario can begin with, with data that make it true, and with data just beside them for which it begins otherwise.
- * scenario.test.ts has those about failures, and golden/sentences/headlines.txt those of benchmarks.
+ * scenario.test.ts has those about failures, changes.test.ts those about the figures that differ, and golden/sentences/headlines.txt those of benchmarks.
  */
 import { expect, test } from 'vitest';
 import { computeTradeoffs, type QuorumCost } from '../../../src/bench/analysis/quorum-tradeoffs.ts';
@@ -25,14 +25,9 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
   ],
   [/^The mean latency ranges from \d+ ms at quorum 1 and 10+ keys to \d+ ms at quorum 5 and 10+ keys\.$/, grid([1, 3, 5]), grid([1, 3])],
   [
-    /^The mean latency ranges from \d+ ms at the start to \d+ ms after "kill n6"\.$/,
+    /^The phases show no clear difference in latency\.$/,
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 1e8, until_ms: 1e9 }] }),
-  ],
-  [
-    /^The mean latency ranges from [\d.]+ ms at delay 50 /,
-    run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '500'], each: (delay) => ({ delay }) })] }),
-    run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '50'], each: (delay) => ({ delay }) })] }),
   ],
   [/^The scenario ran to its end\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ steps })],
   [
@@ -46,11 +41,6 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     /^In "after", the number of failed writes is 10 of 10\.$/,
     run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
     run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10 })] }),
-  ],
-  [
-    /^The mean latency ranges from [\d.]+ ms in "near" to \d+ ms in "far"\.$/,
-    run({ sweeps: [singleLoad('near', { delay: '50' }), singleLoad('far', { delay: '500' })] }),
-    run({ sweeps: [singleLoad('near', { delay: '50' }), singleLoad('far', { delay: '500', concurrency: 1 })] }),
   ],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];

@@ -52,6 +52,14 @@ test('a rise that each of two runs shows is the headline, although their interva
   expect(seriesOf(MEANS.slice(0, 2)).headline.text).toMatch(/^The mean latency rises/);
 });
 
+test('a series that shows no trend does not speak of one run', () => {
+  const { text } = seriesOf([
+    [100, 600],
+    [900, 890],
+  ]).headline;
+  expect(text).toMatch(/^These runs do not show whether the mean latency changes .*: increase --runs\.$/);
+});
+
 test('the short delays of an interrupted load are not put down to chance', () => {
   const mentionsChance = (more: Partial<QuorumResult>): boolean => {
     const { input } = makeBenchRun({ quorums: [1, 2], override: () => ({ floor_ms: 50, ...more }) });

@@ -20,7 +20,8 @@ interface Drawn {
 }
 
 const FIGURES =
-  'Latency|Stale reads|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost acknowledged writes';
+  'Latency|Stale reads|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost acknowledged writes|Failed writes|Failed reads|Greatest lag of a follower|Mean latency of a read';
+const NOUN = '(?:failed writes|failed reads|stale reads|throughput|latency|lag|read latency)';
 const MEAN = String.raw`([\d.]+ ms) at quorum (\d)`;
 const PREDICTION = String.raw`(?:, although the delays predict a change of [\d.]+ m?s)?`;
 
@@ -41,6 +42,10 @@ const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly strin
     String.raw`(${FIGURES}) by (?:write )?(\w+)(, over all phases of a row)?`,
     ([figure, noun, blended], { loads }) =>
       loads.every((load) => parameterOf(load) === noun) && (figure !== 'Latency' || loads.some(hasPhases) === (blended !== undefined)),
+  ],
+  [
+    String.raw`${NOUN}(?:, ${NOUN})? and ${NOUN} by (?:write )?(\w+)`,
+    ([noun], { loads }) => loads.every((load) => (parameterOf(load) ?? 'load') === noun),
   ],
   [String.raw`((?:All|\d+ of) \d+ writes \w+)`, ([text], { loads }) => text === outcomeOf(loads.flatMap(({ writes }) => writes))],
   ['No write succeeded(?: at any quorum)?', (_, { loads }) => loads.every(({ writes }) => failuresIn(writes) === writes.length)],
@@ -82,6 +87,7 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
     const titles = [spec, ...(spec.concat ?? [])].map(({ title }) => [title.text].flat().join(' '));
     const own = [
       ...titles.filter((title) => !isTrue(title, drawn)).map((title) => `false, or without a check: ${title}`),
+      ...checkPanels(name, titles),
       ...(name === 'time' || name.endsWith('stale-reads') ? [] : unsharedParts(settingsIn(spec), drawn.loads, run)),
       ...(name === 'timeline' ? checkTimelines(spec, drawn) : []),
     ];
@@ -90,7 +96,20 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
   const [, first] = /\]\(charts\/([\w-]+)/.exec(markdown) ?? [];
   const beginsWithStaleReads = run.staleQuorums.length > 0 && run.loads[0]?.step === 'last';
   const expected = beginsWithStaleReads ? 'stale-reads' : 'timeline';
-  return run.loads.some(hasPhases) && first !== expected ? [...problems, `the first chart is ${first}`] : problems;
+  // A sweep that the headline is about comes before the timelines.
+  const isOfSweep =
+    /^(?:changes-by|latency-by|(?:first-)?latency-vs)-/.test(first ?? '') &&
+    run.loads.some((load) => !hasPhases(load) && load.name.includes('='));
+  return run.loads.some(hasPhases) && first !== expected && !isOfSweep ? [...problems, `the first chart is ${first}`] : problems;
+}
+
+/** The title of the chart of the changes lists its panels. */
+function checkPanels(name: string, [title = '', ...panels]: readonly string[]): string[] {
+  const nouns = title.split(' by ')[0]?.split(/, | and /) ?? [];
+  const isListed = (noun: string, index: number): boolean =>
+    new RegExp(noun.replace('read latency', 'of a read'), 'i').test(panels[index] ?? '');
+  const isWrong = name.startsWith('changes-by') && panels.length > 0 && (nouns.length !== panels.length || !nouns.every(isListed));
+  return isWrong ? [`"${title}" has the panels ${panels}`] : [];
 }
 
 export function isTrue(title: string, drawn: Drawn): boolean {
@@ -104,7 +123,7 @@ export function isTrue(title: string, drawn: Drawn): boolean {
 function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
   return text
-    .replace(/(?: ·)? (?:[?×△]|rings:|A line of lag|Until a new leader|A read has no ring).*/, '')
+    .replace(/(?: ·)? (?:[?×△]|rings:|bars:|Greatest lag of a follower:|A line of lag|Until a new leader|A read has no ring).*/, '')
     .replace(/(?<=\d,) (?=n\d=)/, '');
 }
 
@@ -138,7 +157,7 @@ function headingsOf(load: RawLoad, run: RawRun): ((text: string) => boolean)[] {
 
 /** Returns the loads that the chart with this name shows. */
 function loadsIn(name: string, { loads }: RawRun): readonly RawLoad[] {
-  if (name === 'time' || name === 'latency-by-load' || loads.length === 1) return loads;
+  if (name === 'time' || name.endsWith('-by-load') || loads.length === 1) return loads;
   if (name === 'timeline') return loads.filter(hasPhases);
   const [, parameter] = /-by-(\w+)$/.exec(name === 'situations' ? '-by-quorum' : name) ?? [];
   if (parameter === undefined) {
@@ -147,6 +166,9 @@ function loadsIn(name: string, { loads }: RawRun): readonly RawLoad[] {
   }
   const swept = loads.filter((load) => parameterOf(load) === parameter);
   const steady = swept.filter((load) => !hasPhases(load));
+  // Sweeps of the quorum are compared within one step, which then sweeps a second parameter.
+  if (name === 'changes-by-quorum') return steady.filter((load) => load.name.split(' ').length > 2);
+  if (name.startsWith('changes')) return steady;
   return name.startsWith('latency') && new Set(steady.map(({ sweep }) => sweep)).size > 1 ? steady : swept;
 }
 

@@ -1,9 +1,10 @@
 /** Holds the headline of a scenario against the raw data: its figure, both extremes, and their labels. It shares no code with kvctl. */
 
+import { checkChanges } from './check-changes.ts';
 import { isTrue } from './check-charts.ts';
 import { staleAmong, staleMark } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
-import { hasPhases, isFigure, loadOf, OUTAGE, type PrintedTable, phasesOf, silenceOf } from './check-tables.ts';
+import { hasPhases, isFigure, loadOf, OUTAGE, type PrintedTable, silenceOf } from './check-tables.ts';
 import { failuresIn, meanOf, type RawLoad, type RawRun } from './raw-run.ts';
 
 /** `words` is how the headline must name the value, with # in place of the number. */
@@ -22,22 +23,27 @@ const LOST_WRITES = 'number of lost writes';
 /** What `bench` adds to a trend. test/bench/report/audit.ts checks these sentences. */
 const LIMITS_OF_TREND = /^However, |waits? for n\d/;
 
-/** A further sentence is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
+/** A sentence without a check is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
 export function checkSentences(run: RawRun, conclusion: string, tables: readonly PrintedTable[]): string[] {
   const [subject, all] = leadingFigure(run, tables);
   const loss = LOSS.exec(conclusion);
   if (loss !== null) return checkLoss(run, loss, subject === LOST_WRITES ? all : []);
   if (subject === LOST_WRITES) return [`"${conclusion}" does not begin with the lost writes`];
+  const sentences = conclusion.split(/(?<=\.) (?=[A-Z])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
+  const [first = '', ...others] = sentences;
   const { step } = all.toSorted((a, b) => rankOf(a) - rankOf(b)).at(-1) ?? {};
   const figure: Figure = [subject, all.filter((reading) => reading.step === step)];
+  const isOfStaleStep = all.some(({ where }) => where.startsWith(' after 0 ms'));
+  if (isOfStaleStep) return checkSentence(conclusion, figure);
+  if (!/latency|stale/.test(subject)) return [...checkSentence(first, figure), ...checkChanges(run, others, { followsHarm: true })];
   const loads = run.loads.filter((load) => placeOf(load, run).step === step);
   const isQuorumSweep = loads.length > 0 && loads.every((load) => /^\w+ quorum=\d$/.test(load.name) && !hasPhases(load));
-  const isOfLoads = all.every(({ where }) => !where.startsWith(' after 0 ms'));
-  const beginsWithTrend = isQuorumSweep && isOfLoads && /latency|stale/.test(subject);
-  if (!beginsWithTrend) return checkSentence(conclusion, figure);
-  const [trend = '', ...others] = conclusion.split(/(?<=\.) (?=[A-Z])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
-  const claim = trend.replace(': increase `writes`', '').replace(` (step "${step}")`, '').slice(0, -1);
-  if (!isTrue(claim, { name: '', loads, run })) return [`"${trend}" is not the trend of the sweep`];
+  if (!isQuorumSweep) {
+    const hidesStaleReads = subject !== 'mean latency' && !first.includes(subject);
+    return hidesStaleReads ? [`"${conclusion}" does not begin with the stale reads`] : checkChanges(run, sentences);
+  }
+  const claim = first.replace(': increase `writes`', '').replace(` (step "${step}")`, '').slice(0, -1);
+  if (!isTrue(claim, { name: '', loads, run })) return [`"${first}" is not the trend of the sweep`];
   return subject === 'mean latency' ? others.map((sentence) => `"${sentence}" has no check`) : checkSentence(others.join(' '), figure);
 }
 
@@ -126,27 +132,11 @@ function staleShares({ staleQuorums, staleReads }: RawRun): Reading[] {
   });
 }
 
-/** Returns true for several single loads without actions or reads, which differ only in their quorum or only in a dead node. */
-function areRelated({ loads }: RawRun): boolean {
-  const arePlain = loads.every((load) => load.name === load.step && load.during.length === 0 && load.readFrom === undefined);
-  const differing = (['quorum', 'down'] as const).filter((member) => new Set(loads.map((load) => `${load[member]}`)).size > 1);
-  return loads.length > 1 && arePlain && differing.length < 2;
-}
-
+/** Returns the means of the first step that compares something: rows, or else phases. */
 function means(run: RawRun): Reading[] {
-  if (areRelated(run))
-    return run.loads.map(({ writes, step }) => ({ value: meanOf(writes), words: '#', step: undefined, where: ` in "${step}"` }));
   const first = run.loads.find(({ name }) => name.includes('=')) ?? run.loads.find(hasPhases) ?? run.loads[0];
   const loads = run.loads.filter(({ step }) => step === first?.step);
-  const readings = loads.flatMap((load) =>
-    phasesOf(load).map(({ events, writes }) => {
-      const after = [...new Set(events.map(({ text }) => text))].join(' + ');
-      const when = after === '' ? ' at the start' : ` after "${after}"`;
-      const { step, where } = placeOf(load, run);
-      return { value: meanOf(writes), words: '#', step, where: where + (hasPhases(load) ? when : '') };
-    }),
-  );
-  return readings.filter(({ value }) => !Number.isNaN(value));
+  return loads.map((load) => ({ value: meanOf(load.writes), words: '#', ...placeOf(load, run) }));
 }
 
 function placeOf(load: RawLoad, run: RawRun): Pick<Reading, 'step' | 'where'> {

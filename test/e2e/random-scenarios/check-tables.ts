@@ -72,9 +72,9 @@ export function phasesOf(load: RawLoad): RawPhase[] {
   });
 }
 
-/** Accepts a text like `≥3.1 s, n4`. */
+/** Accepts a text like `≥3.1 s, n4` or `3.1 s (n4, down)`. */
 export function isPeak(text: string, lag: readonly Lag[]): boolean {
-  const [, bound, figure = '', node] = /^(≥)?(.*?)(?:, (n\d))?$/.exec(text) ?? [];
+  const [, bound, figure = '', node] = /^(≥)?(.*?)(?:(?:, | \()(n\d)(?:, (?:down|cut off)\))?)?$/.exec(text) ?? [];
   const isOfNode = node === undefined || peakOf(lag.filter((each) => each.node === node)) === peakOf(lag);
   return isFigure(figure, peakOf(lag)) && isOfNode && (text === '-' || (bound !== undefined) === isLagBound(lag));
 }
@@ -191,11 +191,19 @@ function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' 
     'read mean': meanOf(reads),
     'read mean ms': meanOf(reads),
     'stale reads': (cell) => isFigure(cell.slice(staleMark(reads).length).replace(' %', ''), staleShare),
-    'most lag': (cell) => isPeak(cell, lag),
+    'most lag': (cell) => isPeak(cell, lag) && isAwayTrue(cell, load),
     'lag of': (cell) => cell === '-' || peakOf(lag.filter(({ node }) => node === cell)) === peakOf(lag),
     'write outage': (cell) =>
       ['-', 'ongoing'].includes(cell) || cell.split(', ').every((length) => silencesOf(load).some((each) => isLength(length, each))),
   };
+}
+
+/** A follower is called down or cut off only after such a fault, and always if it was down during the whole load. */
+function isAwayTrue(cell: string, { down, events, lag }: RawLoad): boolean {
+  const [, node = '', away] = /\((n\d), (down|cut off)\)/.exec(cell) ?? [];
+  if (away === undefined) return events.length > 0 || !down.some((id) => peakOf(lag.filter((each) => each.node === id)) === peakOf(lag));
+  const kinds = away === 'down' ? ['kill', 'pause'] : ['partition'];
+  return down.includes(node) || events.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
 }
 
 /** Accepts a text like `>2.9 s`. */

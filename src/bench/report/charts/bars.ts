@@ -5,6 +5,7 @@ import { followersOf, hasOnlyFailures } from '../../analysis/row-figures.ts';
 import { sweepCaption } from '../captions.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
+import { CAVEAT_MARK } from '../table.ts';
 import { barWidth, fromZeroWithFigures, sweptBands } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE, widthOf } from './chart.ts';
 import type { Figure } from './figures.ts';
@@ -18,9 +19,10 @@ const TEXT_GAP = 2;
 
 export function barsPanel(facts: Facts, figure: Figure): Panel {
   const bars = facts.rows.map((row) => barOf(row, figure));
+  const caveat = facts.rows.some((row) => figure.measure(row)?.isUnreliable) ? ` · ${CAVEAT_MARK} not reliable` : '';
   return {
     title: `${figure.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
-    subtitle: [sweepCaption(facts.result)],
+    subtitle: [sweepCaption(facts.result) + caveat],
     alt: altOf(capitalised(figure.axis), facts, (row) => barOf(row, figure).text),
     draw: (width) => barChart(facts, width, bars, figure.axis),
   };
@@ -32,7 +34,8 @@ function barOf(row: SweptRow, { measure, format }: Figure): Bar {
   if (measured === null && hasOnlyFailures(row)) return { x, height: 0, text: '× all failed', color: COLORS.bad };
   if (measured === null) return { x, height: 0, text: '-', color: COLORS.measured };
   const bound = measured.isOpen ? '> ' : '';
-  return { x, height: measured.value, text: bound + format(measured.value), color: COLORS.measured };
+  const mark = measured.isUnreliable ? CAVEAT_MARK : '';
+  return { x, height: measured.value, text: bound + format(measured.value) + mark, color: COLORS.measured };
 }
 
 interface Bar {

@@ -175,6 +175,7 @@ export function overviewOf(
   name: string,
   { title, subtitle }: { readonly title: string; readonly subtitle: string },
   panels: readonly Panel[],
+  height: number = PANEL.height,
 ): Chart {
   const subtitleWidth = 2 * PANEL.width + SPACING.column + LABEL_MARGIN_PX;
   const alt = `${title}: ${panels.map((panel) => panel.title).join('; ')}.`;
@@ -187,8 +188,9 @@ export function overviewOf(
     concat: panels.map(
       (panel): ChartSpec => ({
         title: { text: fitted(panel.title, PANEL.width + SPACING.column + LABEL_MARGIN_PX / 2, 13), fontSize: 13, offset: 22 },
-        ...PANEL,
-        ...panel.draw(PANEL.width, PANEL.height),
+        width: PANEL.width,
+        height,
+        ...panel.draw(PANEL.width, height),
       }),
     ),
     resolve: { scale: { x: 'independent', y: 'independent', color: 'independent' } },

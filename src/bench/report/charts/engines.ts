@@ -5,9 +5,11 @@ import { sweepsCaptionParts } from '../captions.ts';
 import { engineFinding } from '../explain/engine.ts';
 import { ms } from '../format.ts';
 import { factsOf } from '../sweep-analysis.ts';
+import { CAVEAT_MARK } from '../table.ts';
 import { fromZero, sweptAxis } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor } from './chart.ts';
-import { endLabels, lines, type Series } from './series.ts';
+import { meansOf } from './latency.ts';
+import { endLabels, hollowPoints, lines, type Series } from './series.ts';
 
 /** Returns null without sweeps. */
 export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
@@ -18,21 +20,27 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
     label: name,
     color: lineColor(index),
     style: 'strong',
-    points: measured.map(({ x, avg_latency_ms }) => ({ x, ms: avg_latency_ms })),
+    points: meansOf(measured),
   }));
   const model = first.measured.flatMap(({ x, model_ms }) => (model_ms === null ? [] : [{ x, ms: model_ms }]));
   const all: Series[] = [{ label: 'delays alone', color: COLORS.model, style: 'dashed', points: model }, ...series];
   const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.ms)))}`).join('; ');
+  const unreliable = series.flatMap(({ points, color }) => points.filter(({ mark }) => mark).map((point) => ({ ...point, color })));
+  const caveat = unreliable.length === 0 ? '' : ` · ${CAVEAT_MARK} or a hollow point: not reliable`;
   return chart('engines', {
     title: engineFinding(sweeps),
-    subtitle: [sweepsCaptionParts(sweeps).join(' · ')],
+    subtitle: [sweepsCaptionParts(sweeps).join(' · ') + caveat],
     alt: `Mean write latency against the write quorum. ${alt}.`,
     draw: (width, height) => {
       const values = all.flatMap(({ points }) => points.map((point) => point.ms));
       const y = fromZero(values, 'mean latency of a write, ms');
       return {
         encoding: { x: sweptAxis(first, width), y: y.encoding },
-        layer: [...lines(all), ...endLabels(all, { top: y.top, height, places: first.rows.map((row) => row.x) })],
+        layer: [
+          ...lines(all),
+          ...hollowPoints(unreliable, 'circle'),
+          ...endLabels(all, { top: y.top, height, places: first.rows.map((row) => row.x) }),
+        ],
       };
     },
   });

@@ -1,7 +1,8 @@
 /** The figures by which charts compare whole loads. */
 
+import { greatestLag } from '../../analysis/lag.ts';
 import { readMetric } from '../../analysis/metrics/row-metrics.ts';
-import { isUntimed } from '../../analysis/row-figures.ts';
+import { isUntimed, requestsPerSecond } from '../../analysis/row-figures.ts';
 import { figure, latencyText, ms } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../table.ts';
@@ -13,62 +14,118 @@ interface Measurement {
   /** True if the value is a lower bound. */
   readonly isOpen?: boolean;
   readonly isUnreliable?: boolean;
+  /** What a reader needs besides the value, like `n4, down`. */
+  readonly note?: string;
 }
 
 export interface Figure {
   readonly title: string;
+  /** Its name in a list of figures. */
+  readonly noun: string;
   readonly axis: string;
   readonly format: (value: number) => string;
   /** Returns null if the row lacks the figure. */
   readonly measure: (row: SweptRow) => Measurement | null;
 }
 
-export type FigureName = 'lost' | 'outage' | 'throughput' | 'latency' | 'readLatency' | 'stale' | 'lag';
+export type FigureName =
+  'lost' | 'outage' | 'failed' | 'failedReads' | 'throughput' | 'requests' | 'latency' | 'readLatency' | 'stale' | 'lag';
 
 export const FIGURES: Readonly<Record<FigureName, Figure>> = {
   lost: {
     title: 'Lost acknowledged writes',
+    noun: 'lost writes',
     axis: 'lost writes, at least',
     format: String,
     measure: ({ lost }) => (lost === undefined ? null : { value: lost }),
   },
   outage: {
     title: 'Longest time without a successful write',
+    noun: 'outages',
     axis: 'longest time without a successful write, ms',
     format: ms,
     measure: ({ gap }) => (gap == null ? null : { value: gap.ms, isOpen: !gap.is_over }),
   },
+  failed: {
+    title: 'Failed writes',
+    noun: 'failed writes',
+    axis: 'writes that failed, %',
+    format: percentage,
+    measure: failedShare,
+  },
+  failedReads: {
+    title: 'Failed reads',
+    noun: 'failed reads',
+    axis: 'reads that failed, %',
+    format: percentage,
+    measure: ({ reads }) => (reads === null ? null : failedShare(reads)),
+  },
   throughput: {
     title: 'Throughput',
+    noun: 'throughput',
     axis: 'acknowledged writes per second',
     format: figure,
-    measure: (row) => (isUntimed(row) ? null : { value: row.writes_per_s }),
+    measure: (row) => (isUntimed(row) ? null : { value: row.writes_per_s, isUnreliable: row.is_ramp_down === true }),
+  },
+  requests: {
+    title: 'Throughput',
+    noun: 'throughput',
+    axis: 'successful writes and reads per second',
+    format: figure,
+    measure: (row) => {
+      const value = requestsPerSecond(row);
+      return value === null ? null : { value, isUnreliable: row.is_ramp_down === true };
+    },
   },
   latency: {
     title: 'Mean latency of a write',
+    noun: 'latency',
     axis: 'mean latency of a write, ms',
     format: latencyText,
     measure: ({ avg_latency_ms: mean, verdict }) => (mean === null ? null : { value: mean, isUnreliable: verdict !== 'ok' }),
   },
   readLatency: {
     title: 'Mean latency of a read',
+    noun: 'read latency',
     axis: 'mean latency of a read, ms',
     format: latencyText,
     measure: ({ reads }) => (reads?.avg_latency_ms == null ? null : { value: reads.avg_latency_ms }),
   },
   stale: {
     title: 'Stale reads',
+    noun: 'stale reads',
     axis: 'reads that missed an acknowledged write, %',
-    format: (value) => `${figure(value)} %`,
+    format: percentage,
     measure: (row) => scaledMetric('reads_stale', row, 100 / (row.reads?.successes || 1)),
   },
   lag: {
     title: 'Greatest lag of a follower',
+    noun: 'lag',
     axis: 'greatest lag, ms',
     format: ms,
-    measure: (row) => scaledMetric('lag_max', row, 1),
+    measure: greatestLagIn,
   },
 };
+
+function percentage(value: number): string {
+  return `${figure(value)} %`;
+}
+
+function failedShare({ fails, requests }: Pick<SweptRow, 'fails' | 'requests'>): Measurement | null {
+  return requests === 0 ? null : { value: (100 * fails) / requests };
+}
+
+function greatestLagIn(row: SweptRow): Measurement | null {
+  const measured = scaledMetric('lag_max', row, 1);
+  const peak = greatestLag(row.lag);
+  return measured === null || peak?.away === undefined ? measured : { ...measured, note: `${peak.node}, ${peak.away}` };
+}
+
+/** Returns the legend for the notes of these rows, like `Greatest lag of a follower: n4, down`. */
+export function noteLegend(rows: readonly SweptRow[], { title, measure }: Figure): string[] {
+  const notes = new Set(rows.flatMap((row) => measure(row)?.note ?? []));
+  return notes.size === 0 ? [] : [`${title}: ${[...notes].join('; ')}`];
+}
 
 function scaledMetric(name: string, row: SweptRow, factor: number): Measurement | null {
   const reading = readMetric(name, row);

@@ -60,7 +60,7 @@ export function intervalsOf(measured: readonly MeasuredRow[]): (Point & { readon
   return measured.flatMap(({ x, ci95_ms: interval }) => (interval === null ? [] : { x, ms: Math.max(0, interval[0]), high: interval[1] }));
 }
 
-function meansOf(measured: readonly MeasuredRow[]): Series['points'] {
+export function meansOf(measured: readonly MeasuredRow[]): Series['points'] {
   return measured.map(({ x, avg_latency_ms, verdict }) => ({ x, ms: avg_latency_ms, ...(verdict !== 'ok' && { mark: CAVEAT_MARK }) }));
 }
 

@@ -8,7 +8,7 @@ import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { fromZero, sweptAxis } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor, overviewOf, type Panel } from './chart.ts';
-import { FIGURES, type FigureName, pointOf } from './figures.ts';
+import { FIGURES, type FigureName, noteLegend, pointOf } from './figures.ts';
 import { failureMarks, intervalsOf, modelsOf } from './latency.ts';
 import { endLabels, errorBars, lines, type Point, pointLabels, pointText, type Series } from './series.ts';
 
@@ -38,14 +38,22 @@ export function tradeoffChart(prefix: string, plotted: PlottedSweeps): Chart {
 function panelsChart(name: string, title: string, plotted: PlottedSweeps, figures: readonly FigureName[]): Chart {
   const measured = figures.filter((figure) => plotted.sweeps.some((sweep) => pointsOf(sweep, figure).length > 0));
   const panels = measured.map((figure) => figurePanel(plotted, figure));
-  // The legend of the first panel includes those of the others.
-  const subtitle = (panels[0]?.subtitle ?? []).join(' · ');
-  // The caption is text of the page already.
-  const onPage = panels.flatMap((panel, index) => chart(`${name}-${index}`, { ...panel, subtitle: panel.subtitle.slice(1) }).onPage ?? []);
-  return { ...overviewOf(name, { title, subtitle }, panels), alt: panels.map(({ alt }) => alt).join(' '), onPage };
+  return chartOfPanels(name, title, panels);
 }
 
-function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
+/** Puts panels side by side. The first line of their subtitles is a caption that they share, and the others are their legends. */
+export function chartOfPanels(name: string, title: string, panels: readonly Panel[], height?: number): Chart {
+  const caption = panels[0]?.subtitle.slice(0, 1) ?? [];
+  const legends = panels.flatMap((panel) => panel.subtitle.slice(1).flatMap((legend) => legend.split(' · ')));
+  const subtitle = [...caption, ...new Set(legends)].join(' · ');
+  // The caption is text of the page already.
+  const onPage = panels.flatMap(
+    (panel, index) => chart(`${name}-${index}`, { ...panel, subtitle: panel.subtitle.slice(1) }, height).onPage ?? [],
+  );
+  return { ...overviewOf(name, { title, subtitle }, panels, height), alt: panels.map(({ alt }) => alt).join(' '), onPage };
+}
+
+export function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
   const { sweeps, runs, caption } = plotted;
   const { title, axis, format } = FIGURES[name];
   const facts = factsOf(sweeps[0]);
@@ -63,6 +71,7 @@ function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
   if (runs.length > 0) legend.push('faint lines: the single runs');
   if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
   if (strong.some(({ points }) => points.some(({ mark }) => mark))) legend.push(`${CAVEAT_MARK} not reliable`);
+  legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), FIGURES[name]));
   const described = strong.map(({ label, points }) =>
     `${label} ${list(points.map((point) => `${pointText(point, format)} at ${point.x}`))}`.trim(),
   );

@@ -1,7 +1,7 @@
 /** Lines with their names and figures: the layers that the line charts share. */
 import { BOUND_MARK, figure } from '../format.ts';
 import { spreadLabels } from './axes.ts';
-import { type ChartSpec, COLORS, TEXT } from './chart.ts';
+import { type ChartSpec, COLOR, COLORS, TEXT } from './chart.ts';
 
 export interface Point {
   /** Position on the horizontal axis. */
@@ -51,6 +51,12 @@ function marksOf({ points, color, style }: Series): ChartSpec[] {
   if (style === 'faint') return [line, { type: 'point', filled: true, opacity: STROKE.faint.opacity, color, size: 16 }];
   if ((style === 'dashed' || style === 'plain') && points.length > 1) return [line];
   return [line, { type: 'point', filled: true, opacity: 1, color, size: style === 'strong' ? 64 : 22 }];
+}
+
+/** Covers points, each of which has a `color`, with hollow ones. */
+export function hollowPoints(values: readonly Point[], shape: string): ChartSpec[] {
+  const mark = { type: 'point', shape, fill: 'white', strokeWidth: 2.5, opacity: 1, size: 150 };
+  return values.length === 0 ? [] : [{ data: { values }, mark, encoding: { stroke: COLOR } }];
 }
 
 /** Draws 95 % intervals as broad pale lines, from `ms` to `high`. */

@@ -50,7 +50,7 @@ function conclusion(facts: Facts): string {
         ? `the mean latency hardly rises ${span}${expectation(facts)}`
         : `the mean latency is the same within the noise${expectation(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}`;
     default:
-      return `this run does not show whether the mean latency changes ${span}`;
+      return `${facts.isSeries ? 'these runs do' : 'this run does'} not show whether the mean latency changes ${span}`;
   }
 }
 

@@ -1,5 +1,5 @@
 /** Sentences about the model: how far the measured latency is from it, and why. */
-import type { QuorumResult } from '../../analysis/result-schema.ts';
+import { capitalised } from '../../../lib/text.ts';
 import { lacksSlowWrites, samplingErrors } from '../../analysis/sampling.ts';
 import { latencyText, ms, msRange } from '../format.ts';
 import type { Facts } from '../sweep-analysis.ts';
@@ -7,11 +7,12 @@ import type { Facts } from '../sweep-analysis.ts';
 /** A row draws delays this many standard errors from the model with about one seed in 80. */
 const RARE_ERRORS = 2.5;
 
-/** Returns a line if the row drew rare delays. `subject` names the row, and `remedy` is what draws other delays. */
-export function explainChance(row: QuorumResult, subject: string, remedy: string): string[] {
-  if (row.model_ms === null || row.floor_ms === null || samplingErrors(row) <= RARE_ERRORS) return [];
+/** Returns a line about the first row that drew rare delays, if there is one. `remedy` is what draws other delays. */
+export function explainChance({ measured, name }: Facts, remedy: string): string[] {
+  const row = measured.find((each) => samplingErrors(each) > RARE_ERRORS);
+  if (row?.model_ms == null || row.floor_ms === null) return [];
   const length = row.floor_ms > row.model_ms ? 'long' : 'short';
-  return [`${subject} drew ${length} delays by chance: the model expects ${latencyText(row.model_ms)}. Try ${remedy}.`];
+  return [`${capitalised(name([row]))} drew ${length} delays by chance: the model expects ${latencyText(row.model_ms)}. Try ${remedy}.`];
 }
 
 /**

@@ -18,8 +18,10 @@ import { clusterMethod } from '../method.ts';
 import { failoverTable, quorumLegend } from '../quorum-tables.ts';
 import { distortionNotes } from '../read-notes.ts';
 import { readsTable } from '../reads-table.ts';
+import { explainChanges, notableNames } from '../scenario/changes.ts';
 import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
-import { labelledLoads } from '../scenario/labels.ts';
+import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
+import { changesChart } from '../scenario/row-charts.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
@@ -29,10 +31,15 @@ import { settingBlocks } from './settings.ts';
 
 export function benchReport(result: Run): ReportKind {
   const [sweep] = measuredSweeps(result);
-  const sentences = sweep === undefined ? [] : [...explainConclusion(factsOf(sweep)), ...explainSlowFollower(sweep.answer)];
   const loads = labelledLoads(result);
-  const headline = headlineFrom(explainOnlyReads(loads) ?? [...sentences, ...explainStaleReads(loads)]);
-  return { headline, body: (input) => ({ ...frameOf(result), ...(sweep && measurementsOf(input, sweep)) }) };
+  const headline = headlineFrom(explainOnlyReads(loads) ?? explainSweep(sweep, loads));
+  return { headline, body: (input) => ({ ...frameOf(result), ...(sweep && measurementsOf(input, sweep, loads)) }) };
+}
+
+function explainSweep(sweep: BenchResult | undefined, loads: readonly LabelledLoad[]): string[] {
+  if (sweep === undefined) return [];
+  if (sweep.sweep.parameter !== 'quorum') return explainChanges(loads);
+  return [...explainConclusion(factsOf(sweep)), ...explainSlowFollower(sweep.answer), ...explainStaleReads(loads)];
 }
 
 function frameOf(result: RunResult): ReportBody {
@@ -50,23 +57,26 @@ function frameOf(result: RunResult): ReportBody {
 function measurementsOf(
   input: RunInput,
   sweep: BenchResult,
-): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceAsked' | 'sections'> {
+  loads: readonly LabelledLoad[],
+): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceAsked' | 'sections' | 'fileCharts'> {
   const { result } = input;
   const { answer } = sweep;
   const hasWrites = !sweep.results.every(hasOnlyReads);
-  const shown = hasWrites ? (readsTradeoff(result, [sweep]) ?? mainChart(input, sweep)) : timeChart(result, input.requests);
+  const ofLatency = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
+  const shown = hasWrites ? (changesChart(result, loads) ?? ofLatency) : timeChart(result, input.requests);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
   const comparesSettings = answer !== undefined && hasSettingsTable(answer);
-  const sentences = explainDetails(sweep);
-  const chances = factsOf(sweep).measured.flatMap((row) => explainChance(row, `Quorum ${row.quorum}`, '--runs 5'));
-  const legend = [...quorumLegend(sweep), ...chances.slice(0, 1), ...distortionNotes(result)];
+  const sentences = [...explainChance(factsOf(sweep), '--runs 5'), ...explainDetails(sweep)];
+  const legend = [...quorumLegend(sweep), ...distortionNotes(result)];
   const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
-  const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, showsReads: true, legend });
+  const notable = loads.length > 1 ? notableNames(loads) : [];
+  const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, showsReads: true, notable, legend });
   return {
     parts: sweepParts(result, sweep, [...chartBlocks([shown]), ...titledBlocks(hasWrites ? writes : readsTable(result))]),
     summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
     advice: recommendationLines(sweep),
     isAdviceAsked: isRecommendationAsked(answer),
+    fileCharts: hasWrites && ofLatency !== null ? [ofLatency] : [],
     sections: [
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
       ...(hasWrites ? [readsSection(result)] : []),

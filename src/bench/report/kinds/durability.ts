@@ -1,4 +1,5 @@
 /** The report of `bench --durability`. A terminal begins with its headline, which introduces the chart. */
+import { describeStore } from '../../../store/api/store.ts';
 import type { DurabilityResult, RunResult } from '../../analysis/result-schema.ts';
 import { networkConditions } from '../../analysis/row-conditions.ts';
 import { titleWithCluster } from '../captions.ts';
@@ -15,12 +16,14 @@ export function durabilityReport(result: RunResult, durability: DurabilityResult
 function bodyOf(result: RunResult, durability: DurabilityResult): ReportBody {
   const chart = chartBlocks([durabilityChart(durability)], (width) => durabilityTerminalChart(durability, width));
   const table = tableBlock(durabilityTable(durability), 'One row per write quorum');
+  // Runs of older versions did not record that the nodes skipped fsync.
+  const storage = durability.cluster.fsync === false ? [describeStore(durability.cluster)] : [];
   return {
     title: titleWithCluster('Lost writes by quorum', networkConditions(durability.cluster)),
     headlineAt: 'top',
     summary: durability.results.length === 0 ? textBlocks('No trial was made.') : [...chart, table],
     verdict: verdictLine(result),
-    circumstances: clusterCircumstances(result),
+    circumstances: [...storage, ...clusterCircumstances(result)],
     sections: [],
     method: { ...DURABILITY_TERMS, ...TIME_TERMS },
   };

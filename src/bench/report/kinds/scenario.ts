@@ -18,6 +18,7 @@ import {
   textBlocks,
   titledBlocks,
 } from '../document.ts';
+import { explainChance } from '../explain/model.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency } from '../explain/run.ts';
 import type { RunInput } from '../input.ts';
@@ -29,13 +30,14 @@ import { scenarioHeadline } from '../scenario/headline.ts';
 import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
 import { phasesTable } from '../scenario/load-table.ts';
 import { lossSentences } from '../scenario/losses.ts';
-import { measurementsOf, onlySteadySweep } from '../scenario/measurements.ts';
+import { measurementsOf, onlySteadySweep, steadyCharts } from '../scenario/measurements.ts';
 import { outageTable } from '../scenario/outage-table.ts';
 import { fileCharts } from '../scenario/row-charts.ts';
 import { staleFileCharts, staleSections } from '../scenario/stale-reads.ts';
 import { timelineChart } from '../scenario/timeline-chart.ts';
 import { scenarioVerdict } from '../scenario/verdict.ts';
-import { PARAMETERS } from '../sweep.ts';
+import { isSwept, PARAMETERS } from '../sweep.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import type { TitledTable } from '../table.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { measuredSweeps, parityBlocks, raceSection, readsSection, sweepSection, unprefixedCharts } from './loads.ts';
@@ -54,7 +56,8 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
   const plain = plainSweep(result);
   const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
   const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
-  const ofFiles = [...fileCharts(result, loads), ...staleFileCharts(result), ...unprefixedCharts(input), firstLoadTimeline(input, loads)];
+  const ofLoads = [...steadyCharts(result, loads), ...fileCharts(result, loads)];
+  const ofFiles = [...ofLoads, ...staleFileCharts(result), ...unprefixedCharts(input), firstLoadTimeline(input, loads)];
   // A violation displaces the headline, which would name the lost writes of all steps.
   const losses = verdict === 'violation' ? textBlocks(...lossSentences(result)) : [];
   return {
@@ -122,7 +125,8 @@ function generalLayout(input: RunInput, measurements: readonly Block[], isOneSwe
 function detailsSection(input: RunInput, sweep: BenchResult, measurements: readonly Block[], explanation: readonly string[]): Section {
   const { parameter, values } = sweep.sweep;
   const title = values.length > 1 ? `${sweep.name}: by ${PARAMETERS[parameter].noun}` : sweep.name;
-  const sentences = [sweepCaption(sweep), ...explanation, ...explainDetails(sweep)];
+  const chance = isSwept(sweep) ? explainChance(factsOf(sweep), '--seed N') : [];
+  const sentences = [sweepCaption(sweep), ...explanation, ...chance, ...explainDetails(sweep)];
   return sweepSection(input, sweep, { title, sentences, shown: chartsIn(measurements) });
 }
 

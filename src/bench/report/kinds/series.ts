@@ -90,5 +90,5 @@ function explainTrend(pooled: BenchResult, results: readonly RunResult[]): reado
   const complete = results.flatMap(measuredSweeps).filter((run) => run.results.length === pooled.results.length);
   const [trend = facts.trend, otherTrend] = new Set(complete.map((run) => factsOf(run).trend));
   const isShownByEach = facts.trend === 'undecided' && otherTrend === undefined;
-  return explainConclusion(isShownByEach ? { ...facts, trend } : facts, '--runs');
+  return explainConclusion({ ...facts, isSeries: true, trend: isShownByEach ? trend : facts.trend }, '--runs');
 }

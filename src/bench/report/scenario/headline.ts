@@ -1,11 +1,10 @@
 /**
- * The headline of a scenario: its failure, or else the claim of its file, or else its gravest harm, or else the result of its first sweep.
- * Lost writes are named in each case.
- * A sentence is about one step, because the loads of two steps may differ in everything.
+ * The headline of a scenario: its failure, or else the claim of its file, or else its gravest harm, or else what differs between its
+ * loads (changes.ts). Lost writes are named in each case.
+ * A sentence about harm is about one step, because the loads of two steps may differ in everything.
  */
 
 import { capitalised, count } from '../../../lib/text.ts';
-import { differingConditions } from '../../analysis/conditions.ts';
 import { lostIn, type Run, totalOf } from '../../analysis/loads.ts';
 import { poolReads } from '../../analysis/pool-runs.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
@@ -17,8 +16,8 @@ import { latencyText, ms, staleShare } from '../format.ts';
 import { isSwept } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { eventsText, type LabelledLoad, lostText, type Reading, sweepsOf, whereOf } from './labels.ts';
-import { phaseLines } from './load-lines.ts';
+import { areSteady, comparedLoads, explainChanges, explainOtherChanges, isQuorumSweep } from './changes.ts';
+import { type LabelledLoad, lostText, type Reading, sweepsOf, whereOf } from './labels.ts';
 import { lossSentences } from './losses.ts';
 import { staleShares, staleStepFailures } from './stale-reads.ts';
 import { failureSentences, hasShownClaim } from './verdict.ts';
@@ -31,13 +30,13 @@ export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): H
   if (shows !== undefined && hasShownClaim(result)) return headlineFrom([...losses, shows]);
   if (losses.length > 0)
     return headlineFrom([...losses, ...compareLosses(loads), ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
+  const compared = comparedLoads(loads);
+  const harms = explainHarm(result, loads);
+  if (harms.length > 0) return headlineFrom(isQuorumSweep(compared) ? harms : [...harms, ...explainOtherChanges(compared)]);
+  const hasStaleLoad = explainStaleReads(loads).length > 0;
   const candidates = [
-    explainOnlyReads(loads) ?? [],
-    explainHarm(result, loads),
-    explainStalestStep(loads),
-    describeWorstStep(STALE_SHARE, staleShares(result)),
-    explainRelatedLoads(loads),
-    explainLatencyOf(firstSweepOf(loads), loads),
+    hasStaleLoad ? [] : describeWorstStep(STALE_SHARE, staleShares(result)),
+    isQuorumSweep(compared) && areSteady(compared) ? explainQuorumSweep(compared, loads) : explainChanges(compared),
     explainContradictions(result),
     steps.length === 0 ? [] : ['The scenario ran to its end.'],
   ];
@@ -87,43 +86,13 @@ function explainHarm(result: Run, loads: readonly LabelledLoad[]): string[] {
   return [...harms.slice(0, 1), ...explainUnreplicated(loads.flatMap(({ rows }) => rows))];
 }
 
-/** Of a sweep of the quorum, it also says what fresher reads cost, as `bench` does. */
-function explainStalestStep(loads: readonly LabelledLoad[]): string[] {
-  const stale = explainStaleReads(loads);
-  const stalest = greatestOf(loads.flatMap(staleReads));
-  const own = loads.filter(({ step }) => step === stalest?.step);
-  return stale.length > 0 && isQuorumSweep(own) ? [...explainLatencyOf(own, loads), ...stale] : stale;
-}
-
-/** Single loads that differ in at most one condition are a sweep that was written as several steps. */
-function explainRelatedLoads(loads: readonly LabelledLoad[]): string[] {
-  const areSingle = loads.every(({ sweep, timeline }) => !isSwept(sweep) && timeline === undefined);
-  if (!areSingle || differingConditions(loads).length > 1) return [];
-  const readings = loads.flatMap((load) => means(load).map((reading) => ({ ...reading, step: '', where: whereOf(load) })));
-  return describeWorstStep('the mean latency', readings);
-}
-
-/** Returns the loads of the first step that compares something: rows, or else phases. Without one, returns the first load that wrote. */
-function firstSweepOf(loads: readonly LabelledLoad[]): readonly LabelledLoad[] {
-  const writing = loads.filter(({ rows }) => totalOf(rows, 'successes') > 0);
-  const first = writing.find(({ sweep }) => isSwept(sweep)) ?? writing.find(({ timeline }) => timeline !== undefined) ?? writing[0];
-  return loads.filter(({ step }) => step === first?.step);
-}
-
-function isQuorumSweep(loads: readonly LabelledLoad[]): boolean {
-  const [sweep, other] = sweepsOf(loads);
-  const isSteady = loads.every(({ timeline }) => timeline === undefined);
-  return sweep?.sweep.parameter === 'quorum' && other === undefined && loads.length > 1 && isSteady;
-}
-
-/** `own` are the loads of one step. */
-function explainLatencyOf(own: readonly LabelledLoad[], all: readonly LabelledLoad[]): string[] {
-  const [first] = own;
-  if (first === undefined || !isQuorumSweep(own)) return describeWorstStep('the mean latency', own.flatMap(means));
-  const [trend, ...limits] = explainConclusion(factsOf(first.sweep), '`writes`');
+/** `own` are the rows of the sweep. It also says what fresher reads cost, as `bench` does. */
+function explainQuorumSweep(own: readonly LabelledLoad[], all: readonly LabelledLoad[]): string[] {
+  const { sweep, step } = own[0] as LabelledLoad;
+  const [trend, ...limits] = explainConclusion(factsOf(sweep), '`writes`');
   const isOnlySweep = sweepsOf(all).filter(isSwept).length === 1;
-  const named = isOnlySweep ? trend : `${trend.slice(0, -1)} (step "${first.step}").`;
-  return [named, ...limits, ...explainSlowFollower(first.sweep.answer)];
+  const named = isOnlySweep ? trend : `${trend.slice(0, -1)} (step "${step}").`;
+  return explainOnlyReads(own) ?? [named, ...limits, ...explainSlowFollower(sweep.answer), ...explainStaleReads(own)];
 }
 
 function describeHarm(subject: string, readings: readonly Reading[]): string[] {
@@ -146,8 +115,8 @@ function greatestOf(readings: readonly Reading[]): Reading | undefined {
   return readings.toSorted((a, b) => a.value - b.value).at(-1);
 }
 
-function readingOf({ step, swept }: LabelledLoad, value: number, text: string, when = ''): Reading[] {
-  return [{ value, text, step, where: whereOf({ step: '', swept }) + when }];
+function readingOf({ step, swept }: LabelledLoad, value: number, text: string): Reading[] {
+  return [{ value, text, step, where: whereOf({ step: '', swept }) }];
 }
 
 function lostWrites(load: LabelledLoad): Reading[] {
@@ -185,15 +154,7 @@ function readMeans(load: LabelledLoad): Reading[] {
   return load.rows.flatMap(({ reads, verdict }) => meanReading(load, reads?.avg_latency_ms ?? null, verdict !== 'ok'));
 }
 
-/** A load with phases has a mean for each, because the mean of the whole load describes none of them. */
-function means(load: LabelledLoad): Reading[] {
-  return phaseLines(load).flatMap((line) => {
-    const when = line.phase === 0 ? ' at the start' : ` after "${eventsText(line)}"`;
-    return meanReading(load, line.mean_ms, line.isMeanUnreliable, line.phase === null ? '' : when);
-  });
-}
-
-function meanReading(load: LabelledLoad, meanMs: number | null, isUnreliable: boolean, when = ''): Reading[] {
+function meanReading(load: LabelledLoad, meanMs: number | null, isUnreliable: boolean): Reading[] {
   const mark = isUnreliable ? ` (${CAVEAT_MARK})` : '';
-  return meanMs === null ? [] : readingOf(load, meanMs, latencyText(meanMs) + mark, when);
+  return meanMs === null ? [] : readingOf(load, meanMs, latencyText(meanMs) + mark);
 }

@@ -3,8 +3,8 @@ import { hasOnlyFailures } from '../../analysis/row-figures.ts';
 import { fromZero, sweptAxis } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import type { Figure } from '../charts/figures.ts';
-import { pointOf } from '../charts/figures.ts';
-import { lines, namesBeside, type Point, type Series } from '../charts/series.ts';
+import { noteLegend, pointOf } from '../charts/figures.ts';
+import { hollowPoints, lines, namesBeside, type Point, type Series } from '../charts/series.ts';
 import { short } from '../format.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../table.ts';
@@ -24,12 +24,18 @@ export function linesPanel(loads: readonly LabelledLoad[], figure: Figure): Pane
   const points = series.flatMap((line) => line.points.map((point) => ({ ...point, color: line.color })));
   const open = points.filter(({ isOpen }) => isOpen);
   const unreliable = points.filter(({ mark }) => mark);
+  const failing = series.flatMap((line) => line.rows).filter(hasFailures);
+  const areAllFailures = failing.every(hasOnlyFailures);
   const signs = [
-    { legend: '× every write failed', layers: crosses(series) },
+    { legend: areAllFailures ? '× every write failed' : '× writes failed', layers: crosses(series) },
     { legend: '△ longer: the load ended first', layers: hollowPoints(open, 'triangle-up') },
-    { legend: `${CAVEAT_MARK} or a hollow point: a mean that is not reliable`, layers: hollowPoints(unreliable, 'circle') },
+    { legend: `${CAVEAT_MARK} or a hollow point: not reliable`, layers: hollowPoints(unreliable, 'circle') },
   ].filter(({ layers }) => layers.length > 0);
-  const legend = signs.map((sign) => sign.legend).join(' · ');
+  const notes = noteLegend(
+    series.flatMap((line) => line.rows),
+    figure,
+  );
+  const legend = [...signs.map((sign) => sign.legend), ...notes].join(' · ');
   const title = `${figure.title} by ${PARAMETERS[result.sweep.parameter].noun}`;
   const values = points.map((point) => point.ms);
   const { top, encoding: y } = fromZero(values, figure.axis);
@@ -83,14 +89,13 @@ function describeLine({ label, points, rows }: Line, { format }: Figure): string
   return `${label}: ${[...values, ...failures].join(', ')}`;
 }
 
-function hollowPoints(values: readonly Point[], shape: string): ChartSpec[] {
-  const mark = { type: 'point', shape, fill: 'white', strokeWidth: 2.5, opacity: 1, size: 150 };
-  return values.length === 0 ? [] : [{ data: { values }, mark, encoding: { stroke: COLOR } }];
+function hasFailures({ fails }: SweptRow): boolean {
+  return fails > 0;
 }
 
-/** Marks the rows in which every write failed. Crosses at the same position are stacked on the axis. */
+/** Marks the rows in which writes failed. Crosses at the same position are stacked on the axis. */
 function crosses(series: readonly Line[]): ChartSpec[] {
-  const failed = series.flatMap(({ rows, color }) => rows.filter(hasOnlyFailures).map(({ x }) => ({ x, ms: 0, color })));
+  const failed = series.flatMap(({ rows, color }) => rows.filter(hasFailures).map(({ x }) => ({ x, ms: 0, color })));
   const stacks = [...Map.groupBy(failed, ({ x }) => x).values()];
   const values = stacks.flatMap((stack) => stack.map((cross, level) => ({ ...cross, dy: -4 - 15 * level })));
   const mark = { type: 'text', text: '×', baseline: 'bottom', dy: { expr: 'datum.dy' }, fontSize: 18, fontWeight: 'bold' };

@@ -1,9 +1,11 @@
 /** The lines of a scenario's table. A line is a phase of a load, or a whole load with the figures of a phase. */
 
 import { partAt } from '../../analysis/boundary.ts';
+import { withBatchInterval } from '../../analysis/figure-limits.ts';
 import { greatestLag } from '../../analysis/lag.ts';
 import type { Outage, Phase } from '../../analysis/result-schema.ts';
 import { downCondition } from '../../analysis/row-conditions.ts';
+import { MAX_FAILED_SHARE } from '../../analysis/row-reliability.ts';
 import type { LabelledLoad } from './labels.ts';
 
 export interface LoadLine extends Omit<Phase, 'down' | 'leader'> {
@@ -38,12 +40,13 @@ export function phaseLines(load: LabelledLoad): LoadLine[] {
     phase: index,
     down: downCondition(phase.down),
     outages: timeline.outages.filter((outage) => outage.began_in === index),
-    isMeanUnreliable: phase.is_unreliable === true || !isRowReliable(load, phase.from_ms),
+    isMeanUnreliable: phase.is_unreliable === true || omitsTimeouts(phase) || !isRowReliable(load, phase.from_ms),
   }));
 }
 
 /** Returns one line, unless the load is split and its timeline is missing. */
 function wholeLines(load: LabelledLoad): LoadLine[] {
+  const timedOut = (load.timeline?.phases ?? []).reduce((sum, phase) => sum + (phase.timed_out ?? 0), 0);
   return load.rows.map((row) => ({
     load,
     phase: null,
@@ -56,7 +59,9 @@ function wholeLines(load: LabelledLoad): LoadLine[] {
     writes: row.requests,
     failed: row.fails,
     unreplicated: row.unreplicated,
+    timed_out: timedOut,
     mean_ms: row.avg_latency_ms,
+    ci95_ms: withBatchInterval(row).ci95_ms,
     p95_ms: row.p95_latency_ms,
     reads: row.reads?.requests ?? 0,
     reads_failed: row.reads?.fails ?? 0,
@@ -64,8 +69,13 @@ function wholeLines(load: LabelledLoad): LoadLine[] {
     reads_unjudged: row.reads?.unjudged,
     lag: greatestLag(row.lag),
     outages: load.timeline?.outages ?? [],
-    isMeanUnreliable: row.verdict !== 'ok',
+    isMeanUnreliable: row.verdict !== 'ok' || omitsTimeouts({ timed_out: timedOut, writes: row.requests }),
   }));
+}
+
+/** Returns true if so many writes timed out that the mean of the others is too low. */
+export function omitsTimeouts({ timed_out: timedOut = 0, writes }: Pick<Phase, 'timed_out' | 'writes'>): boolean {
+  return timedOut > MAX_FAILED_SHARE * writes;
 }
 
 /** Judges the row that has this time of the load. */

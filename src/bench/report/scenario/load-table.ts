@@ -5,21 +5,26 @@
 
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import type { Outage } from '../../analysis/result-schema.ts';
-import { mayHaveStaleReads } from '../../analysis/row-figures.ts';
+import type { Outage, RowFigures } from '../../analysis/result-schema.ts';
+import { mayHaveStaleReads, requestsPerSecond, throughputIn } from '../../analysis/row-figures.ts';
 import { isThinPercentile } from '../../analysis/row-reliability.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
+import type { FigureName } from '../charts/figures.ts';
 import { lostCell, OPEN_MARK } from '../columns.ts';
-import { BOUND_NOTE, figure, lagText, latencyCell, short, staleShare, tenths } from '../format.ts';
+import { BOUND_NOTE, figure, lagWithAway, latencyCell, short, staleShare, tenths } from '../format.ts';
 import { loadNotes } from '../latency-tables.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../table.ts';
+import { notableFigures } from './differing-figures.ts';
 import { conditionIn, eventsText, type LabelledLoad, labelledConditions, priorityOf, startNote, sweepsOf } from './labels.ts';
-import { beginsLoad, endsLoad, isRowReliable, type LoadLine, loadLines, phaseLines } from './load-lines.ts';
+import { beginsLoad, endsLoad, isRowReliable, type LoadLine, loadLines, omitsTimeouts, phaseLines } from './load-lines.ts';
 
 type Column = ColumnDefinition<LoadLine>;
+type LinesTest = (lines: readonly LoadLine[]) => boolean;
 
 interface OptionalColumn extends Column {
-  readonly isShown: (lines: readonly LoadLine[]) => boolean;
+  readonly isShown?: LinesTest;
+  /** It also appears if this figure is notable. */
+  readonly figure?: FigureName;
   /** True if only the table of all phases has it. */
   readonly isDetail?: true;
 }
@@ -33,6 +38,7 @@ const DUE_NOTE = 'A write counts in the line in which it was due, even if a late
 const OPEN_NOTE = `${OPEN_MARK} The outage of writes lasted until the load ended.`;
 const UNFINISHED_NOTE = 'A load ended before an action was done: use a longer load.';
 const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a sixth of this mean: use longer delays.`;
+const TIMEOUT_NOTE = `${CAVEAT_MARK} Writes that timed out are not in this mean, so it is too low.`;
 
 const NUMBER = { isNumber: true, wrapAt: 6 } as const;
 const HARM = { ...NUMBER, isBrief: true } as const;
@@ -93,9 +99,10 @@ const COLUMNS: readonly OptionalColumn[] = [
     ...NUMBER,
     // It must not stay without the column of the concurrency or the rate that explains it.
     priority: 'lowest',
-    isShown: (lines) => areSteady(lines) && varies(({ load }) => load.conditions.concurrency ?? load.conditions.rate)(lines),
-    value: ({ load }) => figure(load.row.writes_per_s),
+    figure: 'throughput',
+    value: steadyRate(throughputIn),
   },
+  { heading: 'requests', unit: '/s', ...NUMBER, priority: 'lowest', figure: 'requests', value: steadyRate(requestsPerSecond) },
   { heading: 'reads', ...NUMBER, priority: 'high', isShown: inAnyLine(({ reads }) => reads), value: ({ reads }) => `${reads}` },
   {
     heading: 'failed reads',
@@ -119,15 +126,16 @@ const COLUMNS: readonly OptionalColumn[] = [
     heading: 'most lag',
     ...NUMBER,
     priority: 'medium',
-    isShown: inAnyLine(({ lag, phase, load }) => lag && (phase !== null || load.rows.some(mayHaveStaleReads))),
-    value: ({ lag }) => (lag === undefined ? null : lagText(lag)),
+    figure: 'lag',
+    isShown: inAnyLine(({ lag, phase }) => lag && phase !== null),
+    value: ({ lag }) => (lag === undefined ? null : lagWithAway(lag)),
   },
   { heading: 'lag of', isDetail: true, isShown: inAnyLine(({ lag }) => lag?.max_ms), value: ({ lag }) => (lag?.max_ms ? lag.node : null) },
 ];
 
 export function loadTable(loads: readonly LabelledLoad[]): TitledTable {
   const lines = loadLines(loads);
-  const values = COLUMNS.filter(({ isDetail, isShown }) => !isDetail && isShown(lines));
+  const values = shownColumns(lines).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
   const notes = [...actionNotes(lines), ...markNotes(lines), ...loadNotes(sweepsOf(loads)), ...servedReadsNotes(lines)];
   const atStart = sharedConditions(loads);
@@ -141,8 +149,21 @@ export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
   const loads = all.filter(({ timeline }) => timeline !== undefined);
   if (loads.length === 0) return null;
   const lines = loads.flatMap(phaseLines);
-  const columns = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(lines), ...COLUMNS.filter(({ isShown }) => isShown(lines))];
+  const columns = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(lines), ...shownColumns(lines)];
   return { title: 'Phases', table: tableOf(columns, lines, [startNote(loads), ...markNotes(lines), THIN_NOTE]) };
+}
+
+function shownColumns(lines: readonly LoadLine[]): OptionalColumn[] {
+  const notable = notableFigures(lines);
+  return COLUMNS.filter(({ isShown, figure: own }) => isShown?.(lines) || notable.some(({ name }) => name === own));
+}
+
+/** A load with phases has no rate that describes one of them. */
+function steadyRate(rateIn: (row: RowFigures) => number | null): Column['value'] {
+  return ({ load }) => {
+    const rate = load.timeline === undefined ? rateIn(load.row) : null;
+    return rate === null ? null : figure(rate);
+  };
 }
 
 /** The first line of a load has the name of its step, and each further one the events that began it. */
@@ -199,6 +220,7 @@ function markNotes(lines: readonly LoadLine[]): string[] {
   if (lines.some(({ outages }) => outages.some((outage) => outage.ended_in === null))) notes.push(OPEN_NOTE);
   if (lines.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes)) notes.push(DUE_NOTE);
   if (lines.some((line) => line.is_unreliable && isRowReliable(line.load, line.from_ms))) notes.push(OVERHEAD_NOTE);
+  if (lines.some(omitsTimeouts)) notes.push(TIMEOUT_NOTE);
   const timelines = lines.flatMap(({ load }) => load.timeline ?? []);
   if (timelines.some((timeline) => timeline.phases.some((phase) => phase.done_ms > timeline.ended_ms))) notes.push(UNFINISHED_NOTE);
   return notes;
@@ -210,11 +232,11 @@ function servedReadsNotes(lines: readonly LoadLine[]): string[] {
   return hasReadsBesideHarm && lines.every((line) => line.reads_failed === 0) ? ['No read failed.'] : [];
 }
 
-function inAnyLine(has: (line: LoadLine) => unknown): OptionalColumn['isShown'] {
+function inAnyLine(has: (line: LoadLine) => unknown): LinesTest {
   return (lines) => lines.some(has);
 }
 
-function varies(valueIn: (line: LoadLine) => unknown): OptionalColumn['isShown'] {
+function varies(valueIn: (line: LoadLine) => unknown): LinesTest {
   return (lines) => new Set(lines.map(valueIn)).size > 1;
 }
 

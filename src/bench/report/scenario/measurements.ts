@@ -1,37 +1,46 @@
 /** Chooses the table and the charts with which the report of a scenario begins. */
 
-import { capitalised } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
+import type { Chart } from '../charts/chart.ts';
 import { type Block, chartBlocks, titledBlocks } from '../document.ts';
-import { explainChance } from '../explain/model.ts';
 import type { RunInput } from '../input.ts';
 import { readsTradeoff } from '../kinds/loads.ts';
 import { latencyTable } from '../latency-tables.ts';
 import { quorumLegend } from '../quorum-tables.ts';
 import { distortionNotes } from '../read-notes.ts';
 import { notableResponses } from '../run-tables.ts';
-import { isSwept } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import type { TitledTable } from '../table.ts';
+import { comparedLoads, notableNames } from './changes.ts';
 import { type LabelledLoad, sweepsOf } from './labels.ts';
 import { loadTable } from './load-table.ts';
-import { latencyCharts } from './row-charts.ts';
+import { changesChart, latencyCharts } from './row-charts.ts';
 import { staleBlocks } from './stale-reads.ts';
 import { timelineChart } from './timeline-chart.ts';
 import { lossAdvice } from './verdict.ts';
 
 export function measurementsOf({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[]): Block[] {
   const timed = timedLoads(result, loads);
-  const compared = loads.filter((load) => !timed.includes(load));
-  const tradeoffs = sweepsOf(compared).map((sweep) => readsTradeoff(result, [sweep]));
-  const latencies = tradeoffs.every((chart) => chart !== null) ? [] : latencyCharts(result, compared);
-  const charts = [timelineChart(timed, requests, lag), ...tradeoffs, ...latencies];
+  const compared = comparedLoads(loads);
+  const changes = changesChart(result, compared);
+  const areAllShown = changes !== null && loads.every((load) => compared.includes(load) || timed.includes(load));
+  const others = areAllShown ? [] : steadyCharts(result, loads).filter(({ name }) => name !== changes?.name);
+  const charts = [changes, timelineChart(timed, requests, lag), ...others];
   // The table comes first, because a timeline can be higher than the screen.
   const ofLoads = [...titledBlocks(firstTable(result, loads)), ...charts.flatMap((chart) => chartBlocks([chart]))];
   const firstMeasurement = result.steps.find(({ kind }) => kind === 'measure' || kind === 'stale-reads');
   return firstMeasurement?.kind === 'measure' ? [...ofLoads, ...staleBlocks(result)] : [...staleBlocks(result), ...ofLoads];
+}
+
+/** Returns the charts of latency and stale reads for the loads that have no timeline. */
+export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
+  const timed = timedLoads(result, loads);
+  const steady = loads.filter((load) => !timed.includes(load));
+  const tradeoffs = sweepsOf(steady).map((sweep) => readsTradeoff(result, [sweep]));
+  const latencies = tradeoffs.includes(null) ? latencyCharts(result, steady) : [];
+  return [...tradeoffs.filter((chart) => chart !== null), ...latencies];
 }
 
 /** Returns the sweep if all loads are its rows, wrote, and had no events. */
@@ -44,7 +53,7 @@ export function onlySteadySweep(loads: readonly LabelledLoad[]): BenchResult | u
 function firstTable(result: Run, loads: readonly LabelledLoad[]): TitledTable | null {
   if (loads.length === 0) return null;
   const sweep = onlySteadySweep(loads);
-  const { title, table } = sweep === undefined ? loadTable(loads) : sweepTable(sweep);
+  const { title, table } = sweep === undefined ? loadTable(loads) : sweepTable(sweep, loads);
   const notes = [
     ...table.notes,
     ...distortionNotes(result),
@@ -55,13 +64,12 @@ function firstTable(result: Run, loads: readonly LabelledLoad[]): TitledTable | 
   return { title, table: { ...table, notes } };
 }
 
-/** Returns the table of `bench`. */
-function sweepTable(sweep: BenchResult): TitledTable {
-  const { isQuorumSweep, measured, name } = factsOf(sweep);
-  const chances = isSwept(sweep) ? measured.flatMap((row) => explainChance(row, capitalised(name([row])), '--seed N')) : [];
-  const legend = isQuorumSweep ? quorumLegend(sweep) : [];
+/** Returns the table of `bench`. `loads` are the rows of the sweep. */
+function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[]): TitledTable {
+  const { isQuorumSweep } = factsOf(sweep);
   return latencyTable(sweep, {
-    legend: [...legend, ...chances.slice(0, 1)],
+    legend: isQuorumSweep ? quorumLegend(sweep) : [],
+    notable: notableNames(loads),
     showsProtection: isQuorumSweep,
     showsReads: true,
     omitsThin: true,

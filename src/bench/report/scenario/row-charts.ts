@@ -1,16 +1,20 @@
 /** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
+import { capitalised, list } from '../../../lib/text.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import { sweepCaption } from '../captions.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';
 import { type Chart, COLORS, chart, type Panel, TEXT } from '../charts/chart.ts';
-import { FIGURES, type FigureName } from '../charts/figures.ts';
+import { FIGURES, type Figure, type FigureName } from '../charts/figures.ts';
 import { latencyPanel } from '../charts/latency.ts';
+import { chartOfPanels, figurePanel } from '../charts/runs.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
-import { latencyText, short, slug } from '../format.ts';
-import { isSwept } from '../sweep.ts';
+import { BOUND_MARK, short, slug } from '../format.ts';
+import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
+import { areSteady, isQuorumSweep, namedFigures } from './changes.ts';
 import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';
 import { linesPanel } from './lines-panel.ts';
 
@@ -18,7 +22,32 @@ import { linesPanel } from './lines-panel.ts';
 const MAX_LABEL = 64;
 /** Height of a horizontal bar with its label, in px. */
 const BAR_HEIGHT = 56;
-const UNRELIABLE_SIGN = `${CAVEAT_MARK} a mean that is not reliable`;
+const UNRELIABLE_SIGN = `${CAVEAT_MARK} not reliable`;
+
+/**
+ * Returns a chart with a panel for each figure that the headline names about `compared`. Null if another chart shows them: that of a
+ * sweep of the quorum, or a timeline.
+ */
+export function changesChart(result: RunResult, compared: readonly LabelledLoad[]): Chart | null {
+  if (compared.length < 2 || isQuorumSweep(compared) || !areSteady(compared)) return null;
+  const names = namedFigures(compared).map(({ name }) => name);
+  const [first, other] = sweepsOf(compared) as [BenchResult, BenchResult?];
+  const areRows = isSwept(first) && first.results.length > 1;
+  const height = areRows ? undefined : BAR_HEIGHT * compared.length;
+  const panelOf = (name: FigureName): Panel => {
+    if (!areRows) return loadsPanel(compared, FIGURES[name]);
+    if (other !== undefined) return linesPanel(compared, FIGURES[name]);
+    return figurePanel({ sweeps: [first], runs: [], caption: sweepCaption(first) }, name);
+  };
+  const [only, second] = names;
+  if (only === undefined) return null;
+  if (only === 'latency' && second === undefined) return areRows ? figureChart(result, compared, only) : meansChart(compared);
+  const name = `changes-by-${areRows ? slug(first.sweep.parameter) : 'load'}`;
+  if (second === undefined) return chart(name, panelOf(only), height);
+  const nouns = capitalised(list(names.map((each) => FIGURES[each].noun)));
+  const title = `${nouns} by ${areRows ? PARAMETERS[first.sweep.parameter].noun : 'load'}`;
+  return chartOfPanels(name, title, names.map(panelOf), height);
+}
 
 /** Returns a chart of the mean latency for each swept parameter. Without a sweep, one chart compares the single loads. */
 export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
@@ -72,18 +101,23 @@ function figureChart(result: RunResult, loads: readonly LabelledLoad[], name: Fi
 }
 
 function meansChart(loads: readonly LabelledLoad[]): Chart {
-  const { title, axis } = FIGURES.latency;
-  const bars = loads.map((load, place) => {
-    const { avg_latency_ms: mean, verdict, fails } = load.row;
-    const mark = verdict === 'ok' ? '' : ` ${CAVEAT_MARK}`;
-    const latency = mean === null ? 'no write succeeded' : latencyText(mean) + mark;
-    return { place, label: labelOf(load), ms: mean ?? 0, text: fails === 0 ? latency : `${latency}, ${fails} failed` };
-  });
-  const means = bars.map((bar) => bar.ms);
-  const { encoding } = fromZeroWithFigures(means, axis, 'ms');
-  const legend = loads.some(({ row }) => row.verdict !== 'ok') ? [UNRELIABLE_SIGN] : [];
+  return chart('latency-by-load', loadsPanel(loads, FIGURES.latency), BAR_HEIGHT * loads.length);
+}
+
+/** Has a horizontal bar for each load. */
+function loadsPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
+  const { title, axis, measure } = figure;
+  const bars = loads.map((load, place) => ({
+    place,
+    label: labelOf(load),
+    ms: measure(load.row)?.value ?? 0,
+    text: barText(load, figure),
+  }));
+  const values = bars.map((bar) => bar.ms);
+  const { encoding } = fromZeroWithFigures(values, axis, 'ms');
+  const legend = loads.some(({ row }) => measure(row)?.isUnreliable) ? [UNRELIABLE_SIGN] : [];
   const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };
-  const panel: Panel = {
+  return {
     title,
     subtitle: [chartNote(loads), ...legend],
     alt: `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join('; ')}.`,
@@ -99,5 +133,15 @@ function meansChart(loads: readonly LabelledLoad[]): Chart {
       ],
     }),
   };
-  return chart('latency-by-load', panel, BAR_HEIGHT * bars.length);
+}
+
+function barText({ row }: LabelledLoad, figure: Figure): string {
+  const measured = figure.measure(row);
+  const isLatency = figure === FIGURES.latency;
+  const failures = isLatency && row.fails > 0 ? `, ${row.fails} failed` : '';
+  if (measured === null) return (isLatency ? 'no write succeeded' : 'not measured') + failures;
+  const bound = measured.isOpen ? BOUND_MARK : '';
+  const mark = measured.isUnreliable ? ` ${CAVEAT_MARK}` : '';
+  const note = measured.note === undefined ? '' : ` (${measured.note})`;
+  return bound + figure.format(measured.value) + mark + note + failures;
 }

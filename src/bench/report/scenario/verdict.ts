@@ -43,10 +43,11 @@ export function lossAdvice(result: RunResult): string[] {
   return losses.length === 0 ? [] : [`To expect lost writes, add \`${expectLine(result, losses)}\`.`];
 }
 
-/** A scenario's tables count failed writes beside the mean of the others, so they do not also call that mean unreliable. */
+/** The failed writes of a load with events belong to some of its phases, which judge their own means (load-lines.ts). */
 export function withoutFailureCaveats(result: RunResult): RunResult {
+  const withPhases = new Set(result.timelines?.map(({ load }) => load));
   const revised = (row: QuorumResult): QuorumResult =>
-    row.caveats.some(({ code }) => code === 'failed_writes')
+    withPhases.has(row.load.name) && row.caveats.some(({ code }) => code === 'failed_writes')
       ? { ...row, ...reliabilityOf(row.caveats.filter(({ code }) => code !== 'failed_writes')) }
       : row;
   return { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })) };

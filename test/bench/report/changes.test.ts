@@ -1,0 +1,204 @@
+/** The headline, the optional columns and the first plot of a scenario follow from the figures that differ between its rows. */
+import { expect, test } from 'vitest';
+import { addAwayFollowers } from '../../../src/bench/analysis/away-followers.ts';
+import type { Mark, Parameter, QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import { chartsOf } from '../../../src/bench/report/document.ts';
+import { screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
+import { type Lab, makeSweep, type SweptLab } from './bench-fixture.ts';
+import { makeBenchRun, makeRun, type Story, singleLoad } from './run-fixture.ts';
+
+interface Shown {
+  readonly headline: string;
+  readonly screen: string;
+  readonly plot: string;
+  /** The specification of the plot, as JSON. */
+  readonly drawn: string;
+  readonly files: readonly string[];
+}
+
+function shown(story: Story): Shown {
+  const { input } = makeRun({ expectations: [], ...story });
+  const document = documentOf({ ...input, result: addAwayFollowers(input.result) });
+  const charts = chartsOf(document);
+  return {
+    headline: `${document.headline.text} ${document.headline.reason}`.trim(),
+    screen: screenMarkdown(document, false),
+    plot: charts[0]?.name ?? '',
+    drawn: JSON.stringify(charts[0]?.spec),
+    files: charts.map(({ name }) => name),
+  };
+}
+
+/** Each write takes 100 ms and a little overhead, unless `each` says otherwise. */
+function sweep(
+  parameter: Parameter,
+  values: readonly (number | string)[],
+  each: (value: string) => Lab = () => ({}),
+  more: Partial<SweptLab> = {},
+): SweptLab {
+  const base = { followers: 2, delay: '100', writes: 60 };
+  return {
+    ...base,
+    name: 'sweep',
+    parameter,
+    values: values.map(String),
+    each: (value) => ({ ...base, quorums: [1], ...each(value) }),
+    ...more,
+  };
+}
+
+function withLag(lagMs: (row: QuorumResult) => number): Pick<Lab, 'override'> {
+  return { override: (row) => ({ lag: [{ node: 'n3', max_ms: lagMs(row), has_gaps: false }] }) };
+}
+
+/** Gives the rows these means, each with a 95 % interval of this half width. */
+function withMeans(means: Readonly<Record<string, number>>, halfMs: number, overheadMs = 1): Pick<Lab, 'override'> {
+  return {
+    override: ({ value }) => {
+      const mean = means[value] as number;
+      return { avg_latency_ms: mean, ci95_ms: [mean - halfMs, mean + halfMs], overhead_ms: { mean: overheadMs, p99: overheadMs } };
+    },
+  };
+}
+
+test('more clients raise the throughput, and leave the latency as it is', () => {
+  const { headline, plot, drawn, files } = shown({
+    sweeps: [sweep('concurrency', [10, 1, 5], (value) => ({ concurrency: Number(value) }))],
+  });
+  expect(headline).toMatch(
+    /^The throughput rises from 9\.\d+ writes\/s at concurrency 1 to 9\d\.\d writes\/s at concurrency 10\. The mean latency (?:stays between|is) 10\d ms/,
+  );
+  expect(plot).toBe('changes-by-concurrency');
+  expect(drawn).toContain('Throughput and latency by concurrency');
+  expect(files).toEqual(expect.arrayContaining(['latency-vs-concurrency', 'throughput']));
+  expect(new Set(files).size).toBe(files.length);
+});
+
+test('the throughput of a fixed number of clients only mirrors the latency', () => {
+  const { headline, plot } = shown({ sweeps: [sweep('delay', [50, 500], (delay) => ({ delay }))] });
+  expect(headline).toMatch(/^The mean latency rises from 5\d\.\d ms at delay 50 ms to 50\d ms at delay 500 ms\.$/);
+  expect(plot).toBe('latency-vs-delay');
+});
+
+test('a lag that differs gets the headline, a column and a panel; an equal one gets none of them', () => {
+  const lossSweep = (highMs: number) =>
+    sweep(
+      'loss',
+      [0, 0.5],
+      undefined,
+      withLag(({ value }) => (value === '0' ? 110 : highMs)),
+    );
+  const differing = shown({ sweeps: [lossSweep(2500)] });
+  expect(differing.headline).toMatch(/^The greatest lag rises from 110 ms at loss 0 to 2\.5 s at loss 0\.5\. The mean latency /);
+  expect(differing.screen).toContain('| most lag |');
+  expect(differing.drawn).toContain('Lag and latency by loss');
+  const equal = shown({ sweeps: [lossSweep(150)] });
+  expect(equal.headline).toMatch(/^The loss makes no clear difference in latency\./);
+  expect(equal.screen + equal.drawn).not.toMatch(/\blag\b/i);
+});
+
+test.each([
+  [{ 1: 100, 2: 108, 3: 104 }, 1, 1, 'stays between 100 ms and 108 ms.'],
+  [{ 1: 100, 2: 130, 3: 140 }, 30, 1, 'varies between 100 ms and 140 ms, which may be noise.'],
+  [{ 1: 100, 2: 130, 3: 140 }, 5, 1, 'rises from 100 ms at 1 key to 140 ms at 3 keys.'],
+  [{ 1: 140, 2: 143, 3: 100 }, 5, 1, 'falls from 140 ms at 1 key to 100 ms at 3 keys.'],
+  [{ 1: 100, 2: 300, 3: 140 }, 5, 1, 'ranges from 100 ms at 1 key to 300 ms at 2 keys.'],
+  [{ 1: 5, 2: 6, 3: 8 }, 0.1, 8, 'varies between 5.00 ms and 8.00 ms, which may be noise.'],
+])('of the means %o ± %d ms, with an overhead of %d ms, the latency %s', (means, halfMs, overheadMs, text) => {
+  const { headline } = shown({ sweeps: [sweep('keys', [1, 2, 3], undefined, withMeans(means, halfMs, overheadMs))] });
+  const opening = text.includes('between') ? 'The number of keys makes no clear difference in latency. ' : '';
+  expect(headline).toBe(`${opening}The mean latency ${text}`);
+});
+
+test('of three figures that differ, the headline names two, and the table has all', () => {
+  const each = (value: string): Lab => ({ concurrency: Number(value), delay: value === '1' ? '100' : '200' });
+  const { headline, screen } = shown({
+    sweeps: [
+      sweep(
+        'concurrency',
+        [1, 10],
+        each,
+        withLag(({ value }) => 100 * Number(value)),
+      ),
+    ],
+  });
+  expect(headline).toMatch(/^The throughput rises .*\. The mean latency rises [^.]*\.$/);
+  expect(screen).toContain('| most lag |');
+});
+
+test('clients that read more make more requests', () => {
+  const { headline, screen } = shown({ sweeps: [sweep('read_share', [0.1, 0.8], (value) => ({ readShare: Number(value) }))] });
+  expect(headline).toMatch(/^The throughput rises from [\d.]+ requests\/s at read share 0\.1 to \d+ requests\/s at read share 0\.8\./);
+  expect(screen).toContain('| requests/s |');
+});
+
+test('two loads that differ in two conditions are both named', () => {
+  const sweeps = [singleLoad('before', { delay: '100' }), singleLoad('after', { delay: '800', keys: 50 })];
+  const { headline, plot } = shown({ sweeps });
+  expect(headline).toMatch(/^The mean latency rises from 10\d ms in "before" to 80\d ms in "after"\.$/);
+  expect(plot).toBe('latency-by-load');
+});
+
+test('two steps that sweep the same parameter are compared with each other', () => {
+  const step = (name: string, delay: string) => sweep('keys', [1, 2], () => ({ delay }), { name });
+  const { headline, plot } = shown({ sweeps: [step('near', '100'), step('far', '800')] });
+  expect(headline).toMatch(/^The mean latency ranges from 10\d ms at \d keys? in "near" to 80\d ms at \d keys? in "far"\.$/);
+  expect(plot).toBe('latency-by-keys');
+});
+
+test('failed writes come first, and their mean keeps its mark in the headline, the table and the plot', () => {
+  const each = (delay: string): Lab => ({ delay, timeoutMs: 600 });
+  const { headline, screen, drawn } = shown({ sweeps: [sweep('delay', ['100', '300-1500'], each)] });
+  expect(headline).toMatch(
+    /^The number of failed writes ranges from 0 of 60 .*\. The mean latency ranges .* to \d+ ms \(\?\) at delay 300-1500 ms\.$/,
+  );
+  expect(screen).toMatch(/\| 300-1500 \| \d+ \| \d+\? \|/);
+  expect(drawn).toMatch(/Failed writes and latency by delay.*"text":"\d+\?"/);
+});
+
+test('a plot with a line for each sweep marks the rows in which some writes failed', () => {
+  const step = (name: string, failShare: number) =>
+    sweep('quorum', [1, 2], (k) => ({ quorums: [Number(k)], failShare: () => failShare }), { name });
+  expect(shown({ sweeps: [step('a', 0), step('b', 0.3)] }).drawn).toMatch(/× writes failed.*"text":"b: \d+ ms\?"/);
+});
+
+const FOR_EVER = { at_ms: 0, until_ms: 1e9 };
+
+test.each<[Pick<Mark, 'kind' | 'nodes' | 'groups'> & Partial<Mark>, string]>([
+  [{ kind: 'kill', nodes: ['n3'] }, ' (n3, down)'],
+  [{ kind: 'pause', nodes: ['n3'] }, ' (n3, down)'],
+  [{ kind: 'kill', nodes: ['n2'] }, ''],
+  [{ kind: 'kill', nodes: ['n3'], until_ms: 1 }, ''],
+  [{ kind: 'partition', nodes: ['n3'], groups: ['n3'] }, ' (n3, cut off)'],
+  [{ kind: 'partition', nodes: ['n1', 'n2'], groups: ['n1,n2'] }, ' (n3, cut off)'],
+  [{ kind: 'partition', nodes: ['n1', 'n3'], groups: ['n1,n3'] }, ''],
+  [{ kind: 'partition', nodes: ['n1', 'n3'], groups: ['n1', 'n3'] }, ' (n3, cut off)'],
+  [{ kind: 'partition', nodes: ['n2', 'n3'], groups: ['n2', 'n3'] }, ''],
+])('after %o, the lag of n3 is followed by "%s"', (fault, owner) => {
+  const sweeps = [
+    sweep(
+      'keys',
+      [1, 2],
+      undefined,
+      withLag(({ value }) => 2000 * Number(value)),
+    ),
+  ];
+  const { headline, screen, drawn } = shown({ sweeps, marks: [{ text: fault.kind, ...FOR_EVER, ...fault }] });
+  expect(headline).toContain(`to 4.0 s${owner} at 2 keys.`);
+  expect(screen).toContain(`| 4.0 s${owner} |`);
+  expect(/Greatest lag of a follower: (n3, (?:down|cut off))/.exec(drawn)?.[1]).toBe(owner.slice(2, -1) || undefined);
+});
+
+test('a benchmark of the size of the cluster follows the same rules', () => {
+  const { input } = makeBenchRun();
+  const { result } = makeSweep(sweep('followers', [2, 4], (value) => ({ followers: Number(value) }), { name: 'bench' }));
+  const { headline } = documentOf({ ...input, result: { ...input.result, sweeps: [result], parity: [] } });
+  expect(headline.text).toBe('The number of followers makes no clear difference in latency.');
+});
+
+test('the caption of several stores names the delay of each, and the store of kvctl', () => {
+  const step = (name: string, lab: Lab) => sweep('quorum', [1, 2], (k) => ({ ...lab, quorums: [Number(k)] }), { name });
+  const { drawn } = shown({ comparesEngines: true, sweeps: [step('kvctl', {}), step('Redis', { store: 'redis', delay: '50' })] });
+  expect(drawn).toMatch(/delay 100 ms on kvctl.*delay 50 ms on Redis.*kvctl \(\w+\)/);
+});
