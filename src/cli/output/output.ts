@@ -13,7 +13,7 @@ import { markdownText } from '../../lib/text.ts';
 import type { Format } from '../options/parsers.ts';
 import { type ProgressStyle, runSteps, type ShownStep } from './progress.ts';
 import { type Cell, GAP, layOutTable, type PrintedColumn, padTable } from './table.ts';
-import { type ColorMode, heightOf, type Paint, painter, printText, sanitize, wantsColor } from './terminal.ts';
+import { type ColorMode, type Paint, painter, printText, sanitize, wantsColor } from './terminal.ts';
 
 export interface OutputOptions {
   readonly format: Format;
@@ -104,11 +104,6 @@ export class Output {
   /** True if a running step is animated on a terminal, where somebody waits for it. */
   get isLive(): boolean {
     return this.#progress.mode === 'live';
-  }
-
-  /** Returns true if stdout is a terminal that shows the whole text above the next prompt. */
-  fitsScreen(text: string): boolean {
-    return this.isTty && heightOf(text, this.width) < this.#stdout.rows;
   }
 
   /** Width for tables and charts, in characters. If stdout is a pipe, this is the width of the terminal at stderr. */

@@ -21,8 +21,7 @@ export function documentText(out: Output, document: ReportDocument, files: reado
   ];
   const opening = headlineAt === 'top' ? [headlineLines(out, headline).join('\n')] : [];
   const parts = [...opening, ...textsOf(mainBlocks(document, out.isWide)), ...details, closing.join('\n')];
-  const [spaced, dense] = [parts.join('\n\n'), parts.join('\n')];
-  return !out.fitsScreen(spaced) && out.fitsScreen(dense) ? dense : spaced;
+  return parts.join('\n\n');
 }
 
 function headlineLines(out: Output, { text, reason, isBad }: Headline): string[] {

@@ -136,11 +136,15 @@ function benchWith(results: object): RunResult {
   return concluded(changed(makeBenchRun({ delay: '0-400' }).result, { sweeps: { 0: { results } } }));
 }
 
-test('both tables stay in view with an unreliable row, and with a row that has fewer than k followers in sync', () => {
+test('the parts keep their empty lines, even if the result is higher than the screen', () => {
   const result = benchWith({ 0: reliabilityOf([{ code: 'machine_busy' }]), 2: { parity_at_last_ack: { match: 2, lag: 3 } } });
-  const text = printed(result, 'table', 80);
-  expect(text).toMatch(/^Latency in ms.*\? Quorum 1: .*differ between writes.*not reliable/s);
-  expect(text.split('\n').length).toBeLessThanOrEqual(24);
+  expect(printed(result, 'table', 80)).toMatch(/^Latency in ms.*\? Quorum 1: .*\n\nParity.*differ between writes.*\n\nThe mean latency/s);
+});
+
+test('only --wide explains the distance from the model, because only its tables show the model', () => {
+  const result = benchWith({ 0: { floor_ms: 100 } });
+  expect(printed(result, 'table', 80)).not.toContain('by chance');
+  expect(printed(result, 'table', 80, { isWide: true })).toContain('Quorum 1 drew long delays by chance');
 });
 
 test('fewer than k followers in sync are explained only if a row has them', () => {
