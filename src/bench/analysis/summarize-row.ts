@@ -192,9 +192,8 @@ function readFigures(reads: readonly Sample[]): ReadResult {
   return {
     ...requestCounts(reads),
     ...latencyFields(latency),
-    ...(stale !== undefined && { stale, span_ms: spanMs }),
+    ...(stale !== undefined && { stale, span_ms: spanMs, without_value: withoutValue }),
     ...(unjudged > 0 && { unjudged }),
-    ...(withoutValue > 0 && { without_value: withoutValue }),
   };
 }
 

@@ -33,7 +33,7 @@ const reads = requests.extend({
   stale: count.optional(),
   /** The reads that missed only writes which may be lost; absent if none. With them, `stale` is a lower bound. */
   unjudged: count.optional(),
-  /** The reads that rightly found no value; absent if none. */
+  /** The reads that rightly found no value. Absent if no read was judged; older runs also leave out 0. */
   without_value: count.optional(),
   /** From the beginning of the row until its last read was due; absent if no read was judged. */
   span_ms: number.optional(),
