@@ -4,8 +4,8 @@ description: >-
   The leader crashes under load; a follower takes over. Automatic failover promotes no node if an acknowledged write could be lost. The quorum limits how many more nodes may
   fail: with a low quorum a failover needs responses from more followers, and with a high quorum every write does.
 shows: >-
-  A failover loses no acknowledged write. Without the leader, writes continue at quorums 1 to 4; without the leader and a follower, only at
-  quorums 2 and 3.
+  A failover loses no acknowledged write. Without the leader, writes resume after an outage at quorums 1 to 4; without the leader and a
+  follower, only at quorums 2 and 3. At the other quorums, the outage lasts until the nodes restart.
 cluster:
   followers: 5
   quorum: 1
