@@ -31,7 +31,7 @@ const STEPS = {
   '{ name: late, stale-reads: { writes: 20, keys: 10, after: [0ms, 30ms] } }': 'late done: … of 10 reads after … ms were stale',
   'restart: n3': 'restart done: n3 ready again after … ms',
   'wait: { until: lag_records==0, within: 20s }': 'wait done: after … ms',
-  'promote: n2': 'promote done: n2 leads epoch 2 (3 of 3 promised)',
+  'promote: n2': 'promote done: n2 leads epoch 2 (3 of 3 nodes agreed)',
   '{ sweep: { delay: ["1", "2-8"] }, load: { writes: 5, read_share: 0.3 } }': [
     'sweep delay=1 done: 5 of 5 writes acknowledged',
     'sweep delay=2-8 done: 5 of 5 writes acknowledged',

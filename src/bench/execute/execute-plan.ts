@@ -5,9 +5,11 @@
  * However the steps end, also by Ctrl-C or an error, the testbed is closed and the results so far are returned.
  */
 
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { formatAdvice } from '../../lib/next-step-text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Sample } from '../../store/client/sample.ts';
 import type { DurabilityTrial } from '../analysis/durability.ts';
@@ -78,8 +80,8 @@ export interface StepData {
 
 /** What a step is doing at the moment, to be shown to people. */
 export type StepProgress =
-  /** `done` requests have ended. `dropped` ones of an open loop were due but could not be sent. */
-  | { readonly phase: Sample['phase']; readonly done: number; readonly dropped?: number }
+  /** `done` requests have ended, and `writes` of them are writes. `dropped` ones of an open loop were due but could not be sent. */
+  | { readonly phase: Sample['phase']; readonly done: number; readonly writes?: number; readonly dropped?: number }
   | { readonly phase: 'settling' | 'waiting' | 'acting'; readonly text: string };
 
 export type ExperimentEvent =
@@ -187,7 +189,7 @@ class Execution {
       recordEnd(outcome.isMet ? 'done' : 'failed', outcome.detail);
       this.#onEvent?.({ kind: 'finished', step, text: outcome.detail, result: this.result() });
     } catch (thrown) {
-      const error = thrown instanceof KvctlError ? shownFor(this.#run.plan, thrown) : thrown;
+      const error = thrown instanceof KvctlError ? shownFor(this.#run, thrown) : thrown;
       const message = error instanceof Error ? error.message : String(error);
       recordEnd('failed', signal.aborted ? INTERRUPTED : message);
       throw error;
@@ -195,9 +197,21 @@ class Execution {
   }
 }
 
-/** No command reaches a temporary cluster, which is gone when its error is read. A scenario can get further steps instead. */
-function shownFor({ kind, testbed }: ExperimentPlan, error: KvctlError): KvctlError {
-  return testbed.kind === 'temporary' ? error.shownAt('scenario', kind === 'run' ? error.next : []) : error;
+/**
+ * No command reaches a temporary cluster, which is gone when its error is read. A scenario can get further steps instead, and the run
+ * folder has a copy of each log.
+ */
+function shownFor({ plan, folder }: PlanRun, error: KvctlError): KvctlError {
+  if (plan.testbed.kind !== 'temporary') return error;
+  const next = plan.kind === 'run' ? error.next : [];
+  const { node, log } = error.detail;
+  let { finding, detail } = error;
+  if (typeof node === 'string' && typeof log === 'string') {
+    const copy = join(folder, 'logs', `${node}.log`);
+    finding = finding.replaceAll(log, () => copy);
+    detail = { ...detail, log: copy };
+  }
+  return new KvctlError(error.code, { finding, next, message: formatAdvice({ finding, next }, 'scenario') }, detail, error.cause);
 }
 
 /** Resolves when the signal has been aborted for `graceMs`. */

@@ -68,8 +68,8 @@ interface LoadHooks {
   readonly signal: AbortSignal;
   /** Called right before the first request with the present `performance.now()`, from which the times of the samples count. */
   readonly onBegin?: ((originMs: Ms) => void) | undefined;
-  /** Called after every request, and after the first dropped one, with the numbers of ended and of dropped requests. */
-  readonly onSample?: ((done: number, dropped: number) => void) | undefined;
+  /** Called after every request, and after the first dropped one, with the numbers of ended requests, dropped ones and ended writes. */
+  readonly onSample?: ((done: number, dropped: number, writes: number) => void) | undefined;
 }
 
 export interface LoadOutcome {
@@ -138,6 +138,7 @@ class Load {
   /** Time spent polling for the next due time while nothing else happened. */
   #busyWaitMs = 0;
   #dropped = 0;
+  #endedWrites = 0;
   #sent = 0;
   #reads = 0;
   #isAtLimit = false;
@@ -235,7 +236,7 @@ class Load {
       }
       if (this.#connections.leader.inUse >= MAX_OPEN_LOOP_REQUESTS && this.#isForLeader(pace.index)) {
         this.#dropped += 1;
-        if (this.#dropped === 1) this.#hooks.onSample?.(this.#samples.length, 1);
+        if (this.#dropped === 1) this.#hooks.onSample?.(this.#samples.length, 1, this.#endedWrites);
         continue;
       }
       const request = this.#send(pace).then(() => {
@@ -281,7 +282,8 @@ class Load {
       startMs,
       endMs: response.endMs - this.#originMs,
     });
-    this.#hooks.onSample?.(this.#samples.length, this.#dropped);
+    if (this.#samples.at(-1)?.op === 'put') this.#endedWrites += 1;
+    this.#hooks.onSample?.(this.#samples.length, this.#dropped, this.#endedWrites);
     return response;
   }
 

@@ -5,23 +5,20 @@
  * nor prevent the cluster from being removed.
  */
 
-import type { QuorumResult, RunResult } from '../../bench/analysis/result-schema.ts';
 import { openFindings } from '../../bench/analysis/verdict/decide.ts';
-import type { ExperimentEvent, StepProgress } from '../../bench/execute/execute-plan.ts';
-import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
+import type { ExperimentEvent } from '../../bench/execute/execute-plan.ts';
+import { type ExperimentPlan, isOnCluster } from '../../bench/plan/plan.ts';
 import { warmUpTitles } from '../../bench/plan/warm-up.ts';
 import { remarkOn } from '../../bench/report/run-tables.ts';
 import type { RunObserver } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { visible } from '../../lib/text.ts';
-import { formatMs } from '../../lib/units.ts';
 import type { Output } from '../output/output.ts';
 import type { ShownStep } from '../output/progress.ts';
+import { describeDoing, summaryOf, sweepPrefix, titleOf, withOutcome } from './step-lines.ts';
 
 /** Smallest time between two redraws. More of them would take time from the load generator. */
 const REDRAW_MS = 100;
-/** The expected duration is not shown for shorter steps. */
-const MIN_TOLD_MS = 1_000;
 
 /** Returns what happens before the first step, and after the last one. */
 function setupAndTeardown({ testbed }: ExperimentPlan): readonly [setup: string, teardown: string] {
@@ -36,11 +33,6 @@ function setupAndTeardown({ testbed }: ExperimentPlan): readonly [setup: string,
       if (testbed.isStarted) return [`building and starting ${visible(testbed.name)}`, 'removing its containers'];
       return ['looking at the servers', 'leaving the servers as they are'];
   }
-}
-
-function titleOf(step: PlannedStep): string {
-  const showsTime = step.kind === 'measure' ? step.expectedMs > 0 : step.expectedMs >= MIN_TOLD_MS;
-  return showsTime ? `${step.title}, about ${formatMs(Math.ceil(step.expectedMs / 100) * 100)}` : step.title;
 }
 
 /** The phases before the first step. Steps are identified by their names. */
@@ -63,6 +55,8 @@ export class RunProgress implements RunObserver {
   #isCut = false;
   /** The last warning, as a further line below the running step. */
   #warningLine = '';
+  /** Null before the run starts. */
+  #plan: ExperimentPlan | null = null;
   readonly #out: Output;
 
   constructor(out: Output) {
@@ -70,6 +64,7 @@ export class RunProgress implements RunObserver {
   }
 
   onStart(plan: ExperimentPlan): void {
+    this.#plan = plan;
     const [setup, teardown] = setupAndTeardown(plan);
     const lineFor = (phase: Phase, title: string): ShownStep => ({
       title,
@@ -81,7 +76,7 @@ export class RunProgress implements RunObserver {
     const lines = [
       lineFor(OPENING, setup),
       ...warmUps.map((title) => lineFor(WARM_UP, title)),
-      ...plan.steps.map((step) => lineFor(step.step, titleOf(step))),
+      ...plan.steps.map((step) => lineFor(step.step, titleOf(step, plan))),
       { title: teardown, run: () => this.#runEnded.promise },
     ];
     // The command reports the error of the run. Here the list only stops.
@@ -117,7 +112,7 @@ export class RunProgress implements RunObserver {
       this.#ended(OPENING).resolve(null);
       return this.#ended(WARM_UP).resolve(null);
     }
-    if (event.kind === 'finished') return this.#ended(event.step.step).resolve(endingOf(event.step, event.text, event.result));
+    if (event.kind === 'finished') return this.#ended(event.step.step).resolve(endingOf(event, this.#plan as ExperimentPlan));
     if (event.kind === 'warning') return this.#warn(event.text);
     const isWarmUp = event.step === null && event.doing.phase === 'warmup';
     if (isWarmUp) this.#ended(OPENING).resolve(null);
@@ -125,7 +120,8 @@ export class RunProgress implements RunObserver {
     const isCount = 'done' in event.doing;
     if (isCount && nowMs - this.#drawnMs < REDRAW_MS) return;
     this.#drawnMs = nowMs;
-    this.#detail(event.step ?? (isWarmUp ? WARM_UP : OPENING), describeDoing(event.doing));
+    const step = this.#plan?.steps.find((each) => each.step === event.step);
+    this.#detail(event.step ?? (isWarmUp ? WARM_UP : OPENING), describeDoing(event.doing, step));
   }
 
   /** A terminal holds back other output until the list ends, so the running step shows the warning meanwhile. */
@@ -146,28 +142,16 @@ export class RunProgress implements RunObserver {
   }
 }
 
-function describeDoing(doing: StepProgress): string {
-  if ('text' in doing) return doing.text;
-  if (doing.phase === 'warmup') return `${doing.done} warm-up writes done`;
-  return `${doing.done} requests done${doing.dropped ? `, ${doing.dropped} not sent: lower the rate` : ''}`;
-}
-
-function endingOf(step: PlannedStep, text: string, result: RunResult): Ending {
+function endingOf({ step, text, result }: Extract<ExperimentEvent, { kind: 'finished' }>, plan: ExperimentPlan): Ending {
   const sweep = step.kind === 'measure' && step.sweep !== null ? result.sweeps[step.sweep] : undefined;
   const row = sweep?.results.find((each) => each.row === step.step);
   if (step.kind === 'measure' && row !== undefined) {
     const isUnexpected = openFindings(result.findings ?? []).some((each) => each.kind === 'failed_writes' && each.row === row.row);
     const hasFailed = row.successes === 0 && isUnexpected;
-    return { title: summaryOf(step.label, row), status: hasFailed ? 'failed' : 'done' };
+    return { title: summaryOf(sweepPrefix(step, plan) + step.label, row), status: hasFailed ? 'failed' : 'done' };
   }
   const ended = result.steps.find((each) => each.step === step.step);
   const remark = ended === undefined ? '' : remarkOn(ended, result);
-  const title = text === '' || text === step.title ? step.title : `${step.title}: ${text}${remark}`;
+  const title = text === '' || text === step.title ? step.title : withOutcome(step, text) + remark;
   return { title, status: ended?.status === 'failed' ? 'failed' : 'done' };
-}
-
-function summaryOf(label: string, row: QuorumResult): string {
-  if (row.avg_latency_ms === null) return `${label}: ${row.successes === 0 ? 'no write succeeded' : 'not timed'}`;
-  const failed = row.fails === 0 ? '' : `, ${row.fails} failed`;
-  return `${label}: mean ${formatMs(row.avg_latency_ms)}, ${row.writes_per_s.toFixed(1)} writes/s${failed}`;
 }

@@ -7,6 +7,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { MAX_PROMOTION_MS, type PromoteRequest } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
@@ -250,7 +251,7 @@ export class FaultInjector {
     const dropped = await this.#dropped.count(cutChangeOf(action.kind), pairs, endpoints);
     this.#settings.record(action);
     await this.#settings.sendCuts(endpoints);
-    const detail = `${describeAction(action)}${dropped === 0 ? '' : `: ${dropped} messages were dropped until then`}`;
+    const detail = `${describeAction(action)}${dropped === 0 ? '' : `: ${count(dropped, 'message')} dropped`}`;
     // If one group is cut off from the rest, only its members count as affected.
     const nodes = groups.length === 1 ? groups.flat() : [...new Set(pairs.flat())];
     return { detail, nodes, pairs, isObserved: dropped > 0 };
@@ -290,7 +291,7 @@ export class FaultInjector {
       const { epoch, responders, missing } = await this.#client.promote(node.url, request);
       if (mayDiverge) for (const id of missing) this.#diverged.add(id);
       await this.#leadership.setLeader(node);
-      return node.id === previous ? null : `${node.id} leads epoch ${epoch} (${responders.length} of ${nodes.length} promised)`;
+      return node.id === previous ? null : `${node.id} leads epoch ${epoch} (${responders.length} of ${nodes.length} nodes agreed)`;
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
       // The promotion was rejected before it changed anything.

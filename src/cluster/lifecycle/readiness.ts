@@ -275,13 +275,11 @@ async function timeoutError(options: ReadinessOptions, snapshot: Snapshot, catch
   const seconds = options.timeoutMs / 1000;
   const option = nameOption(options.state.name);
   const expected = `expected ${names} to be ready within ${seconds} s (--wait-timeout), but ${first.id} is not`;
-  if (await isCutOff(options.state, first.id, leader))
-    return notReadyError(
-      options,
-      first.id,
-      `${expected}: it runs, but is cut off from the leader; ${suggest('heal', option)} connects them`,
-      null,
-    );
+  if (await isCutOff(options.state, first.id, leader)) {
+    const finding = `${expected}: it runs, but is cut off from the leader`;
+    const { code, message, detail } = await notReadyError(options, first.id, `${finding}; ${suggest('heal', option)} connects them`, null);
+    return new KvctlError(code, { message, finding, next: [[{ kind: 'heal', nodes: [] }]] }, detail);
+  }
   const waitingFor = await fetchWaitingFor(options.state, first.id);
   const link = leader?.replicas.find(({ node }) => node === first.id);
   const lack = link === undefined || waitingFor !== null ? null : catchUps.describe(link);
@@ -290,8 +288,9 @@ async function timeoutError(options: ReadinessOptions, snapshot: Snapshot, catch
     return notReadyError(options, first.id, `${expected}: it ${lack}, and the leader has reported no progress in that time`, null);
   // The node is healthy, so its log would explain nothing.
   const { log } = options.state.nodes.find(({ id }) => id === first.id) as NodeState;
-  const message = `${expected}: it ${lack}\nthe catch-up continues: ${suggest('parity --wait 10m', option)} waits for it`;
-  return new KvctlError('not_ready', message, { node: first.id, exit_code: null, log });
+  const finding = `${expected}: it ${lack}`;
+  const message = `${finding}\nthe catch-up continues: ${suggest('parity --wait 10m', option)} waits for it`;
+  return new KvctlError('not_ready', { message, finding }, { node: first.id, exit_code: null, log });
 }
 
 /** Returns what the node itself says that it waits for; null if it says nothing. */

@@ -105,6 +105,14 @@ test.each<[string, Partial<NodeStatus>, string[]?, object?]>([
   expect([code, detail]).toEqual(['not_ready', { node: why.slice(0, 2), exit_code: null, log: expect.stringMatching(/n\d\.log$/) }]);
 });
 
+test('a scenario is advised a step for a node that is cut off, and no command', async () => {
+  const inScenario = async () => {
+    const error = await failureOf(waitFor([knows({ is_up: false })], { wanted: ['n2'], timeoutMs: 1 }, { link: { is_partitioned: true } }));
+    return error.shownAt('scenario').message;
+  };
+  await expect.poll(inScenario).toMatch(/is cut off from the leader; connect all nodes again with the step `heal: all`$/);
+});
+
 test.each([
   [98, 'gone', 'port_taken'],
   [1, 'bind: Address already in use', 'port_taken'],

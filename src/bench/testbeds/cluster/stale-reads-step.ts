@@ -42,13 +42,15 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   };
   const reads: StaleRead[] = [];
   let next = 0;
+  let ended = 0;
   let failed = 0;
   const write = async (client: StaleClient): Promise<void> => {
     while (next < step.writes && !signal.aborted) {
       const made = await client.writeAndRead(next++);
       if (made === null) failed++;
       else reads.push(...made);
-      context.progress({ phase: 'load', done: reads.length });
+      ended++;
+      context.progress({ phase: 'load', done: reads.length + ended, writes: ended });
     }
   };
   const before = await closingAfter(connections, signal, async () => {

@@ -103,14 +103,14 @@ export async function runTimedLoad(
     seed: context.plan.seed,
   } as const;
   let isWarned = false;
-  const onSample = (done: number, dropped: number) => {
+  const onSample = (done: number, dropped: number, writes: number) => {
     if (dropped > 0 && !isWarned) {
       isWarned = true;
       context.warn(
         `${step.label}: ${MAX_OPEN_LOOP_REQUESTS} requests wait for their answers, so others that are due are not sent; lower the rate`,
       );
     }
-    context.progress({ phase: 'load', done, dropped });
+    context.progress({ phase: 'load', done, dropped, writes });
   };
   const outcome = await runLoadOn(connections, spec, { signal, onBegin, onSample });
   lag.observeNow();

@@ -82,7 +82,7 @@ export function sendLoad({ plan, step, run, database, signal: ofRun }: StepConte
     rate: isOpenLoop(load) ? load.rate : null,
     readShare: load.readShare,
   } as const;
-  const onSample = (done: number, dropped: number) => run.progress({ phase: 'load', done, dropped });
+  const onSample = (done: number, dropped: number, writes: number) => run.progress({ phase: 'load', done, dropped, writes });
   return withHealthChecks(database, quorum, ofRun, async (signal) => {
     const { samples } = await runLoad(warmUp, connect, { signal });
     run.recorder.recordWarmUp(Math.min(samples.length, plan.initialWarmUp));

@@ -64,7 +64,7 @@ export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, sig
     readShare: load.readShare,
     connections: connectionsOf(load, COST_MS),
   } as const;
-  const onSample = (done: number, dropped: number) => progress({ phase: 'load', done, dropped });
+  const onSample = (done: number, dropped: number, writes: number) => progress({ phase: 'load', done, dropped, writes });
   const outcome = await runLoad(spec, connect, { signal, onSample });
   return { ...outcome, samples: [...early.samples, ...outcome.samples], writes, lastFailure };
 }
