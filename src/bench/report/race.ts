@@ -64,7 +64,8 @@ export function raceChart(sweep: BenchResult, prefix: string): Chart | null {
     title: `Without versions, ${whole(race.wrong_values)} of ${whole(race.values)} values would have ended wrong`,
     subtitle: [sweepCaption(sweep)],
     alt: `Values that would be wrong without versions. ${rows.map((row) => `${facts.name([row])}: ${shareText(row)}`).join('; ')}.`,
-    draw: (width: number) => barChart(facts, width, bars, 'values on followers that a late message would overwrite'),
+    draw: (width: number, height: number) =>
+      barChart(facts, { width, height }, bars, 'values on followers that a late message would overwrite'),
   };
   return chart(`${prefix}reordering`, panel, CHART_HEIGHT);
 }

@@ -5,6 +5,7 @@
  * The values are unique: a second row with the value 5 is named `5 (2)`.
  */
 
+import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { list } from '../../lib/text.ts';
 import { CONDITIONS } from '../analysis/conditions.ts';
 import type { Load } from '../analysis/loads.ts';
@@ -13,7 +14,7 @@ import { quorums } from './format.ts';
 import type { TableColumn } from './table.ts';
 
 export type SweptRow = QuorumResult & {
-  /** Position on the axis: a number if all values of the sweep are numbers, else `value`. */
+  /** Position on the axis: a number if all values of the sweep are numbers, else a text. A delay is in ms. */
   readonly x: number | string;
 };
 
@@ -43,14 +44,16 @@ export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
 };
 
 const NUMBER = /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
+const TIME_WITH_UNIT = /\d *m?s/;
 
 /** Returns the rows in the order in which they ran, which is that of the tables. */
-export function rowsInRunOrder({ results }: BenchResult): readonly SweptRow[] {
+export function rowsInRunOrder({ results, sweep }: BenchResult): readonly SweptRow[] {
   const values = unique(results.map(({ value }) => value));
-  const isNumeric = values.every((value) => NUMBER.test(value));
+  const places = unique(results.map(({ value }) => withoutUnit(sweep.parameter, value)));
+  const isNumeric = places.every((place) => NUMBER.test(place));
   return results.map((row, i): SweptRow => {
-    const value = values[i] as string;
-    return { ...row, value, x: isNumeric ? Number(value) : value };
+    const place = places[i] as string;
+    return { ...row, value: values[i] as string, x: isNumeric ? Number(place) : place };
   });
 }
 
@@ -84,10 +87,17 @@ export function nameRows(parameter: Parameter, rows: readonly SweptRow[]): strin
 
 export function nameValues(parameter: Parameter, texts: readonly string[]): string {
   const { noun, unit = '', isCount } = PARAMETERS[parameter];
-  const values = list(texts);
+  const values = list(texts.map((text) => withoutUnit(parameter, text)));
   if (isCount) return values === '1' ? `1 ${noun.replace(/s$/, '')}` : `${values} ${noun}`;
   const name = parameter === 'quorum' ? 'quorum' : noun;
   return unit === '' ? `${name} ${values}` : `${name} ${values} ${unit}`;
+}
+
+/** Converts a delay like `1s` to ms, because axes and sentences add that unit. Other values stay as they were written. */
+function withoutUnit(parameter: Parameter, value: string): string {
+  if (parameter !== 'delay' || !TIME_WITH_UNIT.test(value)) return value;
+  const delays = parseDelays(value);
+  return delays.ok ? formatDelays(delays.value) : value;
 }
 
 function unique(values: readonly string[]): string[] {

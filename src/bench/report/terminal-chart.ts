@@ -7,7 +7,7 @@
  */
 import { visible } from '../../lib/text.ts';
 import { roundUp } from './charts/axes.ts';
-import { short } from './format.ts';
+import { shortLabels } from './short-labels.ts';
 import type { Facts } from './sweep-analysis.ts';
 
 const MIN_WIDTH = 50;
@@ -47,9 +47,11 @@ export interface TerminalPicture {
 
 /** Returns the chart of latency by quorum, or by what else was swept. It does not end with a line feed. */
 export function terminalChart(facts: Facts, width: number): string {
-  const lines = facts.rows.map((row) => ({
-    // A long name, such as one with a delay per node, would leave no room for the chart.
-    label: short(visible(facts.name([row])), MAX_LABEL),
+  const names = facts.rows.map((row) => visible(facts.name([row])));
+  // A long name, such as one with a delay per node, would leave no room for the chart.
+  const labels = shortLabels(names, MAX_LABEL);
+  const lines = facts.rows.map((row, index) => ({
+    label: labels[index] as string,
     value: row.avg_latency_ms,
     interval: row.ci95_ms,
     model: row.model_ms,

@@ -3,8 +3,9 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { Mark } from '../../../src/bench/analysis/result-schema.ts';
-import { roundUp, spreadLabels, sweptAxis } from '../../../src/bench/report/charts/axes.ts';
+import { roundUp, spreadLabels } from '../../../src/bench/report/charts/axes.ts';
 import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts';
+import { sweptAxis } from '../../../src/bench/report/charts/swept-axis.ts';
 import { thinOut, timeChart } from '../../../src/bench/report/charts/time.ts';
 import { lanesOf, type Span } from '../../../src/bench/report/charts/time-marks.ts';
 import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
@@ -214,7 +215,10 @@ test('no line in a terminal is wider than it, nor ends in spaces', () => {
 
 test('the quorum axis is linear with 31 followers, and has room for its labels', () => {
   const quorums = Array.from({ length: 31 }, (_, index) => index + 1);
-  const { scale, axis } = sweptAxis(factsOf(makeBench({ followers: 31, quorums, writes: 2 }).result), 290) as Record<string, object>;
+  const { scale, axis } = sweptAxis(factsOf(makeBench({ followers: 31, quorums, writes: 2 }).result), 290).encoding as Record<
+    string,
+    object
+  >;
   expect(scale).not.toHaveProperty('type');
   expect(axis).toHaveProperty('values', [1, 4, 7, 10, 13, 16, 19, 22, 25, 28, 31]);
 });

@@ -6,16 +6,14 @@ import { sweepCaption } from '../captions.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { barWidth, fromZeroWithFigures, sweptBands } from './axes.ts';
-import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE, widthOf } from './chart.ts';
+import { barWidth, fromZeroWithFigures } from './axes.ts';
+import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from './chart.ts';
 import type { Figure } from './figures.ts';
+import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
+import { sweptBands } from './swept-axis.ts';
 
 /** Narrower bars have no room for words, in px with the gap beside them. */
 const MIN_WORDED_BAR = 66;
-/** So few bars always have their figures, because their heights keep these apart. */
-const ALWAYS_LABELLED = 6;
-const FONT_SIZE = 11.5;
-const TEXT_GAP = 2;
 
 export function barsPanel(facts: Facts, figure: Figure): Panel {
   const bars = facts.rows.map((row) => barOf(row, figure));
@@ -24,7 +22,7 @@ export function barsPanel(facts: Facts, figure: Figure): Panel {
     title: `${figure.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
     subtitle: [sweepCaption(facts.result) + caveat],
     alt: altOf(capitalised(figure.axis), facts, (row) => barOf(row, figure).text),
-    draw: (width) => barChart(facts, width, bars, figure.axis),
+    draw: (width, height) => barChart(facts, { width, height }, bars, figure.axis),
   };
 }
 
@@ -45,22 +43,34 @@ interface Bar {
   readonly color: string;
 }
 
-/** Draws one bar per row, with its text above it if there is room. */
-export function barChart(facts: Facts, width: number, bars: readonly Bar[], title: string): ChartSpec {
+/** Draws one bar per row, with its text above it if all texts have room. */
+export function barChart(facts: Facts, size: PlotSize, bars: readonly Bar[], title: string): ChartSpec {
   const heights = bars.map(({ height }) => height);
+  const { top, encoding: y } = fromZeroWithFigures(heights, title, 'height');
+  const isWorded = haveRoom(bars, facts, size, top);
+  // Without its sign, a row in which every write failed would look like a measured 0.
+  const signs = bars.map((bar) => ({ ...bar, text: bar.text.startsWith('×') ? '×' : '' }));
   return {
-    data: { values: bars },
-    encoding: { x: sweptBands(facts, width), y: fromZeroWithFigures(heights, title, 'height').encoding, color: COLOR },
+    data: { values: isWorded ? bars : signs },
+    encoding: { x: sweptBands(facts, size.width).encoding, y, color: COLOR },
     layer: [
-      { mark: { type: 'bar', ...barWidth(facts.rows, 0.55, width) } },
-      ...(haveRoom(bars, facts, width) ? [{ mark: { type: 'text', baseline: 'bottom', dy: -4, fontWeight: 'bold' }, encoding: TEXT }] : []),
+      { mark: { type: 'bar', ...barWidth(facts.rows, 0.55, size.width) } },
+      { mark: { type: 'text', baseline: 'bottom', dy: -4, fontWeight: 'bold' }, encoding: TEXT },
     ],
   };
 }
 
-/** Returns false if the texts of neighbouring bars would overlap. The axis then shows their values. */
-function haveRoom(texts: readonly { readonly text: string }[], { rows }: Facts, width: number): boolean {
-  return rows.length <= ALWAYS_LABELLED || texts.every(({ text }) => widthOf(text, FONT_SIZE) + TEXT_GAP <= width / rows.length);
+/** In px. */
+interface PlotSize {
+  readonly width: number;
+  readonly height: number;
+}
+
+/** Returns false if texts at these heights of an axis from 0 to `top` would overlap. The axis then shows their values. */
+function haveRoom(texts: readonly Omit<Bar, 'color'>[], facts: Facts, size: PlotSize, top: number): boolean {
+  const { placeOf } = sweptBands(facts, size.width);
+  const boxes = texts.map(({ x, height, text }) => centredBox(text, placeOf(x), size.height * (1 - height / top)));
+  return areApart(boxes) && boxes.every(isRightOfAxis);
 }
 
 export function parityAtLastAck(facts: Facts): Panel {
@@ -86,9 +96,9 @@ export function parityAtLastAck(facts: Facts): Panel {
     alt: altOf(`Followers in sync ${parityMoment(facts)}`, facts, (row) =>
       row.successes === 0 ? 'no write succeeded' : `${row.parity_at_last_ack.match} of ${followersOf(row)}`,
     ),
-    draw: (width) => {
+    draw: (width, height) => {
       const hasWords = width / facts.rows.length >= MIN_WORDED_BAR;
-      return stackedBars(facts, width, segmentsOf(hasWords), {
+      return stackedBars(facts, { width, height }, segmentsOf(hasWords), {
         scale: { domain: [0, Math.max(1, facts.followers)] },
         axis: {
           title: `followers${hasWords ? '' : ': in sync (below), behind (above)'}`,
@@ -119,9 +129,12 @@ interface Segment {
  * Draws segments on top of each other, each with a text in its middle. White lines separate them, so that they can be told apart without
  * colours.
  */
-function stackedBars(facts: Facts, width: number, segments: readonly Segment[], y: ChartSpec): ChartSpec {
+function stackedBars(facts: Facts, size: PlotSize, segments: readonly Segment[], y: ChartSpec): ChartSpec {
+  const { width } = size;
+  const texts = segments.map((segment) => ({ ...segment, height: (segment.from + segment.to) / 2 }));
+  const shown = haveRoom(texts, facts, size, Math.max(1, facts.followers)) ? texts : [];
   return {
-    encoding: { x: sweptBands(facts, width) },
+    encoding: { x: sweptBands(facts, width).encoding },
     layer: [
       {
         data: { values: segments },
@@ -129,12 +142,7 @@ function stackedBars(facts: Facts, width: number, segments: readonly Segment[], 
         encoding: { y: { field: 'from', type: 'quantitative', ...y }, y2: { field: 'to' }, color: COLOR },
       },
       {
-        data: {
-          values: (haveRoom(segments, facts, width) ? segments : []).map((segment) => ({
-            ...segment,
-            from: (segment.from + segment.to) / 2,
-          })),
-        },
+        data: { values: shown.map(({ height, ...segment }) => ({ ...segment, from: height })) },
         mark: { type: 'text', baseline: 'middle', fontWeight: 'bold' },
         encoding: {
           y: { field: 'from', type: 'quantitative', ...y },

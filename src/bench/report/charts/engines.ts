@@ -1,4 +1,5 @@
 /** The chart of a run that measured the same quorums on different databases: a line for each, and what the delays alone take. */
+
 import { list } from '../../../lib/text.ts';
 import type { BenchResult } from '../../analysis/result-schema.ts';
 import { sweepsCaptionParts } from '../captions.ts';
@@ -6,10 +7,11 @@ import { engineFinding } from '../explain/engine.ts';
 import { ms } from '../format.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { fromZero, sweptAxis } from './axes.ts';
+import { fromZero } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor } from './chart.ts';
 import { meansOf } from './latency.ts';
 import { endLabels, hollowPoints, lines, type Series } from './series.ts';
+import { sweptAxis } from './swept-axis.ts';
 
 /** Returns null without sweeps. */
 export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
@@ -35,7 +37,7 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
       const values = all.flatMap(({ points }) => points.map((point) => point.ms));
       const y = fromZero(values, 'mean latency of a write, ms');
       return {
-        encoding: { x: sweptAxis(first, width), y: y.encoding },
+        encoding: { x: sweptAxis(first, width).encoding, y: y.encoding },
         layer: [
           ...lines(all),
           ...hollowPoints(unreliable, 'circle'),

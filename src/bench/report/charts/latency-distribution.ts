@@ -5,8 +5,9 @@
 import { percentile } from '../../../lib/quantile.ts';
 import { count } from '../../../lib/text.ts';
 import { sweepCaption } from '../captions.ts';
-import { figure, ms, short } from '../format.ts';
+import { figure, ms } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
+import { shortLabels } from '../short-labels.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { roundUp } from './axes.ts';
@@ -55,7 +56,12 @@ export function latencyDistribution(facts: Facts, distributions: readonly Latenc
   // The slowest hundredth does not determine the scale. Otherwise a single stall of a second would press all other writes into one bin.
   const reach = Math.max(...filled.map(({ latencies }) => percentile(Float64Array.from(latencies).sort(), 99))) * 1.02;
   const width = roundUp(reach / (filled.some((distribution) => distribution.latencies.length >= MANY_WRITES) ? BINS.many : BINS.few));
-  const rows = filled.map((distribution) => rowOf(facts, distribution, distribution.swept, width, Math.ceil(reach / width)));
+  const values = filled.map(({ swept }) => (facts.isQuorumSweep ? `k = ${swept.x}` : `${swept.x}`));
+  const labels = shortLabels(values, MAX_LABEL);
+  const rows = filled.map((distribution, index) => ({
+    ...rowOf(facts, distribution, distribution.swept, width, Math.ceil(reach / width)),
+    label: labels[index] as string,
+  }));
   const model = rows.some((row) => row.bins.some((bin) => bin.expected !== null)) ? '; outline: model' : '';
   return {
     title: 'Distribution of the write latency',
@@ -73,7 +79,7 @@ function rowOf(
   swept: SweptRow,
   width: number,
   bins: number,
-): DistributionRow {
+): Omit<DistributionRow, 'label'> {
   // At quorum 0 a write waits for no delay, so there is nothing to predict.
   const modelCdf = swept.quorum === 0 ? null : cdf;
   const counts = new Array<number>(bins).fill(0);
@@ -82,7 +88,6 @@ function rowOf(
     if (bin >= 0 && bin < bins) counts[bin] = (counts[bin] as number) + 1;
   }
   return {
-    label: facts.isQuorumSweep ? `k = ${swept.value}` : short(swept.value, MAX_LABEL),
     name: facts.name([swept]),
     mean: latencies.reduce((sum, latency) => sum + latency, 0) / latencies.length,
     beyond: latencies.filter((latency) => latency >= width * bins).length,
@@ -124,9 +129,12 @@ function draw(rows: readonly DistributionRow[], [width, height]: readonly [width
   const labelEvery = Math.ceil((LABEL_HEIGHT * rows.length) / height);
   const labels = rows.flatMap((row, i) => (i % labelEvery === 0 ? [{ ms: 0, base: baseOf(i), text: row.label }] : []));
   const means = rows.map((row, i) => ({ ms: Math.min(row.mean, top), base: baseOf(i), text: hasMeans ? figure(row.mean) : '' }));
-  const beyond = rows.flatMap((row, i) =>
-    row.beyond === 0 ? [] : [{ ms: top, base: baseOf(i), text: `${count(row.beyond, 'write')} beyond` }],
-  );
+  // Rows that share a label also share the count of their slowest writes.
+  const groups = Map.groupBy(rows, (_, i) => i - (i % labelEvery));
+  const beyond = [...groups].flatMap(([i, group]) => {
+    const writes = group.reduce((sum, row) => sum + row.beyond, 0);
+    return writes === 0 ? [] : [{ ms: top, base: baseOf(i), text: `${count(writes, 'write')} beyond` }];
+  });
   return {
     encoding: {
       x: onAxis('ms', [0, top], { title: 'latency of a write, ms', grid: true, tickCount: Math.min(6, Math.floor(width / 66)) }),

@@ -8,9 +8,11 @@ import { latencyText, ms } from '../format.ts';
 import { PARAMETERS } from '../sweep.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { fromZero, sweptAxis } from './axes.ts';
+import { fromZero } from './axes.ts';
 import { type ChartSpec, COLORS, type Panel, TEXT } from './chart.ts';
+import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
 import { endLabels, errorBars, lines, type Point, pointLabels, type Series } from './series.ts';
+import { type SweptAxis, sweptAxis } from './swept-axis.ts';
 
 export function latencyPanel(facts: Facts): Panel {
   const caveat = facts.measured.some(({ verdict }) => verdict !== 'ok') ? ` · ${CAVEAT_MARK} not reliable` : '';
@@ -44,14 +46,16 @@ function drawLatency(facts: Facts, background: readonly Series[], width: number,
     [...series.flatMap(({ points }) => points.map((point) => point.ms)), ...intervals.map((each) => each.high)],
     intervals.length === 0 ? 'latency of a write, ms' : 'latency of a write, ms (bars: 95 % interval of the mean)',
   );
+  const axis = sweptAxis(facts, width);
+  const plot = { top: y.top, height, foot: failuresHeight(facts), places: facts.rows.map((row) => row.x) };
   return {
-    encoding: { x: sweptAxis(facts, width), y: y.encoding },
+    encoding: { x: axis.encoding, y: y.encoding },
     layer: [
       ...lines(series),
       ...errorBars(intervals),
-      pointLabels(mean.points, COLORS.measured, y.top),
-      ...endLabels(series, { top: y.top, height, places: facts.rows.map((row) => row.x) }),
-      failureMarks(facts),
+      pointLabels(mean.points, COLORS.measured, plot, axis),
+      ...endLabels(series, plot),
+      failureMarks(facts, axis),
     ],
   };
 }
@@ -87,16 +91,21 @@ export function modelsOf(rows: readonly MeasuredRow[]): Series[] {
   ];
 }
 
-/** With more rows than this, the words would overlap. */
-const MAX_WORDED_FAILURES = 6;
+/** Height of the marks of failed writes, in px. */
+const FAILURES_HEIGHT = 18;
 
-/** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. */
-export function failureMarks({ rows }: Facts): ChartSpec {
-  const textOf = ({ fails, requests }: (typeof rows)[number]): string => {
-    if (rows.length > MAX_WORDED_FAILURES) return '×';
-    return fails === requests ? '× all failed' : `× ${fails} failed`;
-  };
-  const values = rows.filter((row) => row.fails > 0).map((row) => ({ x: row.x, ms: 0, text: textOf(row) }));
+/** Returns the height in px that `failureMarks` take. */
+export function failuresHeight({ rows }: Facts): number {
+  return rows.some((row) => row.fails > 0) ? FAILURES_HEIGHT : 0;
+}
+
+/** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. Words need room. */
+export function failureMarks({ rows }: Facts, { placeOf }: SweptAxis): ChartSpec {
+  const failing = rows.filter((row) => row.fails > 0);
+  const worded = failing.map(({ x, fails, requests }) => ({ x, ms: 0, text: `× ${fails === requests ? 'all' : fails} failed` }));
+  const boxes = worded.map(({ x, text }) => centredBox(text, placeOf(x)));
+  const hasRoom = areApart(boxes) && boxes.every(isRightOfAxis);
+  const values = hasRoom ? worded : worded.map((mark) => ({ ...mark, text: '×' }));
   return {
     data: { values },
     mark: { type: 'text', color: COLORS.bad, baseline: 'bottom', dy: -5, fontWeight: 'bold' },

@@ -6,11 +6,12 @@ import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { fromZero, sweptAxis } from './axes.ts';
+import { fromZero } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor, overviewOf, type Panel } from './chart.ts';
 import { FIGURES, type FigureName, noteLegend, pointOf } from './figures.ts';
-import { failureMarks, intervalsOf, modelsOf } from './latency.ts';
+import { failureMarks, failuresHeight, intervalsOf, modelsOf } from './latency.ts';
 import { endLabels, errorBars, lines, type Point, pointLabels, pointText, type Series } from './series.ts';
+import { sweptAxis } from './swept-axis.ts';
 
 export interface PlottedSweeps {
   readonly sweeps: readonly [BenchResult, ...BenchResult[]];
@@ -75,24 +76,29 @@ export function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
   const described = strong.map(({ label, points }) =>
     `${label} ${list(points.map((point) => `${pointText(point, format)} at ${point.x}`))}`.trim(),
   );
-  // The figures of several lines would overlap.
-  const figures = strong.length === 1 ? strong.map(({ points }) => pointLabels(points, COLORS.measured, y.top)) : [];
-  const failures = name === 'latency' && sweeps.length === 1 ? [failureMarks(facts)] : [];
+  const hasFailureMarks = name === 'latency' && sweeps.length === 1;
   const rows = sweeps.flatMap(rowsInAxisOrder);
   return {
     title: `${title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
     subtitle: legend.length === 0 ? [caption] : [caption, legend.join(' · ')],
     alt: `${title}: ${described.join('; ')}.`,
-    draw: (width, height) => ({
-      encoding: { x: sweptAxis({ ...facts, rows }, width), y: y.encoding },
-      layer: [
-        ...lines([...faint, ...models, ...strong]),
-        ...intervals.flatMap((own, index) => (own.length === 0 ? [] : errorBars(own, lineColor(index)))),
-        ...figures,
-        ...endLabels([...models, ...strong], { top: y.top, height, places: rows.map(({ x }) => x) }),
-        ...failures,
-      ],
-    }),
+    draw: (width, height) => {
+      const xAxis = sweptAxis({ ...facts, rows }, width);
+      const plot = { top: y.top, height, foot: hasFailureMarks ? failuresHeight(facts) : 0, places: rows.map(({ x }) => x) };
+      // The figures of several lines would overlap.
+      const figures = strong.length === 1 ? strong.map(({ points }) => pointLabels(points, COLORS.measured, plot, xAxis)) : [];
+      const failures = hasFailureMarks ? [failureMarks(facts, xAxis)] : [];
+      return {
+        encoding: { x: xAxis.encoding, y: y.encoding },
+        layer: [
+          ...lines([...faint, ...models, ...strong]),
+          ...intervals.flatMap((own, index) => (own.length === 0 ? [] : errorBars(own, lineColor(index)))),
+          ...figures,
+          ...endLabels([...models, ...strong], plot),
+          ...failures,
+        ],
+      };
+    },
   };
 }
 

@@ -1,7 +1,10 @@
 /** Lines with their names and figures: the layers that the line charts share. */
+
 import { BOUND_MARK, figure } from '../format.ts';
 import { spreadLabels } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, TEXT } from './chart.ts';
+import { type Box, LABEL_HEIGHT, labelWidth, overlap } from './label-room.ts';
+import type { SweptAxis } from './swept-axis.ts';
 
 export interface Point {
   /** Position on the horizontal axis. */
@@ -30,7 +33,7 @@ const STROKE = {
   faint: { strokeWidth: 1, opacity: 0.3 },
   dashed: { strokeWidth: 1.75, strokeDash: [5, 4] },
 } as const;
-/** With more points than this, their figures would overlap. */
+/** With more points than this, their figures would hide the line. */
 const MAX_LABELLED = 8;
 /** Shares of the axis. A line that falls by less than the first counts as flat; a point below the second has its label above it. */
 const FLAT = 0.02;
@@ -85,6 +88,8 @@ export interface Plot {
   readonly top: number;
   /** Height of the plot, in px. */
   readonly height: number;
+  /** Height of a strip at the lower end that other labels take, in px; by default none. */
+  readonly foot?: number;
   /** Positions on the horizontal axis, from left to right. */
   readonly places: readonly Point['x'][];
   /** Formats the value at the end of a line; by default as a number with three digits. */
@@ -94,7 +99,7 @@ export interface Plot {
 }
 
 /** Puts the name of each series beside its last point. A series that ends before the others gets no name. */
-export function endLabels(all: readonly Series[], { top, height, places, figureOf = figure, separator = ' ' }: Plot): ChartSpec[] {
+export function endLabels(all: readonly Series[], { places, figureOf = figure, separator = ' ', ...plot }: Plot): ChartSpec[] {
   const ends = all.flatMap(({ points, label, ...line }) => {
     const end = points.at(-1);
     return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${pointText(end, figureOf)}`.trim() }];
@@ -102,7 +107,7 @@ export function endLabels(all: readonly Series[], { top, height, places, figureO
   const right = places.findLast((place) => ends.some((end) => end.x === place));
   return namesBeside(
     ends.filter((end) => end.x === right),
-    { top, height },
+    plot,
   );
 }
 
@@ -115,14 +120,12 @@ export function ownEndLabels(all: readonly Series[], plot: Plot): ChartSpec[] {
 /** Writes a name to the right of each point, far enough apart to be read. */
 export function namesBeside(
   points: readonly (Point & Omit<Series, 'points'>)[],
-  { top, height }: Pick<Plot, 'top' | 'height'>,
+  { top, height, foot = 0 }: Pick<Plot, 'top' | 'height' | 'foot'>,
   dx = 12,
 ): ChartSpec[] {
-  const positions = spreadLabels(
-    points.map((point) => point.ms),
-    (LINE_HEIGHT / height) * top,
-    top,
-  );
+  const lowest = foot === 0 ? 0 : ((foot + LINE_HEIGHT / 2) / height) * top;
+  const aboveLowest = points.map((point) => point.ms - lowest);
+  const positions = spreadLabels(aboveLowest, (LINE_HEIGHT / height) * top, top - lowest).map((position) => position + lowest);
   return points.map(({ x, label, color, style }, i) => ({
     data: { values: [{ x, ms: positions[i] }] },
     mark: {
@@ -137,21 +140,46 @@ export function namesBeside(
   }));
 }
 
-/** The distances of a label from its point, in px. */
-const ABOVE = { dx: 7, dy: -16 };
-const ABOVE_LEFT = { dx: -32, dy: -19 };
-const AT_AXIS = { dx: -10, dy: -22 };
+/** How far a figure may reach beyond the upper edge of the plot, and beyond the last point, in px. Other labels begin there. */
+const BEYOND = { top: 6, right: 12 };
 
-/** Puts figures beside the points of a line, except the last one, which endLabels labels. `top` is the upper end of the axis. */
-export function pointLabels(points: readonly Point[], color: string, top: number): ChartSpec {
+/**
+ * Puts figures beside the points of a line, except the last one, which endLabels labels. A figure is left out if it has no room beside
+ * the others.
+ */
+export function pointLabels(points: readonly Point[], color: string, plot: Plot, { placeOf }: SweptAxis): ChartSpec {
+  const { top, height, foot = 0 } = plot;
   const labelled = points.length > MAX_LABELLED ? [] : points.slice(0, -1);
-  // The label stands above its point, on the side where the line leaves room. Below, it would hide the model.
-  const beside = labelled.map((point, i) => {
-    const isFalling = (points[i + 1] as Point).ms < point.ms - top * FLAT;
-    const besideLine = isFalling ? ABOVE : ABOVE_LEFT;
-    return { ...point, text: pointText(point, figure), ...(point.ms < top * AT_FOOT ? AT_AXIS : besideLine) };
+  const right = placeOf(points.at(-1)?.x ?? 0) + BEYOND.right;
+  const taken: Box[] = [];
+  const hasRoom = (box: Box): boolean => box.left >= 0 && box.left + box.width <= right && !taken.some((other) => overlap(box, other));
+  const beside = labelled.flatMap((point, i) => {
+    const text = pointText(point, figure);
+    const width = labelWidth(text);
+    const [x, y] = [placeOf(point.x), height * (1 - point.ms / top)];
+    const boxes = offsetsFor(point, points[i + 1] as Point, top, width).map(({ dx, dy }): Box => {
+      const upperEdge = Math.max(-BEYOND.top, Math.min(y + dy, height - foot - LABEL_HEIGHT));
+      return { left: x + dx, top: upperEdge, width, height: LABEL_HEIGHT };
+    });
+    const box = boxes.find(hasRoom);
+    if (box === undefined) return [];
+    taken.push(box);
+    return { ...point, text, dx: Math.round(box.left - x), dy: Math.round(box.top - y) };
   });
   return labelsBeside(beside, color, 'top');
+}
+
+/**
+ * Returns the possible distances of a label from its point in px, the best first. The label stands above its point, on the side where the
+ * line leaves room. Below, it would hide the model.
+ */
+function offsetsFor(point: Point, next: Point, top: number, width: number): { dx: number; dy: number }[] {
+  const right = { dx: 7, dy: -16 };
+  const left = { dx: -width - 2, dy: -19 };
+  const middle = { dx: -10, dy: -22 };
+  if (point.ms < top * AT_FOOT) return [middle, left, right];
+  const isFalling = next.ms < point.ms - top * FLAT;
+  return isFalling ? [right, middle, left] : [left, middle, right];
 }
 
 /** Draws bold labels with a white edge, so that they stand out from lines behind them. `dx` and `dy` are in px. */

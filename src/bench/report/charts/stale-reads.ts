@@ -1,10 +1,12 @@
 /** The charts of stale reads: the share of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum. */
 import { list } from '../../../lib/text.ts';
 import type { StalePoint, StaleReads } from '../../analysis/result-schema.ts';
-import { figure, ms, short, slug } from '../format.ts';
-import { quorumAxis, roundUp } from './axes.ts';
+import { figure, ms, slug } from '../format.ts';
+import { shortLabels } from '../short-labels.ts';
+import { roundUp } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, lineColor, onAxis, UPRIGHT_TITLE } from './chart.ts';
 import { endLabels, intervalBars, lines, namesBeside, ownEndLabels, type Plot, type Series } from './series.ts';
+import { quorumAxis } from './swept-axis.ts';
 
 /** If the last time is at least this many times the first one, the axis is logarithmic. */
 const LOGARITHMIC_FROM = 25;
@@ -49,7 +51,12 @@ export function staleByQuorumChart(steps: readonly LabelledReads[], cluster: str
   const points = steps.flatMap(byQuorum).sort((a, b) => a.x - b.x);
   const quorums = points.map(({ x }) => x);
   const title = `Stale reads ${points[0]?.after_ms ?? 0} ms after the acknowledgement, by write quorum`;
-  return sharesChart('stale-reads', points, { title, cluster, axis: (_, width) => quorumAxis(quorums, width), names: ownEndLabels });
+  return sharesChart('stale-reads', points, {
+    title,
+    cluster,
+    axis: (_, width) => quorumAxis(quorums, width).encoding,
+    names: ownEndLabels,
+  });
 }
 
 function byTime({ reads, label }: LabelledReads): PlacedPoint[] {
@@ -68,10 +75,14 @@ function answered({ points }: StaleReads): readonly AnsweredPoint[] {
 function sharesChart(name: string, points: readonly PlacedPoint[], { title, cluster, axis, names }: Frame): Chart | null {
   if (points.length === 0) return null;
   const byLabel = [...Map.groupBy(points, ({ label }) => label || 'measured')];
-  const measured = byLabel.map(([label, own], index): Series => {
+  const labels = shortLabels(
+    byLabel.map(([label]) => label),
+    MAX_LABEL,
+  );
+  const measured = byLabel.map(([, own], index): Series => {
     // Line charts read the vertical position from `ms`, whatever its unit is.
     const shares = own.map(({ x, share }) => ({ x, ms: share }));
-    return { label: short(label, MAX_LABEL), color: lineColor(index), style: 'strong', points: shares };
+    return { label: labels[index] as string, color: lineColor(index), style: 'strong', points: shares };
   });
   const detailed = measured.length === 1 ? points : [];
   const predicted = detailed.flatMap(({ x, model }) => (model === null ? [] : [{ x, ms: model }]));

@@ -1,11 +1,13 @@
 /** Draws one figure of several sweeps of the same parameter, with a line for each sweep. */
+
 import { hasOnlyFailures } from '../../analysis/row-figures.ts';
-import { fromZero, sweptAxis } from '../charts/axes.ts';
+import { fromZero } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import type { Figure } from '../charts/figures.ts';
 import { noteLegend, pointOf } from '../charts/figures.ts';
 import { hollowPoints, lines, namesBeside, type Point, type Series } from '../charts/series.ts';
-import { short } from '../format.ts';
+import { sweptAxis } from '../charts/swept-axis.ts';
+import { shortLabels } from '../short-labels.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { chartNote, type LabelledLoad, labelOf } from './labels.ts';
@@ -45,7 +47,7 @@ export function linesPanel(loads: readonly LabelledLoad[], figure: Figure): Pane
     subtitle: [chartNote(loads), legend].filter((text) => text !== ''),
     alt: `${title}. ${series.map((line) => describeLine(line, figure)).join('; ')}.`,
     draw: (width, height) => ({
-      encoding: { x: sweptAxis({ rows, result }, width), y },
+      encoding: { x: sweptAxis({ rows, result }, width).encoding, y },
       layer: [...lines(series), ...signs.flatMap(({ layers }) => layers), ...namesBeside(names, { top, height })],
     }),
   };
@@ -55,11 +57,12 @@ function linesOf(loads: readonly LabelledLoad[], figure: Figure): Line[] {
   const steps = new Map(loads.map(({ sweep, step }) => [sweep, step]));
   // The sweeps share an axis, which has numbers only if all their values are numbers.
   const isNumeric = [...steps.keys()].flatMap(rowsInAxisOrder).every(({ x }) => typeof x === 'number');
-  return [...steps].map(([sweep, step], index) => {
-    const label = labelOf({ step, swept: sweep.sweep.fixed ?? {} }) || sweep.name;
-    const rows = rowsInAxisOrder(sweep).map((row) => (isNumeric ? row : { ...row, x: row.value }));
+  const names = [...steps].map(([sweep, step]) => labelOf({ step, swept: sweep.sweep.fixed ?? {} }) || sweep.name);
+  const labels = shortLabels(names, MAX_LABEL);
+  return [...steps.keys()].map((sweep, index) => {
+    const rows = rowsInAxisOrder(sweep).map((row) => (isNumeric ? row : { ...row, x: `${row.x}` }));
     const points = rows.flatMap((row) => pointOf(row, figure) ?? []);
-    return { label: short(label, MAX_LABEL), color: lineColor(index), style: 'strong', rows, points };
+    return { label: labels[index] as string, color: lineColor(index), style: 'strong', rows, points };
   });
 }
 

@@ -1,4 +1,5 @@
 /** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
+
 import { capitalised, list } from '../../../lib/text.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
@@ -10,7 +11,8 @@ import { FIGURES, type Figure, type FigureName } from '../charts/figures.ts';
 import { latencyPanel } from '../charts/latency.ts';
 import { chartOfPanels, figurePanel } from '../charts/runs.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
-import { BOUND_MARK, short, slug } from '../format.ts';
+import { BOUND_MARK, slug } from '../format.ts';
+import { shortLabels } from '../short-labels.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
@@ -116,13 +118,14 @@ function loadsPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
   const values = bars.map((bar) => bar.ms);
   const { encoding } = fromZeroWithFigures(values, axis, 'ms');
   const legend = loads.some(({ row }) => measure(row)?.isUnreliable) ? [UNRELIABLE_SIGN] : [];
+  const labels = shortLabels(loads.map(labelOf), MAX_LABEL);
   const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };
   return {
     title,
     subtitle: [chartNote(loads), ...legend],
     alt: `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join('; ')}.`,
     draw: () => ({
-      data: { values: bars.map((bar) => ({ ...bar, text: `${short(bar.label, MAX_LABEL)}: ${bar.text}` })) },
+      data: { values: bars.map((bar) => ({ ...bar, text: `${labels[bar.place]}: ${bar.text}` })) },
       encoding: { y: { field: 'place', type: 'ordinal', axis: null } },
       layer: [
         {

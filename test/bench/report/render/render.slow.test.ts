@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { Resvg } from '@resvg/resvg-js';
 import { describe, expect, test } from 'vitest';
-import { sweptBands } from '../../../../src/bench/report/charts/axes.ts';
 import type { Chart } from '../../../../src/bench/report/charts/chart.ts';
 import { sweepCharts } from '../../../../src/bench/report/charts/sweep.ts';
+import { sweptBands } from '../../../../src/bench/report/charts/swept-axis.ts';
 import { renderPng, renderSvg } from '../../../../src/bench/report/render/chart.ts';
 import { FONT_FAMILY, FONT_FILES, textWidth } from '../../../../src/bench/report/render/font.ts';
 import { type Lab, type MadeBench, makeSweep, type SweptLab } from '../bench-fixture.ts';
@@ -127,7 +127,7 @@ async function pixelsOf(png: Uint8Array): Promise<{ width: number; height: numbe
 
 test('a label with a delay for each node has a line for each', async () => {
   const labels = ['0-10,n2=5,n3=lognormal:20,0.5', '50'];
-  const x = sweptBands({ rows: labels.map((label) => ({ x: label })), result: { sweep: { parameter: 'delay' } } } as never, 400);
+  const x = sweptBands({ rows: labels.map((label) => ({ x: label })), result: { sweep: { parameter: 'delay' } } } as never, 400).encoding;
   const y = { field: 'y', type: 'quantitative' };
   const data = { values: labels.map((label) => ({ x: label, y: 1 })) };
   const svg = await renderSvg({ width: 400, height: 100, data, mark: 'bar', encoding: { x, y } } as never);

@@ -19,7 +19,11 @@ encoding:
       values:
         - 1
         - 3
-      format: d
+      labelExpr: '["1","3"][indexof([1,3], datum.value)]'
+      labelLimit: 0
+      labelOverlap: false
+      labelFlush: false
+      labelAngle: 0
       title: "write quorum k: followers that must hold a write before it is acknowledged"
   y:
     field: ms

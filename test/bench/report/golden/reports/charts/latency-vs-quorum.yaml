@@ -19,7 +19,11 @@ encoding:
       values:
         - 1
         - 3
-      format: d
+      labelExpr: '["1","3"][indexof([1,3], datum.value)]'
+      labelLimit: 0
+      labelOverlap: false
+      labelFlush: false
+      labelAngle: 0
       title: "write quorum k: followers that must hold a write before it is acknowledged"
   y:
     field: ms
@@ -135,7 +139,7 @@ layer:
         - x: 1
           ms: 84.7323
           text: "84.7"
-          dx: -32
+          dx: -35
           dy: -19
     encoding:
       text:

@@ -21,14 +21,19 @@ encoding:
     type: ordinal
     sort: null
     scale:
+      padding: 0
       domain:
         - 1
         - 3
-      padding: 0
     axis:
+      values:
+        - 1
+        - 3
+      labelExpr: '["1","3"][indexof([1,3], datum.value)]'
+      labelLimit: 0
+      labelOverlap: false
+      labelFlush: false
       labelAngle: 0
-      labelExpr: split(replace(datum.label, regexp(',(?=[^,=]*=)', 'g'), ';'), ';')
-      labelLimit: 294
       title: write quorum k
   y:
     field: height
