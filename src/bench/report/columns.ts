@@ -7,7 +7,8 @@ import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { QuorumResult, QuorumTradeoffs, ReadResult } from '../analysis/result-schema.ts';
 import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
 import type { FigureName } from './charts/figures.ts';
-import { lagWithAway, lagWithNode, latencyCell, signed, staleShare } from './format.ts';
+import { awayNotes } from './figure-notes.ts';
+import { lagText, lagWithNode, latencyCell, signed, staleShare } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 
@@ -149,7 +150,7 @@ const COLUMNS: readonly Column[] = [
     heading: 'most lag',
     ...OF_READS,
     priority: 'high',
-    isShown: (facts) => hasReads(mayHaveStaleReads)(facts) || isNotable('lag')(facts),
+    isShown: showsLag,
     value: of(lagCell),
   },
   {
@@ -285,13 +286,22 @@ function hasReads(holds: (row: SweptRow) => boolean = () => true): (facts: Table
   return ({ lines, showsReads = false }) => showsReads && lines.some(({ row }) => row?.reads != null && holds(row));
 }
 
+/** Returns the notes that the column of the lag needs; none if the table lacks it. */
+export function lagNotes(facts: TableFacts): string[] {
+  return showsLag(facts) ? awayNotes(facts.lines.map(({ row }) => greatestLag(row?.lag))) : [];
+}
+
+function showsLag(facts: TableFacts): boolean {
+  return hasReads(mayHaveStaleReads)(facts) || isNotable('lag')(facts);
+}
+
 function isNotable(name: FigureName): (facts: TableFacts) => boolean {
   return ({ notable = [] }) => notable.includes(name);
 }
 
 function lagCell({ lag }: SweptRow): string | null {
   const greatest = greatestLag(lag);
-  return greatest === undefined ? null : lagWithAway(greatest);
+  return greatest === undefined ? null : lagText(greatest);
 }
 
 /** True if a row sent another number of writes than its title or its label says. */

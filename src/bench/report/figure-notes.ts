@@ -1,6 +1,8 @@
-/** The notes for the figures that analysis/figure-limits.ts has marked. Each function returns at most one line. */
+/** The notes for the figures that analysis/figure-limits.ts and analysis/away-followers.ts have marked. */
 import { list } from '../../lib/text.ts';
+import type { PeakLag } from '../analysis/lag.ts';
 import type { QuorumResult } from '../analysis/result-schema.ts';
+import { lagText } from './format.ts';
 
 const MAX_LISTED = 3;
 
@@ -14,6 +16,15 @@ export function correlationNotes(rows: readonly QuorumResult[]): string[] {
   const marked = rows.filter((row) => row.batch_ci95_ms !== undefined);
   if (marked.length === 0) return [];
   return [`The mean has no interval${where(marked, rows)}: slow writes followed each other, so repeat the run.`];
+}
+
+/** Names the followers whose lags are long because of a fault. In a cell, the name would push the column off a narrow terminal. */
+export function awayNotes(peaks: readonly (PeakLag | undefined)[]): string[] {
+  const ofAway = peaks.flatMap((peak) => (peak?.away !== undefined && peak.max_ms ? peak : []));
+  return [...Map.groupBy(ofAway, ({ node, away }) => `${node}, which was ${away}`)].map(([follower, own]) => {
+    const lags = [...new Set(own.map((peak) => `${lagText(peak)}`))];
+    return lags.length === 1 ? `The lag of ${lags[0]} is that of ${follower}.` : `The lags of ${list(lags)} are those of ${follower}.`;
+  });
 }
 
 function where(marked: readonly QuorumResult[], rows: readonly QuorumResult[]): string {

@@ -10,7 +10,7 @@ import { differingConditions } from '../analysis/conditions.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
 import { conditionColumn, titleWithWorkload } from './captions.ts';
-import { columnsOf, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
+import { columnsOf, lagNotes, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
@@ -69,7 +69,7 @@ function buildLatencyTable(
   const isOmitted = ({ isThin }: ColumnDefinition<TableLine>): boolean =>
     options.omitsThin === true && facts.lines.some((line) => isThin?.(line));
   const values = columnsOf('latency', facts).filter((column) => !isOmitted(column));
-  return tableOf([...labels, ...values.map(withoutMs)], facts.lines, [...notes, BOUND_NOTE]);
+  return tableOf([...labels, ...values.map(withoutMs)], facts.lines, [...notes, ...lagNotes(facts), BOUND_NOTE]);
 }
 
 function outageNotes(rows: readonly QuorumResult[], { isDisturbed }: TableFacts): string[] {

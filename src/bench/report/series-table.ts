@@ -6,7 +6,7 @@ import type { PooledRow, PooledRuns } from '../analysis/pool-runs.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
 import { halfInterval, hasOnlyReads } from '../analysis/row-figures.ts';
 import { titleWithWorkload } from './captions.ts';
-import { columnsOf, type TableLine } from './columns.ts';
+import { columnsOf, lagNotes, type TableLine } from './columns.ts';
 import { estimatedQuorums } from './existing-database.ts';
 import { BOUND_NOTE, latencyCell, quorums } from './format.ts';
 import { loadNotes } from './latency-tables.ts';
@@ -32,11 +32,12 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
   const isOneSweep = sweeps.length === 1 && lines.length === rows.length;
   const label: Column = isOneSweep ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
-  const counts = columnsOf('series', { lines, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false });
+  const facts = { lines, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
+  const counts = columnsOf('series', facts);
   const ofReads = counts.flatMap((column) => (column.heading === 'stale reads' ? [column, ...staleIntervalColumns(lines)] : column));
   const columns = hasWrites ? [label, ...latencyColumns(lines), ...ofReads] : [label, ...ofReads];
   const ofWrites = hasWrites ? [LEGEND, ...estimateNotes(results), ...loadNotes(sweeps)] : [];
-  const notes = [...leftOutNotes(pooled.rows), ...ofWrites, ...new Set(results.flatMap(readNotes)), BOUND_NOTE];
+  const notes = [...leftOutNotes(pooled.rows), ...ofWrites, ...new Set(results.flatMap(readNotes)), ...lagNotes(facts), BOUND_NOTE];
   return { title: titleWithWorkload('Latency in ms', sweeps), table: tableOf(columns, lines, notes) };
 }
 

@@ -133,6 +133,11 @@ test('clients that read more make more requests', () => {
   expect(screen).toContain('| requests/s |');
 });
 
+test('loads that differ in their clients and in their reads keep the column of the writes per second', () => {
+  const { screen } = shown({ sweeps: [singleLoad('a', { concurrency: 1 }), singleLoad('b', { concurrency: 5, readShare: 0.5 })] });
+  expect(screen).toContain('| writes/s |');
+});
+
 test('two loads that differ in two conditions are both named', () => {
   const sweeps = [singleLoad('before', { delay: '100' }), singleLoad('after', { delay: '800', keys: 50 })];
   const { headline, plot } = shown({ sweeps });
@@ -186,7 +191,8 @@ test.each<[Pick<Mark, 'kind' | 'nodes' | 'groups'> & Partial<Mark>, string]>([
   ];
   const { headline, screen, drawn } = shown({ sweeps, marks: [{ text: fault.kind, ...FOR_EVER, ...fault }] });
   expect(headline).toContain(`to 4.0 s${owner} at 2 keys.`);
-  expect(screen).toContain(`| 4.0 s${owner} |`);
+  const note = /The lags of 2\.0 s and 4\.0 s are those of (n3), which was (.*)\./.exec(screen);
+  expect(note === null ? '' : ` (${note[1]}, ${note[2]})`).toBe(owner);
   expect(/Greatest lag of a follower: (n3, (?:down|cut off))/.exec(drawn)?.[1]).toBe(owner.slice(2, -1) || undefined);
 });
 

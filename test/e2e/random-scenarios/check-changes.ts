@@ -3,7 +3,7 @@
 import { peakOf, staleAmong } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
 import { hasPhases, isFigure, isPeak, phasesOf } from './check-tables.ts';
-import { failuresIn, meanOf, type RawLoad, type RawRun, throughputOf } from './raw-run.ts';
+import { endOf, failuresIn, meanOf, type RawLoad, type RawRun, throughputOf } from './raw-run.ts';
 
 type Line = ReturnType<typeof phasesOf>[number] & { readonly load: RawLoad; readonly where: string };
 
@@ -51,17 +51,26 @@ function linesOf(load: RawLoad, run: RawRun, namesStep: boolean): Line[] {
 
 function readingsOf(subject: string, lines: readonly Line[], run: RawRun): Reading[] {
   const readings = lines.map(({ load, writes, reads, lag, where }): Reading => {
-    if (subject === 'greatest lag') return { value: peakOf(lag), where, isSaid: (text) => isPeak(text, lag) };
+    if (subject === 'greatest lag') return { value: peakOf(lag), where, isSaid: (text) => isPeak(text, lag) && isAwayTrue(text, load) };
     const figures: Readonly<Record<string, () => number>> = {
       'share of stale reads': () => (100 * staleAmong(reads, load, run)) / (reads.length - failuresIn(reads)),
       throughput: () => throughputOf(load),
+      requests: () => (1000 * (load.requests.length - failuresIn(load.requests))) / endOf(load.requests),
       'mean latency': () => meanOf(writes),
       'mean latency of a read': () => meanOf(reads),
     };
     const value = figures[subject]?.() ?? Number.NaN;
-    return { value, where, isSaid: (text) => isFigure(text.replace(/^≥| %$| writes\/s$/g, ''), value) };
+    return { value, where, isSaid: (text) => isFigure(text.replace(/^≥| %$| (?:writes|requests)\/s$/g, ''), value) };
   });
   return readings.filter(({ value }) => !Number.isNaN(value));
+}
+
+/** A follower is called down or cut off only after such a fault, and always if it was down during the whole load. */
+function isAwayTrue(text: string, { down, events, lag }: RawLoad): boolean {
+  const [, node = '', away] = /\((n\d), (down|cut off)\)/.exec(text) ?? [];
+  if (away === undefined) return events.length > 0 || !down.some((id) => peakOf(lag.filter((each) => each.node === id)) === peakOf(lag));
+  const kinds = away === 'down' ? ['kill', 'pause'] : ['partition'];
+  return down.includes(node) || events.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
 }
 
 function isTrue(clause: string, lines: readonly Line[], run: RawRun): boolean {
@@ -70,7 +79,7 @@ function isTrue(clause: string, lines: readonly Line[], run: RawRun): boolean {
   if (clause === 'no read was stale') return readingsOf('share of stale reads', lines, run).every(({ value }) => value === 0);
   const [, subject = '', verb, rest = ''] = FIGURE.exec(clause) ?? [];
   if (verb === undefined) return false;
-  const readings = readingsOf(subject, lines, run);
+  const readings = readingsOf(rest.includes('requests/s') ? 'requests' : subject, lines, run);
   const values = readings.map(({ value }) => value);
   const [least, most] = [Math.min(...values), Math.max(...values)];
   const named = (text = ''): Reading[] =>

@@ -159,6 +159,7 @@ function latencyCells(load: RawLoad, run: RawRun): Cells {
     p99: percentileOf(writes, 99),
     // An open loop does not count the wait for the last responses.
     'writes/s': concurrency === undefined ? (cell) => Number(cell) >= throughputOf(load) - 0.1 && Number(cell) <= 20.5 : throughputOf(load),
+    'requests/s': (1000 * (load.requests.length - failuresIn(load.requests))) / endOf(load.requests),
     ...(load.events.length === 0 && { copies: Number.isNaN(meanOf(writes)) ? '-' : quorum + 1 }),
     [down.length === 0 ? 'followers that may be down' : 'more followers that may fail']: Math.max(0, run.followers - down.length - quorum),
   };
@@ -191,19 +192,11 @@ function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' 
     'read mean': meanOf(reads),
     'read mean ms': meanOf(reads),
     'stale reads': (cell) => isFigure(cell.slice(staleMark(reads).length).replace(' %', ''), staleShare),
-    'most lag': (cell) => isPeak(cell, lag) && isAwayTrue(cell, load),
+    'most lag': (cell) => isPeak(cell, lag),
     'lag of': (cell) => cell === '-' || peakOf(lag.filter(({ node }) => node === cell)) === peakOf(lag),
     'write outage': (cell) =>
       ['-', 'ongoing'].includes(cell) || cell.split(', ').every((length) => silencesOf(load).some((each) => isLength(length, each))),
   };
-}
-
-/** A follower is called down or cut off only after such a fault, and always if it was down during the whole load. */
-function isAwayTrue(cell: string, { down, events, lag }: RawLoad): boolean {
-  const [, node = '', away] = /\((n\d), (down|cut off)\)/.exec(cell) ?? [];
-  if (away === undefined) return events.length > 0 || !down.some((id) => peakOf(lag.filter((each) => each.node === id)) === peakOf(lag));
-  const kinds = away === 'down' ? ['kill', 'pause'] : ['partition'];
-  return down.includes(node) || events.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
 }
 
 /** Accepts a text like `>2.9 s`. */

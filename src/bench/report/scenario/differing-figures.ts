@@ -76,7 +76,7 @@ const COMPARED: readonly ComparedFigure[] = [
     read: (line) => rateValue(line, throughputIn(line.load.row), 'writes/s'),
     isBeyondNoise: isHigherRate,
     // With a fixed number of clients it follows from the latency, and with a fixed rate from this rate.
-    isMirror: (lines) => !isPaceVaried(lines) || areReadsCounted(lines),
+    isMirror: (lines) => !isPaceVaried(lines) || areOnlyReads(lines),
     isAsked: () => true,
   },
   {
@@ -211,10 +211,10 @@ function isPaceVaried(lines: Lines): boolean {
   return varies(lines, 'concurrency') || varies(lines, 'rate');
 }
 
-/** Returns true if the writes alone would not show the throughput: there are none, or clients exchange them for reads. */
+/** Returns true if the writes alone would not show the throughput: there are none, or the same clients exchange them for reads. */
 function areReadsCounted(lines: Lines): boolean {
   if (areOnlyReads(lines)) return isPaceVaried(lines);
-  return varies(lines, 'read_share') && lines.every(isClosedLoop);
+  return varies(lines, 'read_share') && lines.every(isClosedLoop) && !isPaceVaried(lines);
 }
 
 function varies(lines: Lines, name: 'concurrency' | 'rate' | 'read_share' | 'read_from'): boolean {

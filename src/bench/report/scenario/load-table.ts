@@ -11,7 +11,8 @@ import { isThinPercentile } from '../../analysis/row-reliability.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
 import type { FigureName } from '../charts/figures.ts';
 import { lostCell, OPEN_MARK } from '../columns.ts';
-import { BOUND_NOTE, figure, lagWithAway, latencyCell, short, staleShare, tenths } from '../format.ts';
+import { awayNotes } from '../figure-notes.ts';
+import { BOUND_NOTE, figure, lagText, latencyCell, short, staleShare, tenths } from '../format.ts';
 import { loadNotes } from '../latency-tables.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../table.ts';
 import { notableFigures } from './differing-figures.ts';
@@ -128,7 +129,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     priority: 'medium',
     figure: 'lag',
     isShown: inAnyLine(({ lag, phase }) => lag && phase !== null),
-    value: ({ lag }) => (lag === undefined ? null : lagWithAway(lag)),
+    value: ({ lag }) => (lag === undefined ? null : lagText(lag)),
   },
   { heading: 'lag of', isDetail: true, isShown: inAnyLine(({ lag }) => lag?.max_ms), value: ({ lag }) => (lag?.max_ms ? lag.node : null) },
 ];
@@ -137,7 +138,8 @@ export function loadTable(loads: readonly LabelledLoad[]): TitledTable {
   const lines = loadLines(loads);
   const values = shownColumns(lines).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
-  const notes = [...actionNotes(lines), ...markNotes(lines), ...loadNotes(sweepsOf(loads)), ...servedReadsNotes(lines)];
+  const ofLag = values.some(({ figure: own }) => own === 'lag') ? awayNotes(lines.map(({ lag }) => lag)) : [];
+  const notes = [...actionNotes(lines), ...markNotes(lines), ...ofLag, ...loadNotes(sweepsOf(loads)), ...servedReadsNotes(lines)];
   const atStart = sharedConditions(loads);
   const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
   const title = titleWithCluster(hasQuorumColumn ? 'Loads' : `Loads at quorum ${atStart.quorum}`, atStart);
