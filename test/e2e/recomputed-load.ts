@@ -123,7 +123,7 @@ export function parityCells(load: Load): Cells {
     quorum: `${load.samples[0]?.quorum}`,
     ...Object.fromEntries(followers.map((node, index) => [node, cellOf(node, lacked[index])])),
     'in sync': hasAck ? `${lacked.filter((keys) => keys === 0).length} of ${followers.length}` : '-',
-    [load.kills.size === 0 ? 'all in sync after' : 'reachable in sync after']: hasAck ? inSyncAfterMs : '-',
+    [load.kills.size === 0 ? 'all in sync after' : 'reachable nodes in sync after']: hasAck ? inSyncAfterMs : '-',
   };
 }
 

@@ -19,8 +19,8 @@ async function run(exitCode: number, scenario: string): Promise<{ result: RunRes
   const result: RunResult = JSON.parse(read('summary.json'));
   expect(result.verdict).toBe(VERDICTS[exitCode]);
   expect(JSON.parse(read('outcome.json')).exit_code).toBe(exitCode);
-  for (const text of [ended.stdout, read('summary.md'), read('report.html')])
-    expect(text).toMatch(new RegExp(`(?:^|>|# )${result.verdict}: `, 'im'));
+  const word = exitCode === 99 ? 'not as expected' : result.verdict;
+  for (const text of [ended.stdout, read('summary.md'), read('report.html')]) expect(text).toMatch(new RegExp(`(?:^|>|# )${word}: `, 'im'));
   return { result, stdout: ended.stdout };
 }
 

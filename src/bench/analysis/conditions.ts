@@ -82,7 +82,7 @@ const ENTRIES = {
   followers: { of: 'cluster', noun: 'followers', isNumber: true, phrase: (value) => count(Number(value), 'follower') },
   down: { of: 'cluster', noun: 'nodes down', phrase: (value) => `${value} down` },
   faults: { of: 'cluster', noun: 'faults', phrase: (value) => value },
-  delay: { of: 'cluster', noun: 'delay', unit: 'ms', phrase: (value) => `delay ${value} ms` },
+  delay: { of: 'cluster', noun: 'delay', unit: 'ms', phrase: describeDelay },
   loss: { of: 'cluster', noun: 'loss', phrase: (value) => `loss ${value}` },
   failover: { of: 'cluster', noun: 'failover', isNumber: true, phrase: (value) => `failover after ${value}` },
   store: { of: 'cluster', noun: 'store', phrase: (value) => value },
@@ -126,6 +126,14 @@ export function describeConditions(conditions: Conditions): string[] {
     if (value == null || value === CONDITIONS[name].default) return [];
     return CONDITIONS[name].phrase(value, conditions) ?? [];
   });
+}
+
+/** Words `400,n2=100` as `delay 400 ms (100 ms at n2)`. A list of all nodes stays as it is. */
+function describeDelay(value: string): string {
+  const [usual = '', ...exceptions] = value.split(/,(?=[^,=]*=)/);
+  if (exceptions.length === 0 || usual.includes('=')) return `delay ${value} ms`;
+  const ofNodes = exceptions.map((entry) => entry.replace(/^([^=]*)=(.*)/, '$2 ms at $1'));
+  return `delay ${usual} ms (${ofNodes.join(', ')})`;
 }
 
 function readsAt(selector: string): string {

@@ -147,7 +147,7 @@ const COLUMNS: readonly Column[] = [
   },
   { heading: 'stale reads', ...OF_READS, isBrief: true, isShown: hasReads(mayHaveStaleReads), value: ofReads(staleShare) },
   {
-    heading: 'most lag',
+    heading: 'max lag',
     ...OF_READS,
     priority: 'high',
     isShown: showsLag,
@@ -225,7 +225,7 @@ const COLUMNS: readonly Column[] = [
     isThin: isThin('replication_ms.p95'),
   },
   {
-    heading: 'most lag',
+    heading: 'max lag',
     ...COUNT,
     tables: ['details'],
     priority: 'low',

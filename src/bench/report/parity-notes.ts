@@ -50,8 +50,15 @@ export function readDelayText(loads: readonly Load[]): string {
 export function legendNotes({ rows }: Table, isByPosition: boolean): string[] {
   const cells = rows.flatMap((row) => row.slice(1));
   const unknown = isByPosition ? 'the server did not report the position of this replica' : 'the data of the node could not be read';
-  const signs = Object.entries({ '→': 'the state when kvctl stopped waiting', [UNKNOWN]: unknown });
-  return signs.filter(([sign]) => cells.some((cell) => cell.includes(sign))).map(([sign, meaning]) => `${sign} ${meaning}`);
+  const change = cells.find((cell) => cell.includes('→'));
+  const notes = change === undefined ? [] : [describeChange(change)];
+  return cells.some((cell) => cell.includes(UNKNOWN)) ? [...notes, `${UNKNOWN} ${unknown}`] : notes;
+}
+
+/** Explains the arrow with a cell of the table, like `7→3`. */
+function describeChange(cell: string): string {
+  const [first, last] = cell.split('→');
+  return `${cell} means ${first} at first, and ${last} when kvctl stopped waiting`;
 }
 
 export function accuracyNotes(loads: readonly Load[], isByPosition: boolean): string[] {

@@ -79,7 +79,7 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText }];
   if (hasMixedMethods) columns.push({ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText });
   const areAllReached = loads.every(({ settled }) => reachedIn(settled).length === settled.length || reachedIn(settled).length === 0);
-  const timeHeading = areAllReached ? 'all in sync after' : 'reachable in sync after';
+  const timeHeading = areAllReached ? 'all in sync after' : 'reachable nodes in sync after';
   columns.push({ heading: timeHeading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
   const table = tableOf(columns, loads);
   const outcome = finalStepNotes(run) ?? outcomeNotes(run.loads);
@@ -178,7 +178,7 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
     { heading: 'fewest', isNumber: true, value: ([, { fewestInSync, followers }]) => `${fewestInSync} of ${followers}` },
     { heading: 'most', isNumber: true, value: ([, { mostInSync, followers }]) => `${mostInSync} of ${followers}` },
     {
-      heading: areAllReached ? 'runs that ended in sync' : 'runs in which the reachable ended in sync',
+      heading: areAllReached ? 'runs that ended in sync' : 'runs in which the reachable nodes ended in sync',
       isNumber: true,
       value: ([, { runsEndedInSync, comparedRuns }]) => (comparedRuns === 0 ? null : `${runsEndedInSync} of ${comparedRuns}`),
     },

@@ -41,7 +41,7 @@ const COLUMNS: readonly Column[] = [
 ];
 /** These are left out if they have no value. */
 const STALE: Column = { heading: 'stale', isNumber: true, isBrief: true, value: staleShare };
-const LAG: Column = { heading: 'most lag', isNumber: true, priority: 'high', value: ({ lag }) => (lag ? lagText(lag) : null) };
+const LAG: Column = { heading: 'max lag', isNumber: true, priority: 'high', value: ({ lag }) => (lag ? lagText(lag) : null) };
 
 /** Returns null if there were no reads. */
 export function readsTable(result: RunResult): TitledTable | null {

@@ -19,7 +19,12 @@ export const VERDICT_TONES = {
 export function verdictLine(result: RunResult): Line {
   const { verdict } = result;
   const isDoubtfulSuccess = verdict === 'ok' && hasUnexpectedLoss(result);
-  return { text: `${verdict}: ${wholeReason(result)}`, tone: isDoubtfulSuccess ? 'doubtful' : VERDICT_TONES[verdict] };
+  return { text: withVerdict(verdict, wholeReason(result)), tone: isDoubtfulSuccess ? 'doubtful' : VERDICT_TONES[verdict] };
+}
+
+/** A scenario file has expectations, and does not use the word `threshold`. */
+export function withVerdict(verdict: RunResult['verdict'], reason: string): string {
+  return `${verdict === 'threshold' ? 'not as expected' : verdict}: ${reason}`;
 }
 
 function wholeReason(result: RunResult): string {

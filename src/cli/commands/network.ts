@@ -105,7 +105,7 @@ function show(context: Context, network: NetworkResponse, selected: readonly str
     ['node', '>delay ms', '>loss', 'connection'],
     rows.map((row) => [row.node, row.delay, row.loss, linkCell(context, row)]),
   );
-  return `${table}\nseed ${network.seed}, ${count(network.writes_since_seed, 'write')} since it was set`;
+  return `${table}\nseed ${network.seed} of the random delays, used for ${count(network.writes_since_seed, 'write')} so far`;
 }
 
 function linkCell({ out }: Context, { is_partitioned: isPartitioned, one_way: oneWay }: NetworkResponse['nodes'][string]): string {

@@ -1,7 +1,13 @@
 /** The words for conditions. test/e2e/conditions.test.ts tests that a run records them. */
 import { expect, test } from 'vitest';
 import { compareConditions } from '../../../src/bench/analysis/compare-conditions.ts';
-import { CONDITION_NAMES, CONDITIONS, type ConditionName, type Conditions } from '../../../src/bench/analysis/conditions.ts';
+import {
+  CONDITION_NAMES,
+  CONDITIONS,
+  type ConditionName,
+  type Conditions,
+  describeConditions,
+} from '../../../src/bench/analysis/conditions.ts';
 import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
 import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
@@ -78,4 +84,9 @@ test('a row of an older run has its own swept value, and not that of the first r
 test('nodes that an older run on a running cluster did not record as down are no difference', () => {
   const { result } = makeBenchRun({ quorums: [1], down: ['n6'] });
   expect(compareConditions([asOlderRun({ ...result, target: 'running' })], [result], ['quorum=1'])).toEqual([]);
+});
+
+test('a caption words the nodes that have a delay of their own', () => {
+  expect(describeConditions({ delay: '400,n2=100,n3=normal:50,10' })).toEqual(['delay 400 ms (100 ms at n2, normal:50,10 ms at n3)']);
+  expect(describeConditions({ delay: 'n2=100,n3=5' })).toEqual(['delay n2=100,n3=5 ms']);
 });

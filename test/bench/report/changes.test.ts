@@ -91,7 +91,7 @@ test('a lag that differs gets the headline, a column and a panel; an equal one g
     );
   const differing = shown({ sweeps: [lossSweep(2500)] });
   expect(differing.headline).toMatch(/^The greatest lag rises from 110 ms at loss 0 to 2\.5 s at loss 0\.5\. The mean latency /);
-  expect(differing.screen).toContain('| most lag |');
+  expect(differing.screen).toContain('| max lag |');
   expect(differing.drawn).toContain('Lag and latency by loss');
   const equal = shown({ sweeps: [lossSweep(150)] });
   expect(equal.headline).toMatch(/^The loss makes no clear difference in latency\./);
@@ -124,7 +124,7 @@ test('of three figures that differ, the headline names two, and the table has al
     ],
   });
   expect(headline).toMatch(/^The throughput rises .*\. The mean latency rises [^.]*\.$/);
-  expect(screen).toContain('| most lag |');
+  expect(screen).toContain('| max lag |');
 });
 
 test('clients that read more make more requests', () => {

@@ -23,8 +23,8 @@ test.each([
   [['put answer==ok', 'get answer==ok'], 'ok: all writes were acknowledged and each `get` returned a value'],
   [['wait up==2', 'parity parity==match'], 'ok: each `wait` ended in time and the replicas came into sync'],
   [['put answer==ok', 'get value==1'], 'ok: the expectation is met'],
-  [['put answer==ok missed', 'get value==1'], 'threshold: 1 step failed'],
-  [['put answer==ok missed', 'get value==1 missed', 'get value==2'], 'threshold: 1 of 2 expectations is not met, and 1 step failed'],
+  [['put answer==ok missed', 'get value==1'], 'not as expected: 1 step failed'],
+  [['put answer==ok missed', 'get value==1 missed', 'get value==2'], 'not as expected: 1 of 2 expectations is not met, and 1 step failed'],
 ])('the checks %j end with "%s"', (checks, line) => {
   expect(verdictLine(runWith(checks)).text).toBe(line);
 });

@@ -113,6 +113,6 @@ test.each([5, 31])('a terminal of 80 columns shows the cells of %d followers wit
   const out = new Output({ format: 'table', color: 'never', isQuiet: false }, { stdout: terminal, stderr: terminal, env: {} });
   const text = wholeTableText(out, parityTable(runWith(states, states), true)!.table);
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
-  expect(text.match(/7→7/g)).toHaveLength(followers);
+  expect(text.match(/7→7(?! means)/g)).toHaveLength(followers);
   expect(text).toContain('…1 is follower1');
 });

@@ -31,7 +31,7 @@ const PLAIN = [
   'Latency of writes, and stale reads',
   'Distribution of the write latency',
   'The mean, the model, and the delays that this run drew',
-  'Latency of requests, by the time when they were due, and lag of followers, in ms',
+  'Latency of requests, by their start time, and lag of followers, in ms',
   'Followers in sync when (?:the last write was acknowledged|they were read after the last write)',
   'Stale reads 0 ms after the acknowledgement, by write quorum',
 ];

@@ -39,7 +39,7 @@ function settingsOf(
     `50 % reads at ${placeOf(readFrom)}`,
     concurrency === undefined ? '20 requests per second' : `${concurrency} at a time`,
     `quorum ${quorum}`,
-    `delay ${delay} ms`,
+    `delay ${delay} ms`.replace(/,(n\d)=(.*)/, ' ms ($2 at $1)'),
     '50 % reads',
     `reads at ${placeOf(readFrom)}`,
     `${followers} followers`,

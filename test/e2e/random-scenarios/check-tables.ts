@@ -192,7 +192,7 @@ function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' 
     'read mean': meanOf(reads),
     'read mean ms': meanOf(reads),
     'stale reads': (cell) => isFigure(cell.slice(staleMark(reads).length).replace(' %', ''), staleShare),
-    'most lag': (cell) => isPeak(cell, lag),
+    'max lag': (cell) => isPeak(cell, lag),
     'lag of': (cell) => cell === '-' || peakOf(lag.filter(({ node }) => node === cell)) === peakOf(lag),
     'write outage': (cell) =>
       ['-', 'ongoing'].includes(cell) || cell.split(', ').every((length) => silencesOf(load).some((each) => isLength(length, each))),
@@ -263,7 +263,7 @@ function checkReads(run: RawRun, rows: readonly Row[]): string[] {
         p99: percentileOf(reads, 99),
         'p99.9': percentileOf(reads, 99.9),
         stale: (cell) => isFigure(cell.slice(staleMark(reads).length).replace(' %', ''), share),
-        'most lag': (cell) => reads[0]?.row !== load.name || isPeak(cell, lag),
+        'max lag': (cell) => reads[0]?.row !== load.name || isPeak(cell, lag),
       };
     });
   });

@@ -23,7 +23,7 @@ export function checkVerdict(run: RawRun, stored: StoredVerdict, exitCode: numbe
   if (exitCode !== code) return [`the exit code is ${exitCode}, but the raw data give ${code}: ${JSON.stringify(judged)}`];
 
   const problems: string[] = [];
-  const line = new RegExp(`(?:^|>)${VERDICTS[code]}: `, 'm');
+  const line = new RegExp(`(?:^|>)${code === 99 ? 'not as expected' : VERDICTS[code]}: `, 'm');
   if (stored.verdict !== VERDICTS[code] || !outputs.every((text) => line.test(text))) problems.push('an output has another verdict');
   const advice = /^ {2}expect: \{ (.*) \}$/m.exec(outputs[0] ?? '')?.[1] ?? '';
   for (const [index, { name, sweep }] of run.loads.entries()) {

@@ -18,7 +18,7 @@ import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
 import { estimateNotes, seriesTable } from '../series-table.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import { uncheckedBlocks, VERDICT_TONES, violationHeadline } from '../verdict.ts';
+import { uncheckedBlocks, VERDICT_TONES, violationHeadline, withVerdict } from '../verdict.ts';
 import { measuredSweeps } from './loads.ts';
 
 export interface SeriesInput extends Pick<ReportInput, 'environment' | 'startedAt' | 'command'>, Pick<RunResult, 'verdict' | 'reason'> {
@@ -52,7 +52,7 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
     parts: [],
     summary: [...chartBlocks([plot ?? null]), ...titledBlocks(latencies, repeatedParityTable(results)), ...uncheckedBlocks(...results)],
     advice: [],
-    verdict: verdict === 'ok' ? null : { text: `${verdict}: ${reason}`, tone: VERDICT_TONES[verdict] },
+    verdict: verdict === 'ok' ? null : { text: withVerdict(verdict, reason), tone: VERDICT_TONES[verdict] },
     circumstances: [...caption, startText(input.startedAt)],
     sections: referenceSections(METHOD, { ...input, command: `${input.command} --runs ${input.plannedRuns}` }, results[0]),
   };

@@ -35,7 +35,7 @@ const SLOW_ACTION_MS = 500;
 /** The table of all phases has the whole text of longer events. */
 const MAX_EVENTS_LENGTH = 28;
 
-const DUE_NOTE = 'A write counts in the line in which it was due, even if a later event hit it.';
+const DUE_NOTE = 'A write counts for the time at which it started, even if a later event hit it.';
 const OPEN_NOTE = `${OPEN_MARK} The outage of writes lasted until the load ended.`;
 const UNFINISHED_NOTE = 'A load ended before an action was done: use a longer load.';
 const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a sixth of this mean: use longer delays.`;
@@ -124,7 +124,7 @@ const COLUMNS: readonly OptionalColumn[] = [
   },
   { heading: 'stale reads', ...HARM, isShown: inAnyLine(({ load }) => load.rows.some(mayHaveStaleReads)), value: staleCell },
   {
-    heading: 'most lag',
+    heading: 'max lag',
     ...NUMBER,
     priority: 'medium',
     figure: 'lag',

@@ -30,8 +30,8 @@ const MAX_POINTS = 2_500;
 const MIN_POINTS = 400;
 const MIN_TOP_LAG_MS = 10;
 
-const TITLE = 'Latency of requests in ms, by the time when they were due';
-const TITLE_WITH_LAG = 'Latency of requests, by the time when they were due, and lag of followers, in ms';
+const TITLE = 'Latency of requests in ms, by their start time';
+const TITLE_WITH_LAG = 'Latency of requests, by their start time, and lag of followers, in ms';
 const UNREACHED_LEGEND = 'Until a new leader has reached a follower, its line shows the least lag that it can have.';
 const UNJUDGED_LEGEND = 'A read has no ring if the write that it missed may be lost.';
 const FAILED_LEGEND = '× marks when a failed request was due. A fault also hits earlier requests that still wait for their response.';
