@@ -107,7 +107,11 @@ test.each([
   [{ 1: 5, 2: 6, 3: 8 }, 0.1, 8, 'varies between 5.00 ms and 8.00 ms, which may be noise.'],
 ])('of the means %o ± %d ms, with an overhead of %d ms, the latency %s', (means, halfMs, overheadMs, text) => {
   const { headline } = shown({ sweeps: [sweep('keys', [1, 2, 3], undefined, withMeans(means, halfMs, overheadMs))] });
-  const opening = text.includes('between') ? 'The number of keys makes no clear difference in latency. ' : '';
+  const openings: Record<string, string> = {
+    stays: 'The number of keys makes no clear difference in latency. ',
+    varies: 'This run does not show whether the number of keys changes the latency. ',
+  };
+  const opening = openings[text.split(' ')[0] as string] ?? '';
   expect(headline).toBe(`${opening}The mean latency ${text}`);
 });
 

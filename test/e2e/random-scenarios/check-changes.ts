@@ -13,7 +13,8 @@ interface Reading {
   readonly isSaid: (text: string) => boolean;
 }
 
-const NO_DIFFERENCE = /^the (?:(?:loads|phases) show|(?:delay|concurrency) makes) no clear difference in [a-z, ]+$/;
+const NO_DIFFERENCE =
+  /^(?:the [a-z]+ (?:show|makes) no clear difference in|this run does not show whether the [a-z]+ (?:differ in|changes the)) [a-z, ]+$/;
 const FIGURE =
   /^the (share of stale reads|throughput|mean latency of a read|mean latency|greatest lag) (is|stays between|varies between|rises from|falls from|ranges from) (.*)$/;
 /** Means of at least this many writes each cannot be this many times apart by chance, with the delays that are drawn. */

@@ -208,8 +208,11 @@ function isLostCell(cell: string, load: RawLoad): boolean {
   return Number(cell === '-' ? 0 : cell.replace(/at least |≥/, '')) >= provenLosses(load);
 }
 
+/** A load with phases has no rate that describes one of them. */
+const NO_RATES = { 'writes/s': '-', 'requests/s': '-' };
+
 function wholeLoadCells(load: RawLoad, run: RawRun): Cells {
-  return { ...latencyCells(load, run), lost: (cell) => isLostCell(cell, load) };
+  return { ...latencyCells(load, run), ...(hasPhases(load) && NO_RATES), lost: (cell) => isLostCell(cell, load) };
 }
 
 function phaseCells(load: RawLoad, run: RawRun): Cells[] {
@@ -221,6 +224,7 @@ function phaseCells(load: RawLoad, run: RawRun): Cells[] {
     return {
       ...labels,
       ...countedCells(phase, load, run),
+      ...NO_RATES,
       'done s': index === 0 ? '-' : Math.max(...phase.events.map(({ doneMs }) => doneMs)) / 1000,
       quorum: Number(past.findLast(({ kind }) => kind === 'quorum')?.text.split(' ')[1] ?? load.quorum),
       leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',

@@ -127,13 +127,28 @@ function inStep(clauses: readonly string[], loads: Loads): string[] {
   return clauses.map((clause, index) => (index === 0 && step !== '' ? `In "${step}", ${clause}.` : `${capitalised(clause)}.`));
 }
 
+/** Values that are far apart within an even greater noise do not show that they are equal. */
 function describeEquality(figures: readonly NotableFigure[], loads: Loads): string {
-  const nouns = list(figures.map(({ name }) => FIGURES[name].noun)).replace(' and ', ' or ');
+  const close = figures.filter(areClose);
+  const isUndecided = close.length === 0;
+  const nouns = list((isUndecided ? figures : close).map(({ name }) => FIGURES[name].noun)).replace(' and ', ' or ');
   const [sweep, other] = sweepsOf(loads);
-  if (!areSteady(loads)) return `the phases show no clear difference in ${nouns}`;
-  if (sweep === undefined || other !== undefined) return `the loads show no clear difference in ${nouns}`;
+  if (sweep === undefined || other !== undefined || !areSteady(loads)) {
+    const lines = areSteady(loads) ? 'loads' : 'phases';
+    return isUndecided
+      ? `this run does not show whether the ${lines} differ in ${nouns}`
+      : `the ${lines} show no clear difference in ${nouns}`;
+  }
   const { noun, isCount } = PARAMETERS[sweep.sweep.parameter];
-  return `the ${isCount ? `number of ${noun}` : noun} makes no clear difference in ${nouns}`;
+  const setting = isCount ? `number of ${noun}` : noun;
+  return isUndecided
+    ? `this run does not show whether the ${setting} changes the ${nouns}`
+    : `the ${setting} makes no clear difference in ${nouns}`;
+}
+
+function areClose({ values }: NotableFigure): boolean {
+  const numbers = values.map(({ value }) => value);
+  return Math.max(...numbers) <= (1 + NEARLY_EQUAL) * Math.min(...numbers);
 }
 
 /** Names no cause, and the places of two values only if these differ. */
@@ -148,9 +163,7 @@ function describeFigure(figure: NotableFigure, loads: Loads): string {
   if (values.every(({ text }) => text === first.text)) return `${subject} is ${first.text} in each of ${values.length} measurements`;
   if (!isDiffering) {
     const range = `between ${lowest.text} and ${highest.text}`;
-    return highest.value <= (1 + NEARLY_EQUAL) * lowest.value
-      ? `${subject} stays ${range}`
-      : `${subject} varies ${range}, which may be noise`;
+    return areClose(figure) ? `${subject} stays ${range}` : `${subject} varies ${range}, which may be noise`;
   }
   const trend = areOrdered(loads) ? trendOf(figure) : null;
   return trend === null
