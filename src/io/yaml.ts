@@ -35,6 +35,8 @@ export interface YamlSource {
   placeOf(path: Path): string;
   /** Returns the offset of that place in the text; Infinity for a value of `--set`. */
   offsetOf(path: Path): number;
+  /** Returns true if nothing follows the colon of this field. Its value is null then, as it is for a typed `null`. */
+  isBlank(path: Path): boolean;
   /** Returns the numbers that JSON writes in another way than the text does, like 01234 and 1.10. */
   respelledNumbers(): RespelledNumber[];
 }
@@ -68,7 +70,11 @@ export function readYaml(text: string, change: (document: Document) => Result<nu
   };
   const placeOf = (path: Path): string => (Number.isFinite(offsetOf(path)) ? `line ${lines.linePos(offsetOf(path)).line}` : '--set');
   const respelledNumbers = (): RespelledNumber[] => respelledIn(resolveAliases(document), document.contents, []);
-  return ok({ data: document.toJS({ maxAliasCount: MAX_OCCURRENCES }), placeOf, offsetOf, respelledNumbers });
+  const isBlank = (path: Path): boolean => {
+    const value = document.getIn(path, true);
+    return isScalar(value) && value.value === null && value.source === '';
+  };
+  return ok({ data: document.toJS({ maxAliasCount: MAX_OCCURRENCES }), placeOf, offsetOf, isBlank, respelledNumbers });
 }
 
 function respelledIn(targets: AliasTargets, node: unknown, path: Path): RespelledNumber[] {

@@ -21,14 +21,15 @@ function findWithin(data: unknown, forms: readonly Schema[], path: Path): Uninde
     const itemForms = forms.flatMap((form) => (form instanceof z.ZodArray ? formsOf(form.element) : []));
     return data.flatMap((item, index) => findWithin(item, itemForms, [...path, index]));
   }
-  const names = Object.keys(data);
+  const values = data as Readonly<Record<string, unknown>>;
+  const names = Object.keys(values);
   return Object.entries(data).flatMap(([name, value], index) => {
     const ofSection = formsOfField(forms, name);
     if (value !== null) return findWithin(value, ofSection, [...path, name]);
-    // A section such as `expect` accepts any name, so it ends at the next field of its parent.
+    // The section `expect` accepts any name, so its entries are recognised by their lists of thresholds.
     const acceptsAny = ofSection.some((form) => form instanceof z.ZodRecord);
-    const isOwn = (field: string): boolean =>
-      acceptsAny ? formsOfField(forms, field).length === 0 : formsOfField(ofSection, field).length > 0;
+    const isEntry = (field: string): boolean => Array.isArray(values[field]) && formsOfField(forms, field).length === 0;
+    const isOwn = (field: string): boolean => (acceptsAny ? isEntry(field) : formsOfField(ofSection, field).length > 0);
     const following = names.slice(index + 1);
     const end = following.findIndex((field) => !isOwn(field));
     const fields = end === -1 ? following : following.slice(0, end);

@@ -42,7 +42,10 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   const source = readSource(text, [...strictness, ...overrides]);
   if (!source.ok) return source;
   const where = (path: Path) => `${formatPath(path)} (${source.value.placeOf(path)})`;
-  const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutEmptySections(withoutExtensions(source.value.data))), WITH_FIELDS);
+  const parsed = scenarioSchema.safeParse(
+    withUsualSpelling(withoutEmptySections(withoutExtensions(source.value.data), source.value)),
+    WITH_FIELDS,
+  );
   const unindented = parsed.success ? [] : findUnindented(source.value.data, scenarioSchema).map(indentationMistake);
   // The other mistakes mostly follow from a wrong indentation.
   const ofSchema = unindented.length > 0 ? unindented : explainAll(parsed.error?.issues ?? [], source.value, []);
@@ -106,7 +109,7 @@ function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
     const isSweep = isStep(path) && issue.keys.includes('sweep');
     if (isSweep)
       return explainAll(
-        STEPS.sweep.safeParse(withUsualSpelling(withoutEmptySections(got, path)), WITH_FIELDS).error?.issues ?? [],
+        STEPS.sweep.safeParse(withUsualSpelling(withoutEmptySections(got, source, path)), WITH_FIELDS).error?.issues ?? [],
         source,
         path,
       );

@@ -1,5 +1,5 @@
 /** Accepts the usual other spellings of a scenario file: numbers in quotes, words with capital letters, and empty sections. */
-import type { Path } from '../../io/yaml.ts';
+import type { Path, YamlSource } from '../../io/yaml.ts';
 
 /** Members whose values are numbers. */
 const NUMBERS: ReadonlySet<string> = new Set([
@@ -54,17 +54,16 @@ const LOAD = ['steps', '*', 'load'];
 const DEEPEST_SECTION = Math.max(...SECTIONS.map(({ length }) => length));
 
 /**
- * Leaves out the sections whose entries are all commented out, which YAML reads as null.
+ * Leaves out the sections whose entries are all commented out, which YAML reads as null. A typed `null` stays, and is refused.
  * @param path the place of the data in the file
  */
-export function withoutEmptySections(data: unknown, path: Path = []): unknown {
-  if (data === null && isAt(path, LOAD)) return {};
+export function withoutEmptySections(data: unknown, source: Pick<YamlSource, 'isBlank'>, path: Path = []): unknown {
+  if (isAt(path, LOAD) && source.isBlank(path)) return {};
   if (typeof data !== 'object' || data === null || path.length >= DEEPEST_SECTION) return data;
-  if (Array.isArray(data)) return data.map((item, index) => withoutEmptySections(item, [...path, index]));
-  const isEmptySection = (name: string, value: unknown): boolean =>
-    value === null && SECTIONS.some((section) => isAt([...path, name], section));
-  const kept = Object.entries(data).filter(([name, value]) => !isEmptySection(name, value));
-  return Object.fromEntries(kept.map(([name, value]) => [name, withoutEmptySections(value, [...path, name])]));
+  if (Array.isArray(data)) return data.map((item, index) => withoutEmptySections(item, source, [...path, index]));
+  const isEmptySection = (place: Path): boolean => SECTIONS.some((section) => isAt(place, section)) && source.isBlank(place);
+  const kept = Object.entries(data).filter(([name]) => !isEmptySection([...path, name]));
+  return Object.fromEntries(kept.map(([name, value]) => [name, withoutEmptySections(value, source, [...path, name])]));
 }
 
 function isAt(path: Path, pattern: readonly string[]): boolean {
