@@ -19,6 +19,7 @@ import type { ComposeShape } from '../cluster/inspect/compose-cluster.ts';
 import type { ClusterState } from '../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
 import { noClusterError, readState } from '../cluster/state/state-file.ts';
+import { KvctlError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
 
 /** What a command can work on, besides a running cluster of `kvctl up`. */
@@ -84,7 +85,12 @@ export interface LocalCluster {
 
 /** Nodes that were started on another machine may be running. A command that can start a temporary cluster does not rely on them. */
 async function countsAsRunning(state: ClusterState, { temporary }: WorksOn): Promise<boolean> {
-  const states = (await observeNodes(state)).map((node) => node.state);
+  const observed = await observeNodes(state).catch((error: unknown) => {
+    if (error instanceof KvctlError) return null;
+    throw error;
+  });
+  // Without Docker, the state of containers is unknown. A command that needs it reports that error itself.
+  if (observed === null) return true;
   const notRunning = temporary ? ['stopped', 'elsewhere'] : ['stopped'];
-  return states.some((each) => !notRunning.includes(each));
+  return observed.some((node) => !notRunning.includes(node.state));
 }

@@ -6,9 +6,13 @@ import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { COMMAND_LIST, type CommandTraits } from '../../src/cli/command-list.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { removeState } from '../../src/cluster/state/state-file.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
 import { DockerStandIn } from '../support/docker-stand-in.ts';
+import { TOKEN } from '../support/real-node.ts';
+import { changeClusterState, writeClusterState } from './cluster-state.ts';
 import { type RanHere, runHere } from './here.ts';
 
 /** What a command can work on. `up` and `down` always mean the named cluster. */
@@ -173,6 +177,15 @@ test('a stopped cluster whose ports the containers have keeps its name, its row 
   });
   expect((await kvctl('ls')).stdout).toContain('Compose project "lab": 2 of 2 containers are running');
   expect((await kvctl('env')).stderr).toMatch(/kvctl up --name NAME`/);
+});
+
+test('token needs no Docker, even for a cluster in containers', async () => {
+  const { kvctl, home, docker } = await prepare({ default: 'unknown' });
+  writeClusterState(home.path, 'default', ['n1'], { target: 'compose' });
+  changeClusterState(home.path, () => ({ project: 'kvctl-default' }));
+  docker.intercept = () => ({ fails: true, output: 'Cannot connect to the Docker daemon at unix:///var/run/docker.sock' });
+  expect(await kvctl('token')).toMatchObject({ exitCode: 0, stdout: `${TOKEN}\n` });
+  removeState(clusterPaths('default', home.path));
 });
 
 test('the containers say which of their settings are in force', async () => {
