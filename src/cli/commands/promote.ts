@@ -168,8 +168,8 @@ function describeGathered({ store, dry_run: isDryRun, lossless_for_quorum: quoru
   const reason = 'each is on a node that answered';
   if (quorum === 0 || traitsOf(store).hasGateway) return `no acknowledged write ${lost}: ${reason}`;
   if (hasForcedQuorum) return `no write that waited for ${count(quorum, 'follower')} ${lost}: ${reason}`;
-  // Only the old leader has seen such a request.
-  return `no acknowledged write ${lost}, unless it asked for a lower quorum`;
+  // Only the old leader knows whether a request or a forced change has lowered the quorum.
+  return `no acknowledged write ${lost}, unless it had ${quorum === 1 ? 'quorum 0' : `a quorum below ${quorum}`}`;
 }
 
 /** Promises only the log, because a replica can be made to skip a write and still report its position. */
