@@ -265,6 +265,14 @@ test('bench warns before it adds a series to a run or a run to a series, and the
   expect(await runsIn(ofSeries)).toBe(1);
 });
 
+test('a series that was interrupted before its first row does not hide the run of its folder', async () => {
+  using home = new Home();
+  const dir = join(home.path, NAME);
+  mixed(dir, 'series');
+  for (const run of ['1', '2']) rmSync(join(dir, run, 'samples.ndjson'));
+  expect(JSON.parse(await succeed(home, 'compare', dir, dir, '--json')).a.runs).toBe(1);
+});
+
 test('compare says why it cannot compare two runs of reads alone', async () => {
   using home = new Home();
   const dir = join(home.path, 'reads');

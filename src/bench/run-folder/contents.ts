@@ -1,11 +1,11 @@
 /**
- * Finds out what a folder contains, from the outcomes of its runs alone. Every command that reads or guards a folder begins here.
+ * Finds out what a folder contains, without reading any measurements. Every command that reads or guards a folder begins here.
  *
  * A run has an outcome.json. A series has its runs in the directories 1 to N, or beside it, named by its series.json. A folder that has
  * both a run and a series means the newer one.
  */
 
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
@@ -55,7 +55,12 @@ export function currentSeries({ run, series }: FolderContents): FoundSeries | nu
   // Without `runs`, a numbered directory may be a single run that the user has put there.
   const isNewer = ({ outcome }: FoundRun): boolean =>
     outcome?.runs !== undefined && runStartedAt !== undefined && outcome.started_at > runStartedAt;
-  return [...series.runs.values()].some(isNewer) ? series : null;
+  return [...series.runs.values()].filter(hasMeasured).some(isNewer) ? series : null;
+}
+
+/** A series that was interrupted before its first row must not hide a run. */
+function hasMeasured({ dir }: FoundRun): boolean {
+  return (statSync(join(dir, RUN_FILES.samples), { throwIfNoEntry: false })?.size ?? 0) > 0;
 }
 
 /** Returns the folder that stands for the series of this run: the one around it, or one beside it. Null if there is none. */

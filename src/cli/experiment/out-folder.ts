@@ -18,6 +18,12 @@ export async function checkOutFolder(out: Output, folder: string | undefined, pl
   const inside = series === null || series.listed.length > 0 ? [] : [...series.runs];
   const [, taken] = inside.find(([number]) => number <= plannedRuns) ?? [];
   if (taken !== undefined)
-    throw new KvctlError('io', `${folder} has the runs of an earlier series: choose another directory with --out DIR`, { path: taken.dir });
-  if (run !== null) out.warn(`${folder} has a single run: its files stay, but report and compare will read only this series`);
+    throw new KvctlError('io', `${folder} has the runs of an earlier series: choose another directory with --out DIR`, {
+      path: taken.dir,
+      code: null,
+    });
+  if (run !== null)
+    out.warn(
+      `${folder} has a single run: its files stay, but report and compare will read only this series, unless you move its numbered directories away`,
+    );
 }
