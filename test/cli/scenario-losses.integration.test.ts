@@ -8,13 +8,13 @@ import { homeOfTest } from '../e2e/home-per-test.ts';
 import { runHere } from './here.ts';
 
 /** Returns the result of the run, its warnings beside JSON, and its screen as one line. */
-async function run(steps: readonly string[], more = '') {
+async function run(steps: readonly string[], more = '', exitCode = 0) {
   const home = homeOfTest();
   const [file, folder] = [join(home.path, 's.yaml'), join(home.path, 'run')];
   const cluster = 'cluster: { followers: 2, quorum: 0, delay: 0, store: memory }';
   writeFileSync(file, `name: s\n${cluster}\naccept_inconclusive: true\n${more}\nsteps:\n  - ${steps.join('\n  - ')}\n`);
   const ran = await runHere(home, ['run', file, '--out', folder, '--initial-warmup', '0', '--no-report']);
-  expect(ran.exitCode, ran.stderr).toBe(0);
+  expect(ran.exitCode, ran.stderr).toBe(exitCode);
   const result: RunResult = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
   return { result, warnings: runWarnings(result).join('\n'), screen: ran.stdout.replace(/\s+/g, ' ') };
 }
@@ -45,6 +45,11 @@ test('writes that later steps lose are the headline, even if a load overwrites t
   expect(screen).toContain('(get a at n2): 1 (stale: the key was deleted)');
   expect(screen).toContain('key_not_found (the acknowledged write is lost)');
   expect(warnings).toContain('not checked: parity: the step leaves out the data of n1, which kvctl could not compare');
+}, 60_000);
+
+test('a run that a failed step has ended still accounts for its writes', async () => {
+  const { warnings } = await run(['put: { key: a, value: 1 }', 'kill: n1', 'load: { writes: 1 }'], '', 1);
+  expect(warnings).toContain('not checked: whether acknowledged writes were lost');
 }, 60_000);
 
 const DISTURBED = '{ name: first, load: { rate: 20, duration: 500ms }, during: [{ at: 0ms, network: { delay: 1 } }] }';

@@ -28,8 +28,8 @@ export interface Testbed {
   prepare(run: PlanRun): Promise<void>;
   /** Carries out a step. Returns null if it was interrupted. */
   execute(step: Step, run: PlanRun): Promise<StepOutcome | null>;
-  /** Looks at what the steps have left, unless the run ended early. */
-  finish?(run: PlanRun): Promise<void>;
+  /** Looks at what the steps have left, except after Ctrl-C. `hasFailed` is true if an error ended the steps. */
+  finish?(run: PlanRun, hasFailed: boolean): Promise<void>;
   /** Returns true for a step that sends no request, and therefore takes place after Ctrl-C, too. */
   isComputed?(step: Step): boolean;
   /** Returns findings that belong to no recorded row. */
@@ -163,10 +163,22 @@ class Execution {
   }
 
   async runSteps(): Promise<void> {
-    const { plan, signal, nowMs } = this.#run;
+    const { signal } = this.#run;
     await this.#testbed.prepare(this.#run);
     if (!signal.aborted) this.#onEvent?.({ kind: 'ready' });
     this.#originMs = performance.now();
+    try {
+      await this.#runEachStep();
+    } catch (error) {
+      // The error of the step is the one to report.
+      if (!signal.aborted) await this.#testbed.finish?.(this.#run, true).catch(() => undefined);
+      throw error;
+    }
+    if (!signal.aborted) await this.#testbed.finish?.(this.#run, false);
+  }
+
+  async #runEachStep(): Promise<void> {
+    const { plan, signal, nowMs } = this.#run;
     try {
       for (const step of plan.steps) {
         if (!signal.aborted || this.#testbed.isComputed?.(step)) await this.#runStep(step);
@@ -174,7 +186,6 @@ class Execution {
     } finally {
       this.#endedMs = nowMs();
     }
-    if (!signal.aborted) await this.#testbed.finish?.(this.#run);
   }
 
   async #runStep(step: Step): Promise<void> {

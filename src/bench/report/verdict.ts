@@ -33,8 +33,13 @@ function wholeReason(result: RunResult): string {
   return result.verdict === 'inconclusive' ? expectationsClause(result) + reason : reason;
 }
 
+/** A file expects a loss with a threshold on `lost`, or with a `get` step that expects a lost write to be gone. */
 function hasUnexpectedLoss(result: RunResult): boolean {
-  return (result.lost_writes?.lost ?? 0) > 0 && statedExpectations(result).length === 0;
+  const readsOfLosses = result.steps.filter(({ contradiction }) => contradiction === 'lost' || contradiction === 'lost_delete');
+  const isExpected = statedExpectations(result).some(
+    ({ step, threshold }) => /\blost\b/.test(threshold) || readsOfLosses.some((read) => read.step === step),
+  );
+  return (result.lost_writes?.lost ?? 0) > 0 && !isExpected;
 }
 
 /** The headline has the count of a loss. */

@@ -49,6 +49,14 @@ test.each([
   expect([verdictLine(result).text, headlineOf(result).text]).toEqual([line, headline]);
 });
 
+test.each([
+  ['load failed==0', true],
+  ['load lost>0', false],
+])('beside the expectation "%s", the last line mentions lost writes: %s', (check, isMentioned) => {
+  const result = runWith([check], { lost_writes: { acknowledged: 3, lost: 1, is_exact: true, after: [] } });
+  expect(verdictLine(result).text.endsWith('lost writes do not fail this run')).toBe(isMentioned);
+});
+
 test('lost writes follow a failed step in the headline', () => {
   const result = runWith(['get answer==ok missed'], { lost_writes: { acknowledged: 3, lost: 1, is_exact: true, after: [] } });
   expect(headlineOf(result)).toMatchObject({ text: 'A step failed: get-0 (x).', reason: '1 of 3 acknowledged writes was lost.' });

@@ -107,8 +107,10 @@ export class ClusterTestbed implements Testbed {
     return outcome && { ...outcome, detail: [outcome.detail, ...change].filter(Boolean).join('; ') };
   }
 
-  finish(run: PlanRun): Promise<void> {
-    return this.#audit.finish(this.#contextOf(run));
+  /** A failed step may have made writes that the audit lacks, so its count is then only a lower bound. */
+  async finish(run: PlanRun, hasFailed: boolean): Promise<void> {
+    const context = this.#contextOf(run);
+    await (hasFailed ? this.#audit.close(context) : this.#audit.finish(context));
   }
 
   findings(): readonly Finding[] {
