@@ -6,7 +6,7 @@ import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import { fewOrAll, HAS_ALL_SEEDS } from '../../support/seeds.ts';
+import { fewOrAll } from '../../support/seeds.ts';
 import { audit, CLAIM_NAMES, type Experiment, type SeenLoad } from './audit.ts';
 import type { Lab } from './bench-fixture.ts';
 import { titleText } from './chart-checks.ts';
@@ -118,10 +118,17 @@ test(`no sentence about ${RUNS} random runs contradicts their data, and every ki
     if (found.wrong.length > 0) failures.push(`${JSON.stringify(lab)}: ${found.wrong.join(' ')}`);
   }
   expect(failures.slice(0, 5)).toEqual([]);
-  if (HAS_ALL_SEEDS) expect(CLAIM_NAMES.filter((name) => !confirmed.has(name))).toEqual([]);
+  expect(CLAIM_NAMES.filter((name) => !confirmed.has(name))).toEqual([]);
 });
 
 const TWO_FAST_FOLLOWERS: DrawnLab = { followers: 5, quorums: [1, 2, 3, 4, 5], delay: '50,n4=900,n5=900,n6=900' };
+
+test('the headline and the title of a chart each match the pattern of the trend, so neither can change unnoticed', () => {
+  const drawn = drawBenchmark(TWO_FAST_FOLLOWERS);
+  const document = documentOf(drawn.run.input);
+  for (const texts of [[document.headline.text], chartsOf(document).map(titleText)])
+    expect(audit(texts, experimentOf(TWO_FAST_FOLLOWERS, drawn)).confirmed, `${texts}`).toContain('conclusion');
+});
 
 test('no sentence generalises the one expensive step of the delays 50, 50, 900, 900 and 900 ms', () => {
   const drawn = drawBenchmark(TWO_FAST_FOLLOWERS);
