@@ -100,9 +100,11 @@ function paragraphsOf({ input }: MadeRun): string[] {
   ];
 }
 
-/** A run whose sentence chance seldom produces: the same mean in all rows. */
+/** Runs whose sentences chance seldom produces: the same mean in all rows, and no successful write. */
 const RARE: readonly (readonly [DrawnLab, typeof drawScenario])[] = [
   [{ followers: 4, quorums: [1, 2], delay: '500', overheadMs: 0.1 }, drawScenario],
+  // This seed draws no expectation, whose miss would be the headline.
+  [{ followers: 2, quorums: [1, 2], failShare: () => 1 }, (lab) => drawScenario(lab, new Prng(8))],
 ];
 
 test(`no sentence about ${RUNS} random runs contradicts their data, and every kind of claim occurs`, () => {
