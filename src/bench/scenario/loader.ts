@@ -139,7 +139,10 @@ function unknownField(path: Path, key: string, holder: unknown, allowed: readonl
   // If no field is known, the whole form was guessed, and an example shows the required fields.
   const example = allowed.some((field) => valueAt(holder, [field]) !== undefined) ? '' : exampleAt(path);
   if (example !== '') return mistake(`${fields}${example}`, allowed);
-  return mistake(isStep(path) && key === 'expect' ? `${fields}. Thresholds are at the top level${exampleAt([key])}` : fields);
+  if (!isStep(path) || key !== 'expect') return mistake(fields);
+  const request = ['get', 'put', 'del'].find((kind) => allowed.includes(kind));
+  if (request !== undefined) return mistake(`it belongs within \`${request}\`, beside \`key\`${exampleAt([...path, request, key])}`);
+  return mistake(`${fields}. Thresholds are at the top level${exampleAt([key])}`);
 }
 
 /** Returns the mistake of a step or an action whose kind has another name, or lacks its value; null if it is not recognised. */

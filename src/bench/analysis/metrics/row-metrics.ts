@@ -222,7 +222,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
     meaning: 'number of acknowledged writes of the whole load that are [known to be lost](verdicts.md#lost-writes) at its end',
     column: 'lost',
     covers: 'lost_writes',
-    needs: "a running leader at the end of the load, any fault in the load's own `during`, and with a fault kvctl's own store",
+    needs:
+      "a leader at the end of the load. Put faults into its `during`, and not into later steps; with a fault, it also needs kvctl's own store",
     value: ({ row }) => row.lost ?? null,
     bound: ({ row }) => (row.lost ? MORE_LOST : null),
     whyPartial: ({ rowsOfLoad }) => (totalOf(rowsOfLoad, 'successes') === 0 ? 'says nothing, because no write was acknowledged' : null),
