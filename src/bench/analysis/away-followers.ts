@@ -1,5 +1,4 @@
-/** Marks the greatest lag of a follower that was down or cut off, so that it is not taken for the lag of the followers that work. */
-import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+/** Marks the greatest lag of a follower that was down, paused or cut off, so that it is not taken for the lag of the followers that work. */
 import type { Ms } from '../../lib/units.ts';
 import type { PeakLag } from './lag.ts';
 import type { BenchResult, Mark, QuorumResult, RunResult } from './result-schema.ts';
@@ -14,8 +13,9 @@ interface Period {
 /** Adds `away` if a fault kept the follower from the leader at some time of the period. */
 export function withAway(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, leader }: Period): PeakLag {
   const faults = marks.filter(({ at_ms: beganMs, until_ms: untilMs }) => untilMs !== null && beganMs < toMs && untilMs > fromMs);
-  // Runs of other versions may have other kinds.
-  if (faults.some(({ kind, nodes }) => TRAITS[kind as MarkKind]?.isSilent && nodes.includes(peak.node))) return { ...peak, away: 'down' };
+  const ownKinds = faults.filter(({ nodes }) => nodes.includes(peak.node)).map(({ kind }) => kind);
+  if (ownKinds.includes('kill')) return { ...peak, away: 'down' };
+  if (ownKinds.includes('pause')) return { ...peak, away: 'paused' };
   return faults.some((fault) => separates(fault, peak.node, leader)) ? { ...peak, away: 'cut off' } : peak;
 }
 
@@ -26,9 +26,10 @@ export function addAwayFollowers(result: RunResult): RunResult {
     const period = { fromMs: row.began_ms, toMs: row.ended_ms, leader: row.leaders?.at(-1) ?? cluster.leader };
     // A follower of a running cluster may have been down before the run.
     const downAtStart = row.conditions.down?.split(/, | and /) ?? [];
-    const lag = row.lag.map(
-      (peak): PeakLag => (downAtStart.includes(peak.node) ? { ...peak, away: 'down' } : withAway(peak, result.marks, period)),
-    );
+    const lag = row.lag.map((peak): PeakLag => {
+      const marked = withAway(peak, result.marks, period);
+      return marked.away !== 'paused' && downAtStart.includes(peak.node) ? { ...peak, away: 'down' } : marked;
+    });
     return { ...row, lag };
   };
   return { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => markRow(row, sweep)) })) };

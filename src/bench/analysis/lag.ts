@@ -28,7 +28,7 @@ export const peakLagSchema = z.object({
   has_gaps: z.boolean(),
   poll_ms: z.number().optional(),
   /** Present if a fault kept the follower from the leader in this time. */
-  away: z.enum(['down', 'cut off']).optional(),
+  away: z.enum(['down', 'paused', 'cut off']).optional(),
 });
 export type PeakLag = Document<z.infer<typeof peakLagSchema>>;
 

@@ -176,7 +176,7 @@ const FOR_EVER = { at_ms: 0, until_ms: 1e9 };
 
 test.each<[Pick<Mark, 'kind' | 'nodes' | 'groups'> & Partial<Mark>, string]>([
   [{ kind: 'kill', nodes: ['n3'] }, ' (n3, down)'],
-  [{ kind: 'pause', nodes: ['n3'] }, ' (n3, down)'],
+  [{ kind: 'pause', nodes: ['n3'] }, ' (n3, paused)'],
   [{ kind: 'kill', nodes: ['n2'] }, ''],
   [{ kind: 'kill', nodes: ['n3'], until_ms: 1 }, ''],
   [{ kind: 'partition', nodes: ['n3'], groups: ['n3'] }, ' (n3, cut off)'],
@@ -197,7 +197,7 @@ test.each<[Pick<Mark, 'kind' | 'nodes' | 'groups'> & Partial<Mark>, string]>([
   expect(headline).toContain(`to 4.0 s${owner} at 2 keys.`);
   const note = /The lags of 2\.0 s and 4\.0 s are those of (n3), which was (.*)\./.exec(screen);
   expect(note === null ? '' : ` (${note[1]}, ${note[2]})`).toBe(owner);
-  expect(/Greatest lag of a follower: (n3, (?:down|cut off))/.exec(drawn)?.[1]).toBe(owner.slice(2, -1) || undefined);
+  expect(/Greatest lag of a follower: (n3, (?:down|paused|cut off))/.exec(drawn)?.[1]).toBe(owner.slice(2, -1) || undefined);
 });
 
 test('a benchmark of the size of the cluster follows the same rules', () => {

@@ -16,7 +16,7 @@ interface Reading {
 const NO_DIFFERENCE =
   /^(?:the [a-z]+ (?:show|makes) no clear difference in|this run does not show whether the [a-z]+ (?:differ in|changes the)) [a-z, ]+$/;
 const FIGURE =
-  /^the (share of stale reads|throughput|mean latency of a read|mean latency|greatest lag) (is|stays between|varies between|rises from|falls from|ranges from) (.*)$/;
+  /^the (share of stale reads|throughput|mean latency of a read|mean latency of a write|mean latency|greatest lag) (is|stays between|varies between|rises from|falls from|ranges from) (.*)$/;
 /** Means of at least this many writes each cannot be this many times apart by chance, with the delays that are drawn. */
 const ENOUGH_WRITES = 10;
 const CLEAR_RATIO = 4;
@@ -58,6 +58,7 @@ function readingsOf(subject: string, lines: readonly Line[], run: RawRun): Readi
       throughput: () => throughputOf(load),
       requests: () => (1000 * (load.requests.length - failuresIn(load.requests))) / endOf(load.requests),
       'mean latency': () => meanOf(writes),
+      'mean latency of a write': () => meanOf(writes),
       'mean latency of a read': () => meanOf(reads),
     };
     const value = figures[subject]?.() ?? Number.NaN;
@@ -68,10 +69,10 @@ function readingsOf(subject: string, lines: readonly Line[], run: RawRun): Readi
 
 /** A follower is called down or cut off only after such a fault, and always if it was down during the whole load. */
 function isAwayTrue(text: string, { down, events, lag }: RawLoad): boolean {
-  const [, node = '', away] = /\((n\d), (down|cut off)\)/.exec(text) ?? [];
+  const [, node = '', away] = /\((n\d), (down|paused|cut off)\)/.exec(text) ?? [];
   if (away === undefined) return events.length > 0 || !down.some((id) => peakOf(lag.filter((each) => each.node === id)) === peakOf(lag));
-  const kinds = away === 'down' ? ['kill', 'pause'] : ['partition'];
-  return down.includes(node) || events.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
+  const cause = { down: 'kill', paused: 'pause' }[away] ?? 'partition';
+  return down.includes(node) || events.some(({ kind, nodes }) => kind === cause && nodes.includes(node));
 }
 
 function isTrue(clause: string, lines: readonly Line[], run: RawRun): boolean {

@@ -74,7 +74,7 @@ export function phasesOf(load: RawLoad): RawPhase[] {
 
 /** Accepts a text like `≥3.1 s, n4` or `3.1 s (n4, down)`. */
 export function isPeak(text: string, lag: readonly Lag[]): boolean {
-  const [, bound, figure = '', node] = /^(≥)?(.*?)(?:(?:, | \()(n\d)(?:, (?:down|cut off)\))?)?$/.exec(text) ?? [];
+  const [, bound, figure = '', node] = /^(≥)?(.*?)(?:(?:, | \()(n\d)(?:, (?:down|paused|cut off)\))?)?$/.exec(text) ?? [];
   const isOfNode = node === undefined || peakOf(lag.filter((each) => each.node === node)) === peakOf(lag);
   return isFigure(figure, peakOf(lag)) && isOfNode && (text === '-' || (bound !== undefined) === isLagBound(lag));
 }

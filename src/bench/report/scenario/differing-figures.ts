@@ -120,7 +120,9 @@ export function notableFigures(lines: Lines): NotableFigure[] {
     if (values.length === 0 || isMirror?.(values.map(({ line }) => line))) return [];
     const exceeds = (high: LineValue, low: LineValue): boolean => high.value > low.value && isBeyondNoise(high, low);
     const isDiffering = values.some((high) => values.some((low) => exceeds(high, low)));
-    return isDiffering || isAsked(lines) ? { name, subject, values, isDiffering, exceeds } : [];
+    const isBesideReads = name === 'latency' && lines.some(({ reads }) => reads > 0);
+    const named = isBesideReads ? `${subject} of a write` : subject;
+    return isDiffering || isAsked(lines) ? { name, subject: named, values, isDiffering, exceeds } : [];
   });
 }
 
