@@ -47,6 +47,8 @@ export async function selectCluster(context: Context, worksOn: WorksOn): Promise
     if (!context.mustBeQuick) await (await import('./other-clusters.ts')).noteContainersBesideDefault(context);
     return { kind: 'running', state };
   }
+  // A name that no running cluster has is the documented way to get a temporary cluster, so no other cluster was meant.
+  if (worksOn.temporary && context.isNameTyped) return withoutRunning(state);
   const { findRunningProjects } = await import('./compose-target.ts');
   const { fitting, usesPortOf } = await import('../cluster/inspect/compose-cluster.ts');
   const { noteRunningClusters } = await import('./other-clusters.ts');
@@ -59,9 +61,11 @@ export async function selectCluster(context: Context, worksOn: WorksOn): Promise
 
   // Without a cluster, the command fails with an error that names the containers (no-cluster.ts).
   const areNamedByError = stopped === null && !worksOn.temporary && !context.isClusterNamed;
-  // A name that no cluster has is the documented way to get a temporary cluster.
-  const isOnPurpose = worksOn.temporary === true && context.isNameTyped;
-  if (!isOnPurpose) await noteRunningClusters(context, areNamedByError ? [] : projects);
+  await noteRunningClusters(context, areNamedByError ? [] : projects);
+  return withoutRunning(stopped);
+}
+
+function withoutRunning(stopped: ClusterState | null): Selection {
   return stopped === null ? { kind: 'none' } : { kind: 'stopped', state: stopped };
 }
 

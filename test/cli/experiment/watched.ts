@@ -72,7 +72,7 @@ export async function watch(home: Home, optionsOf: (context: Context) => Promise
 /** Leaves out counts of requests, which are drawn when there is time, and the order in which nodes start. */
 const steady = (progress: string) =>
   progress
-    .replace(/ \| \d+ (requests|warm-up writes) done|(?<=^starting \d nodes).*|^\n/gm, '')
+    .replace(/ \| (?:\d+\/\d+ (?:writes|requests)|\d+ (?:requests|warm-up writes) done)|(?<=^starting \d nodes).*|^\n/gm, '')
     .replace(/(?<=mean |after )[\d.]+ m?s|[\d.]+(?= writes\/s| % were| messages)/g, '…');
 
 /** Returns the settings of a row and its findings. The counts are left out if something happened during its load. */
