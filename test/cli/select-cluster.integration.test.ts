@@ -200,7 +200,9 @@ test('the containers say which of their settings are in force', async () => {
 });
 
 test('beside a stopped cluster, put names the setting that the containers have refused', async () => {
-  const { kvctl, docker } = await prepare({ default: 'stopped', containers: 'on its ports' }, { WRITE_QUORUM: '6' });
+  // Unlike the Node of the image, an older one would end the log with its warning about SQLite.
+  const variables = { WRITE_QUORUM: '6', NODE_NO_WARNINGS: '1' };
+  const { kvctl, docker } = await prepare({ default: 'stopped', containers: 'on its ports' }, variables);
   await expect.poll(() => [...docker.engine.containers.values()].map(({ state }) => state)).toEqual(['exited', 'exited']);
   expect(await kvctl('put a 1')).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/has failed: .*WRITE_QUORUM.*is stopped/s) });
 });
