@@ -26,8 +26,11 @@ export async function run(context: Context, options: { readonly hold?: boolean }
   if (!options.hold) return healPartitions(context, selectors);
   if (selectors.length > 0) throw usage('--hold cannot be used with nodes, because a hold applies to all followers');
   const cluster = await clusterOf(context, { needs: 'all' });
-  if (await isClusterStopped(cluster)) throw new KvctlError('unreachable', describeStopped(cluster.name));
-  const wasHeld = await context.out.change('ending the hold', () => endHold(cluster), Boolean);
+  const explainIfStopped = async (error: unknown): Promise<never> => {
+    if (!(error instanceof KvctlError) || !(await isClusterStopped(cluster))) throw error;
+    throw new KvctlError(error.code, describeStopped(cluster.name), error.detail, error);
+  };
+  const wasHeld = await context.out.change('ending the hold', () => endHold(cluster).catch(explainIfStopped), Boolean);
   const result = { name: cluster.name, was_held: wasHeld };
   const text = wasHeld ? 'ended the hold: the followers apply writes again' : 'there was no hold';
   context.out.result({ table: () => text, json: result, rows: [result] });

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { changeNetwork } from '../../cluster/admin/change-settings.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
+import { traitsOf } from '../../databases/traits.ts';
 import { type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
@@ -66,7 +67,9 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
   }
   const { answer: after, warning } = await changeNetwork({ ...target, signal: context.signal }, change);
   if (warning !== null) context.out.warn(warning);
-  if (target.cluster.target === 'remote') context.out.note(`this setting ends when the leader, ${node.id}, restarts`);
+  // The links of a database belong to its gateway, which outlasts a restart of the leader.
+  const isKeptOnlyByLeader = target.cluster.target === 'remote' && !traitsOf(target.cluster.store).hasGateway;
+  if (isKeptOnlyByLeader) context.out.note(`this setting ends when the leader, ${node.id}, restarts`);
   context.out.result({
     table: () => differences(before, after).join('\n') || 'nothing changed: the network is like that already',
     json: { leader: node.id, ...after, previous: { seed: before.seed, nodes: before.nodes } },
