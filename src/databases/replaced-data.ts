@@ -60,8 +60,8 @@ export function notKeptMessage(id: string, cause: string): string {
   return `${id} may have writes that the primary lacks, and they could not be set aside (${cause}): make room for a copy`;
 }
 
-/** An empty file in a data directory; see `ReplacedData.markUnapplied`. */
-const UNAPPLIED = 'kvctl-unapplied';
+/** An empty file in a data directory; see `ReplacedData.requireCopy`. */
+const COPY_REQUIRED = 'kvctl-unapplied';
 
 /** Copies the logs of servers that run. */
 export class ReplacedData {
@@ -90,20 +90,23 @@ export class ReplacedData {
     await copying.catch((cause: Error) => {
       throw new Error(notKeptMessage(`n${node + 1}`, cause.message), { cause });
     });
-    removePath(join(this.#dataDirOf(node), UNAPPLIED));
+    removePath(join(this.#dataDirOf(node), COPY_REQUIRED));
   }
 
-  /** Records, until the next copy, that the node has received a log which it cannot apply. A server forgets that when it restarts. */
-  markUnapplied(node: number): void {
+  /**
+   * Records, until the next copy, that the node may have writes which a comparison of the logs does not show: a log that it cannot apply,
+   * or writes of its own clients. A server forgets both when it restarts.
+   */
+  requireCopy(node: number): void {
     try {
-      if (this.isKept(node) && !this.hasUnapplied(node)) writeFileSync(join(this.#dataDirOf(node), UNAPPLIED), '');
+      if (this.isKept(node) && !this.isCopyRequired(node)) writeFileSync(join(this.#dataDirOf(node), COPY_REQUIRED), '');
     } catch {
       // The next observation of the node tries again.
     }
   }
 
-  hasUnapplied(node: number): boolean {
-    return this.isKept(node) && existsSync(join(this.#dataDirOf(node), UNAPPLIED));
+  isCopyRequired(node: number): boolean {
+    return this.isKept(node) && existsSync(join(this.#dataDirOf(node), COPY_REQUIRED));
   }
 
   async #copy(node: number): Promise<void> {

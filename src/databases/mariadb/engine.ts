@@ -153,7 +153,7 @@ export class MariadbEngine implements Engine {
   }
 
   async lead(node: number, { epoch, quorum, rewoundFrom = 0, minPosition = 0, throwIfSuperseded }: LeadOrder): Promise<void> {
-    if (this.#replaced.hasUnapplied(node)) await this.#replaced.keep(node);
+    if (this.#replaced.isCopyRequired(node)) await this.#replaced.keep(node);
     await this.#connections.withControl(node, async (server) => {
       const { isReadOnly, position } = await this.#readRole(node, server);
       throwIfSuperseded();
@@ -175,7 +175,7 @@ export class MariadbEngine implements Engine {
 
   async #roleOf(node: number): Promise<Role> {
     const role = await this.#connections.withControl(node, (server) => this.#readRole(node, server));
-    if (role.link?.state === 'failed') this.#replaced.markUnapplied(node);
+    if (role.link?.state === 'failed') this.#replaced.requireCopy(node);
     return role;
   }
 
@@ -384,7 +384,7 @@ export class MariadbEngine implements Engine {
       if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return;
       if (hasDiverged && !canRefill) return;
       // Starting both threads again discards what it has not applied.
-      if (hasDiverged || hasReplayFailed || this.#replaced.hasUnapplied(node)) {
+      if (hasDiverged || hasReplayFailed || this.#replaced.isCopyRequired(node)) {
         refusals.whyNotKept = await this.#replaced.keep(node).then(
           () => null,
           ({ message }: Error) => message,

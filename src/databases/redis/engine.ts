@@ -13,6 +13,7 @@ import { tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Advice } from '../../lib/next-step.ts';
 import type { Ms } from '../../lib/units.ts';
+import { isDataSetting } from '../data-settings.ts';
 import {
   asJson,
   CAUGHT_UP_CHECK_MS,
@@ -233,14 +234,21 @@ export class RedisEngine implements Engine {
 
   readSettings(node: number, quorum: number | null): Promise<SettingsReading> {
     return this.#connections.withControl(node, async (client) => {
-      if (quorum === null) return { drifts: await readDrifts(client, { ...DURABILITY, ...OF_REPLICA }) };
+      if (quorum === null) return { drifts: await this.#readReplicaDrifts(node, client, { ...DURABILITY, ...OF_REPLICA }) };
       const external = await readExternalReplicas(client, this.#options.ports);
       return { drifts: [...external, ...(await readDrifts(client, DURABILITY))] };
     });
   }
 
   readDataSettings(replica: number): Promise<readonly SettingDrift[]> {
-    return this.#connections.withControl(replica, (client) => readDrifts(client, OF_REPLICA));
+    return this.#connections.withControl(replica, (client) => this.#readReplicaDrifts(replica, client, OF_REPLICA));
+  }
+
+  /** The writes of a replica's clients do not move its offset, and the next mark hides them in its file. */
+  async #readReplicaDrifts(replica: number, client: Client, expected: Readonly<Record<string, string>>): Promise<readonly SettingDrift[]> {
+    const drifts = await readDrifts(client, expected);
+    if (drifts.some(isDataSetting)) this.#replaced.requireCopy(replica);
+    return drifts;
   }
 
   whyQuorumUnsupported(): null {
@@ -431,7 +439,7 @@ export class RedisEngine implements Engine {
   async #keepData(node: number, source: number): Promise<void> {
     if (!this.#replaced.isKept(node)) return;
     const incarnation = await this.#connections.incarnationOf(node);
-    if ((await this.#compareLog(node, source)) !== 'contained')
+    if (this.#replaced.isCopyRequired(node) || (await this.#compareLog(node, source)) !== 'contained')
       await this.#replaced.keep(node).catch((error: Error) => {
         this.#notKept.set(node, { incarnation, finding: error.message });
         throw error;

@@ -1,5 +1,6 @@
 /** What kvctl reports after an administrator has changed a setting on which the quorum or durability rests. */
 
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -235,17 +236,24 @@ test('redis: a replica that was writable gets no promise, and status advises ano
   expect(text).not.toContain('longest log');
 });
 
-test('redis: the restart of a writable replica succeeds, names the setting, and sets the writes of its clients aside', async (context) => {
+test.for([
+  { next: 'nothing', follow: async () => undefined },
+  // After a mark of the gateway, the logs of both servers end alike.
+  { next: 'a mark and a write', follow: () => rewriteFileOf('n3').then(() => put('b', '1')) },
+])('redis: a writable replica restarts, and a write of its client is set aside if $next follows it', async ({ follow }, context) => {
   requireEngine(context, 'redis');
   await start('redis', '--quorum', '2');
   await put('a', '1');
   await sendTo('redis', 'n2', 'config set replica-read-only no');
   await untilDrifts('replica-read-only');
-  await sendTo('redis', 'n2', 'set own 1');
+  await sendTo('redis', 'n2', 'set own of-a-client');
+  await follow();
   const { exitCode, stderr } = await home.kvctl(['restart', 'n2']);
   expect(exitCode, stderr).toBe(0);
   expect(stderr).toContain('replica-read-only was no on n2');
   expect(stderr).toContain('n2.replaced.1');
+  const copy = join(loadState('default', home.path).data_root, 'n2.replaced.1', 'appendonlydir');
+  expect(readdirSync(copy).map((file) => readFileSync(join(copy, file), 'latin1'))).toContainEqual(expect.stringContaining('of-a-client'));
   expect(await run('list', '--node', 'n2', '-o', 'ndjson')).not.toContain('own');
 });
 
