@@ -77,8 +77,7 @@ function commandsIn(page: string): string[] {
   const blocks = [...text.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block = '']) => block);
   const cells = [...text.matchAll(/^\| `((?:kvctl|npm|npx|kubectl|docker|sudo|cd) [^`]+)` \|/gm)].map(([, cell = '']) => cell);
   // Capitals stand for what a reader has to fill in.
-  // Blocks with the variable COPY start real servers on a directory that the reader names.
-  return [...blocks.filter((block) => !/\$\{?COPY\b/.test(block)), ...cells.filter((cell) => !/ [A-Z]+\b(?!=)/.test(cell))];
+  return [...blocks, ...cells.filter((cell) => !/ [A-Z]+\b(?!=)/.test(cell))];
 }
 
 async function examplesOf(verb: string): Promise<string[]> {

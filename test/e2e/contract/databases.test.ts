@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { traitsOf } from '../../../src/databases/traits.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { SHELL_GUARDS } from '../../docs/guarded-shell.ts';
 import { type Cluster, PATIENT, sharedCluster } from './cluster.ts';
@@ -38,13 +37,13 @@ async function downAndUp(): Promise<void> {
   await cluster.must('up', ...PATIENT);
 }
 
-/** Runs the commands that the manual has for this database. */
+/** Runs the command that the manual has for this database. */
 async function readCopy(database: Database, directory: string): Promise<string> {
-  const [, section = ''] = readFileSync(join(packageRoot, 'docs', 'engine-limits.md'), 'utf8').split(`**${traitsOf(database).title}.**`);
-  const [, script] = section.split(/```(?:sh)?\n/);
+  const manual = readFileSync(join(packageRoot, 'docs', 'engine-limits.md'), 'utf8');
+  const [command = ''] = new RegExp(`sh ${database}\\.sh COPY [^\`]+`).exec(manual) ?? [];
   using home = new Home();
-  const options = { env: { COPY: directory, HOME: home.path }, timeout: 120_000 };
-  return (await execa('sh', ['-c', `${SHELL_GUARDS}\n${script}`], options)).stdout;
+  const options = { cwd: join(packageRoot, 'examples', 'read-copy'), env: { COPY: directory, HOME: home.path }, timeout: 120_000 };
+  return (await execa('sh', ['-c', `${SHELL_GUARDS}\n${command.replace('COPY', '"$COPY"')}`], options)).stdout;
 }
 
 function testReplacedData(database: Database): void {

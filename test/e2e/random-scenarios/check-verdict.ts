@@ -1,4 +1,4 @@
-/** Computes the exit code of a run by the table of docs/verdicts.md. Only whether the machine disturbed a mean is taken from kvctl. */
+/** Computes the exit code of a run by the table of docs/exit-codes.md. Only whether the machine disturbed a mean is taken from kvctl. */
 import type { WrittenThreshold } from './draw.ts';
 import { failuresIn, type RawLoad, type RawRun, type Write } from './raw-run.ts';
 
