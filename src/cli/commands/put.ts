@@ -39,7 +39,7 @@ export function describe(command: Command): void {
       'kvctl put zip 01234 --string',
       'kvctl put -- options -Xmx2g',
       'kvctl put notes - < notes.txt',
-      'kvctl put greeting bye --if-version 1.42',
+      'kvctl put greeting bye --if-version 1.1',
       'kvctl put --from keys.ndjson --quorum 1',
       'kvctl put --from countries.csv --key-field code --value-field name',
     ),
