@@ -23,5 +23,5 @@ echo 'local all all trust' >pg_hba.conf
 if [ "$(id -u)" = 0 ]; then chown -R postgres "$work"; fi
 # Only now does the directory name no process of the node.
 trap clean_up EXIT
-as_owner pg_ctl start --silent -D "$work" -l log -o "-h '' -k $work"
+as_owner pg_ctl start --silent -D "$work" -l log -o "-h '' -k $work" || { cat log >&2; exit 1; }
 pg_dump -h "$work" -U postgres --data-only --table "$table" "$database"

@@ -8,17 +8,18 @@ shift
 
 client() { redis-cli -s "$work/socket" "$@"; }
 clean_up() {
-  if [ -S "$work/socket" ]; then client shutdown nosave || true; fi
+  if [ -n "$server" ] && kill "$server" 2>/dev/null; then wait "$server" || true; fi
   rm -rf "$work"
 }
 
-work=$(mktemp -d)
+work=$(mktemp -d) server=''
 trap clean_up EXIT
 trap 'exit 130' INT TERM
 cp -R "$copy/appendonlydir" "$work"
-redis-server --dir "$work" --appendonly yes --port 0 --unixsocket "$work/socket" --pidfile "$work/pid" --daemonize yes >/dev/null
-for _ in $(seq 300); do
-  if client ping 2>/dev/null | grep -q PONG; then break; fi
+redis-server --dir "$work" --appendonly yes --save '' --port 0 --unixsocket "$work/socket" --logfile "$work/log" &
+server=$!
+until client ping 2>/dev/null | grep -q PONG; do
+  if ! kill -0 "$server" 2>/dev/null; then cat "$work/log" >&2 && exit 1; fi
   sleep 0.1
 done
 client "$@"
