@@ -51,6 +51,12 @@ export function reliabilityOf(caveats: readonly Caveat[]): Reliability {
   return { verdict: caveats.length === 0 ? 'ok' : 'inconclusive', reasons: caveats.map(describeCaveat), caveats };
 }
 
+/** Judges a row as if its failed writes did not speak against its mean. */
+export function withoutFailureCaveat<Row extends Reliability>(row: Row): Row {
+  const others = row.caveats.filter(({ code }) => code !== 'failed_writes');
+  return others.length === row.caveats.length ? row : { ...row, ...reliabilityOf(others) };
+}
+
 /** Returns the stored sentences of the caveats that `isWanted` accepts. */
 export function reasonsWhere({ reasons, caveats }: Omit<Reliability, 'verdict'>, isWanted: (caveat: Caveat) => boolean): string[] {
   return caveats.flatMap((caveat, index) => (isWanted(caveat) ? (reasons[index] ?? []) : []));

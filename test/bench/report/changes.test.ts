@@ -15,6 +15,8 @@ interface Shown {
   /** The specification of the plot, as JSON. */
   readonly drawn: string;
   readonly files: readonly string[];
+  /** By name: the specification of each chart, as JSON. */
+  readonly charts: ReadonlyMap<string, string>;
 }
 
 function shown(story: Story): Shown {
@@ -27,6 +29,7 @@ function shown(story: Story): Shown {
     plot: charts[0]?.name ?? '',
     drawn: JSON.stringify(charts[0]?.spec),
     files: charts.map(({ name }) => name),
+    charts: new Map(charts.map(({ name, spec }) => [name, JSON.stringify(spec)])),
   };
 }
 
@@ -194,10 +197,48 @@ test.each<[Pick<Mark, 'kind' | 'nodes' | 'groups'> & Partial<Mark>, string]>([
     ),
   ];
   const { headline, screen, drawn } = shown({ sweeps, marks: [{ text: fault.kind, ...FOR_EVER, ...fault }] });
-  expect(headline).toContain(`to 4.0 s${owner} at 2 keys.`);
   const note = /The lags of 2\.0 s and 4\.0 s are those of (n3), which was (.*)\./.exec(screen);
   expect(note === null ? '' : ` (${note[1]}, ${note[2]})`).toBe(owner);
-  expect(/Greatest lag of a follower: (n3, (?:down|paused|cut off))/.exec(drawn)?.[1]).toBe(owner.slice(2, -1) || undefined);
+  // The lag of a follower that is away in both rows grows with the time, and not with the keys.
+  expect([headline.includes('to 4.0 s at 2 keys.'), /\blag\b/i.test(headline + drawn)]).toEqual([owner === '', owner === '']);
+});
+
+test('a follower that is down in only one row is named in the headline and the plot', () => {
+  const lags = withLag(({ value }) => (value === '1' ? 2000 : 100));
+  const sweeps = [sweep('keys', [1, 2], undefined, lags)];
+  const untilMs = makeRun({ sweeps }).result.sweeps[0]?.results[0]?.ended_ms as number;
+  const { headline, drawn } = shown({ sweeps, marks: [{ text: 'kill', kind: 'kill', nodes: ['n3'], at_ms: 0, until_ms: untilMs }] });
+  expect(headline).toContain('The greatest lag falls from 2.0 s (n3, down) at 1 key to 100 ms at 2 keys.');
+  expect(drawn).toContain('Greatest lag of a follower: n3, down');
+});
+
+test('a figure that only one row has is not called equal', () => {
+  const each = (value: string): Lab => ({ readShare: Number(value), rate: 20 });
+  expect(shown({ sweeps: [sweep('read_share', [0, 1], each)] }).headline).toMatch(/^The mean latency of a write is /);
+});
+
+test('the marks of failed writes keep their words at the left end of an axis, and have a legend', () => {
+  const { charts } = shown({ sweeps: [sweep('delay', [100, 200], (delay) => ({ delay, failShare: () => 0.5 }))] });
+  const drawn = charts.get('latency-vs-delay') ?? '';
+  expect(drawn.match(/"text":"× \d+ failed"/g)).toHaveLength(2);
+  expect(drawn).toContain('× writes failed');
+});
+
+test('the mean of a load with actions is marked in the plot if it omits writes that timed out, and its first phase is not', () => {
+  const late = sweep('delay', ['100', '300-1500'], (delay) => ({ delay, timeoutMs: 600 }));
+  const rows = makeRun({ sweeps: [late] }).result.sweeps[0]?.results ?? [];
+  const marks = rows.map(
+    ({ began_ms: beganMs, ended_ms: endedMs }): Mark => ({
+      text: 'pause n3',
+      kind: 'pause',
+      nodes: ['n3'],
+      at_ms: beganMs + 1,
+      until_ms: endedMs,
+    }),
+  );
+  const { charts, screen } = shown({ sweeps: [late], marks });
+  expect(screen).toMatch(/\| sweep \| 300-1500 \|.*\| \d+ \|\n/);
+  expect(charts.get('latency-vs-delay')).toMatch(/"text":"mean \d+\?"/);
 });
 
 test('a benchmark of the size of the cluster follows the same rules', () => {

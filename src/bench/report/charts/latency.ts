@@ -16,9 +16,10 @@ import { type SweptAxis, sweptAxis } from './swept-axis.ts';
 
 export function latencyPanel(facts: Facts): Panel {
   const caveat = facts.measured.some(({ verdict }) => verdict !== 'ok') ? ` · ${CAVEAT_MARK} not reliable` : '';
+  const failures = failureLegend(facts).map((legend) => ` · ${legend}`);
   return {
     title: titleOf(facts),
-    subtitle: [sweepCaption(facts.result) + caveat],
+    subtitle: [sweepCaption(facts.result) + caveat + failures.join('')],
     alt: latencyAlt(facts),
     draw: (width, height) => drawLatency(facts, percentilesOf(facts.measured), width, height),
   };
@@ -99,16 +100,25 @@ export function failuresHeight({ rows }: Facts): number {
   return rows.some((row) => row.fails > 0) ? FAILURES_HEIGHT : 0;
 }
 
+/** The marks lose their words if these have no room. */
+export function failureLegend({ rows }: Facts): string[] {
+  return rows.some((row) => row.fails > 0) ? ['× writes failed'] : [];
+}
+
 /** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. Words need room. */
 export function failureMarks({ rows }: Facts, { placeOf }: SweptAxis): ChartSpec {
   const failing = rows.filter((row) => row.fails > 0);
-  const worded = failing.map(({ x, fails, requests }) => ({ x, ms: 0, text: `× ${fails === requests ? 'all' : fails} failed` }));
-  const boxes = worded.map(({ x, text }) => centredBox(text, placeOf(x)));
-  const hasRoom = areApart(boxes) && boxes.every(isRightOfAxis);
-  const values = hasRoom ? worded : worded.map((mark) => ({ ...mark, text: '×' }));
+  const worded = failing.map(({ x, fails, requests }) => {
+    const text = `× ${fails === requests ? 'all' : fails} failed`;
+    const centred = centredBox(text, placeOf(x));
+    const dx = isRightOfAxis(centred) ? 0 : -centred.left;
+    return { mark: { x, ms: 0, text, dx }, box: { ...centred, left: centred.left + dx } };
+  });
+  const hasRoom = areApart(worded.map(({ box }) => box));
+  const values = worded.map(({ mark }) => (hasRoom ? mark : { ...mark, text: '×', dx: 0 }));
   return {
     data: { values },
-    mark: { type: 'text', color: COLORS.bad, baseline: 'bottom', dy: -5, fontWeight: 'bold' },
+    mark: { type: 'text', color: COLORS.bad, baseline: 'bottom', dx: { expr: 'datum.dx' }, dy: -5, fontWeight: 'bold' },
     encoding: TEXT,
   };
 }

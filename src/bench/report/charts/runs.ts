@@ -9,7 +9,7 @@ import { CAVEAT_MARK } from '../table.ts';
 import { fromZero } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor, overviewOf, type Panel } from './chart.ts';
 import { FIGURES, type FigureName, noteLegend, pointOf } from './figures.ts';
-import { failureMarks, failuresHeight, intervalsOf, modelsOf } from './latency.ts';
+import { failureLegend, failureMarks, failuresHeight, intervalsOf, modelsOf } from './latency.ts';
 import { endLabels, errorBars, lines, type Point, pointLabels, pointText, type Series } from './series.ts';
 import { sweptAxis } from './swept-axis.ts';
 
@@ -72,11 +72,12 @@ export function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
   if (runs.length > 0) legend.push('faint lines: the single runs');
   if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
   if (strong.some(({ points }) => points.some(({ mark }) => mark))) legend.push(`${CAVEAT_MARK} not reliable`);
+  const hasFailureMarks = name === 'latency' && sweeps.length === 1;
+  if (hasFailureMarks) legend.push(...failureLegend(facts));
   legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), FIGURES[name]));
   const described = strong.map(({ label, points }) =>
     `${label} ${list(points.map((point) => `${pointText(point, format)} at ${point.x}`))}`.trim(),
   );
-  const hasFailureMarks = name === 'latency' && sweeps.length === 1;
   const rows = sweeps.flatMap(rowsInAxisOrder);
   return {
     title: `${title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,

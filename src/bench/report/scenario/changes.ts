@@ -62,7 +62,7 @@ export function areSteady(loads: Loads): boolean {
 
 /** Returns the figures of the headline and of its plot, in their order. Failures come first, and then stale reads. */
 export function namedFigures(loads: Loads): NotableFigure[] {
-  const all = notableFigures(linesOf(loads));
+  const all = notableFigures(linesOf(loads)).filter((figure) => !isElapsedTime(figure));
   const failures = all.filter(isFailure);
   const stale = all.filter(isStale);
   const others = all.filter((figure) => !failures.includes(figure) && !stale.includes(figure));
@@ -77,6 +77,11 @@ export function notableNames(loads: Loads): FigureName[] {
   return isQuorumSweep(loads) ? [] : notableFigures(linesOf(loads)).map(({ name }) => name);
 }
 
+/** The lag of a follower that is away in every line only says how much time has passed. The table has it, with a note. */
+function isElapsedTime({ name, values }: NotableFigure): boolean {
+  return name === 'lag' && values.length > 1 && values.every(({ line }) => line.lag?.away !== undefined);
+}
+
 function isFailure({ name }: NotableFigure): boolean {
   return name === 'failed' || name === 'failedReads';
 }
@@ -84,10 +89,11 @@ function isFailure({ name }: NotableFigure): boolean {
 /** Returns a sentence for each named figure, after one that says so if none differs. */
 export function explainChanges(loads: Loads): string[] {
   const figures = namedFigures(loads);
-  const areAllEqual = linesOf(loads).length > 1 && !figures.some(({ isDiffering }) => isDiffering);
+  const compared = figures.filter(({ values }) => values.length > 1);
+  const areAllEqual = compared.length > 0 && !figures.some(({ isDiffering }) => isDiffering);
   const isHarmless = !figures.some((figure) => isFailure(figure) || isStale(figure));
   const sentences = figures.map((figure) => describeFigure(figure, loads));
-  const opening = areAllEqual && isHarmless && figures.length > 0 ? [describeEquality(figures, loads)] : [];
+  const opening = areAllEqual && isHarmless ? [describeEquality(compared, loads)] : [];
   return inStep([...opening, ...sentences], loads);
 }
 

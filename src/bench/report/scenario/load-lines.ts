@@ -1,9 +1,10 @@
 /** The lines of a scenario's table. A line is a phase of a load, or a whole load with the figures of a phase. */
 
 import { partAt } from '../../analysis/boundary.ts';
+import { withoutFailureCaveat } from '../../analysis/caveats.ts';
 import { withBatchInterval } from '../../analysis/figure-limits.ts';
 import { greatestLag } from '../../analysis/lag.ts';
-import type { Outage, Phase } from '../../analysis/result-schema.ts';
+import type { Outage, Phase, Timeline } from '../../analysis/result-schema.ts';
 import { downCondition } from '../../analysis/row-conditions.ts';
 import { MAX_FAILED_SHARE } from '../../analysis/row-reliability.ts';
 import type { LabelledLoad } from './labels.ts';
@@ -46,7 +47,7 @@ export function phaseLines(load: LabelledLoad): LoadLine[] {
 
 /** Returns one line, unless the load is split and its timeline is missing. */
 function wholeLines(load: LabelledLoad): LoadLine[] {
-  const timedOut = (load.timeline?.phases ?? []).reduce((sum, phase) => sum + (phase.timed_out ?? 0), 0);
+  const timedOut = load.timeline === undefined ? 0 : timeoutsIn(load.timeline);
   return load.rows.map((row) => ({
     load,
     phase: null,
@@ -69,8 +70,12 @@ function wholeLines(load: LabelledLoad): LoadLine[] {
     reads_unjudged: row.reads?.unjudged,
     lag: greatestLag(row.lag),
     outages: load.timeline?.outages ?? [],
-    isMeanUnreliable: row.verdict !== 'ok' || omitsTimeouts({ timed_out: timedOut, writes: row.requests }),
+    isMeanUnreliable: row.verdict !== 'ok',
   }));
+}
+
+export function timeoutsIn({ phases }: Timeline): number {
+  return phases.reduce((sum, phase) => sum + (phase.timed_out ?? 0), 0);
 }
 
 /** Returns true if so many writes timed out that the mean of the others is too low. */
@@ -78,10 +83,11 @@ export function omitsTimeouts({ timed_out: timedOut = 0, writes }: Pick<Phase, '
   return timedOut > MAX_FAILED_SHARE * writes;
 }
 
-/** Judges the row that has this time of the load. */
+/** Judges the row that has this time of the load, except for its failed writes, which belong to single phases. */
 export function isRowReliable({ row: first, rows }: LabelledLoad, atMs: number): boolean {
   const startsMs = rows.map((row) => row.began_ms - first.began_ms);
-  return rows[partAt(startsMs, atMs)]?.verdict === 'ok';
+  const row = rows[partAt(startsMs, atMs)];
+  return row !== undefined && withoutFailureCaveat(row).verdict === 'ok';
 }
 
 export function beginsLoad({ phase }: LoadLine): boolean {

@@ -3,9 +3,10 @@
  * so a narrow terminal never leaves them out.
  */
 
+import { withoutFailureCaveat } from '../../analysis/caveats.ts';
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import type { Outage, RowFigures } from '../../analysis/result-schema.ts';
+import type { Outage, QuorumResult, RowFigures } from '../../analysis/result-schema.ts';
 import { mayHaveStaleReads, requestsPerSecond, throughputIn } from '../../analysis/row-figures.ts';
 import { isThinPercentile } from '../../analysis/row-reliability.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
@@ -139,7 +140,7 @@ export function loadTable(loads: readonly LabelledLoad[]): TitledTable {
   const values = shownColumns(lines).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
   const ofLag = values.some(({ figure: own }) => own === 'lag') ? awayNotes(lines.map(({ lag }) => lag)) : [];
-  const notes = [...actionNotes(lines), ...markNotes(lines), ...ofLag, ...loadNotes(sweepsOf(loads)), ...servedReadsNotes(lines)];
+  const notes = [...actionNotes(lines), ...markNotes(lines), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(lines)];
   const atStart = sharedConditions(loads);
   const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
   const title = titleWithCluster(hasQuorumColumn ? 'Loads' : `Loads at quorum ${atStart.quorum}`, atStart);
@@ -215,6 +216,13 @@ function actionNotes(lines: readonly LoadLine[]): string[] {
     const actions = new Set(planned.map((phase) => `${eventsText(phase)} at ${tenths(phase.from_ms)} s`));
     return actions.size === 0 ? [] : [`During the rows of "${step}": ${[...actions].join('; ')}.`];
   });
+}
+
+/** `markNotes` explains the timeouts of a load with phases. */
+function rowNotes(loads: readonly LabelledLoad[]): string[] {
+  const withPhases = new Set(loads.flatMap(({ timeline }) => timeline?.load ?? []));
+  const revised = (row: QuorumResult): QuorumResult => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
+  return loadNotes(sweepsOf(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })));
 }
 
 function markNotes(lines: readonly LoadLine[]): string[] {

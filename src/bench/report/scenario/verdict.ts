@@ -1,5 +1,5 @@
 /** What a scenario's report says about its own success: failed steps, missed expectations, and failures that it does not expect. */
-import { reliabilityOf } from '../../analysis/caveats.ts';
+import { withoutFailureCaveat } from '../../analysis/caveats.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { QuorumResult, RunResult } from '../../analysis/result-schema.ts';
 import { explainGot } from '../../analysis/run-verdict.ts';
@@ -9,6 +9,7 @@ import type { Line } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
 import { missedExpectations } from '../kinds/kind.ts';
 import { expectLine, verdictLine } from '../verdict.ts';
+import { omitsTimeouts, timeoutsIn } from './load-lines.ts';
 
 /** Returns the sentences about the first missed expectation, or else about failed steps; none if there is neither. */
 export function failureSentences(result: Run): readonly string[] {
@@ -43,12 +44,16 @@ export function lossAdvice(result: RunResult): string[] {
   return losses.length === 0 ? [] : [`To expect lost writes, add \`${expectLine(result, losses)}\`.`];
 }
 
-/** The failed writes of a load with events belong to some of its phases, which judge their own means (load-lines.ts). */
+/**
+ * The failed writes of a load with events belong to some of its phases, which judge their own means (load-lines.ts). They speak against the
+ * mean of the whole load only if they timed out.
+ */
 export function withoutFailureCaveats(result: RunResult): RunResult {
-  const withPhases = new Set(result.timelines?.map(({ load }) => load));
-  const revised = (row: QuorumResult): QuorumResult =>
-    withPhases.has(row.load.name) && row.caveats.some(({ code }) => code === 'failed_writes')
-      ? { ...row, ...reliabilityOf(row.caveats.filter(({ code }) => code !== 'failed_writes')) }
-      : row;
+  const timelines = new Map(result.timelines?.map((timeline) => [timeline.load, timeline]));
+  const revised = (row: QuorumResult): QuorumResult => {
+    const timeline = timelines.get(row.load.name);
+    const isKept = timeline === undefined || omitsTimeouts({ timed_out: timeoutsIn(timeline), writes: row.requests });
+    return isKept ? row : withoutFailureCaveat(row);
+  };
   return { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })) };
 }

@@ -235,6 +235,8 @@ layer:
       type: text
       color: "#CC3311"
       baseline: bottom
+      dx:
+        expr: datum.dx
       dy: -5
       fontWeight: bold
     encoding:
