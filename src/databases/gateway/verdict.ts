@@ -82,9 +82,11 @@ export async function isReplayed({ engine, servers, time }: Context, node: numbe
   return stuck === null && (await servers.whyReplayIsBlocked(node)) === null;
 }
 
-export async function whyNotReplaying({ servers, replicas }: Context, node: number): Promise<string | null> {
+export async function whyNotReplaying({ servers, replicas, engine }: Context, node: number): Promise<string | null> {
   const blocked = await servers.whyReplayIsBlocked(node);
-  const stuck = blocked !== null || replicas.isPrimaryOutdated ? null : await servers.whyReplicaIsStuck(node);
+  // A diverged replica is stuck only as a follower: it still applies what it has received, at the latest when its hold ends.
+  const appliesOwnLog = replicas.diverged.includes(node) && !engine.appliesLogOnPromotion;
+  const stuck = blocked !== null || replicas.isPrimaryOutdated || appliesOwnLog ? null : await servers.whyReplicaIsStuck(node);
   if (stuck === null) return blocked;
   // A new copy needs a primary that runs.
   const next = stuck.next.filter((steps) => steps.every(({ kind }) => kind !== 'reseed'));

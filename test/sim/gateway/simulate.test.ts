@@ -17,6 +17,12 @@ test('the gateway keeps its rules under random faults', { timeout }, async () =>
   expect(total.promotions).toBeGreaterThan(SEEDS.length);
 });
 
+test('a held replica that has diverged passes the dry run of a forced promotion', async () => {
+  const { violation, history } = await simulateGateway(634_782_003);
+  expect(violation).toBeNull();
+  expect(history.join('\n')).toMatch(/> hold \(n3\).*> reset log \(n1\).*> rehearse \(n3\)/s);
+});
+
 test('a seed repeats exactly, whatever ran before it', async () => {
   const [first, other, again] = [await simulateGateway(7), await simulateGateway(8), await simulateGateway(7)];
   expect(again).toEqual(first);
