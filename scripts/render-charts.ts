@@ -4,7 +4,7 @@
  *   npm run build:charts [NAME…]
  *
  * All charts take about twelve minutes, and need PostgreSQL and Redis. The machine must be idle, because a run with an unreliable mean
- * stops the script.
+ * stops the script. README.md's table and docs/report.png show the same run as `latency-vs-quorum`, so renew them with that chart.
  */
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
