@@ -2,8 +2,10 @@
  * The lag of the followers during a load (proven-lag.ts): the age of the oldest write that each one lacks. A time without
  * an observation is a gap, and never 0. Rows, phases and the timeline all read these samples.
  */
+
 import { z } from 'zod';
 import type { Document } from '../../lib/document.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Bound } from './bound.ts';
 import { partAt } from './boundary.ts';
@@ -35,8 +37,10 @@ export type PeakLag = Document<z.infer<typeof peakLagSchema>>;
 /** A stored load is divided into this many intervals, and further at its events. */
 const INTERVALS = 200;
 
+/** Returns the greatest lag of each follower, in the order of the nodes. */
 export function peakLags(samples: readonly LagSample[]): PeakLag[] {
-  return [...Map.groupBy(samples, ({ node }) => node)].map(([node, own]) => ({
+  const byNode = [...Map.groupBy(samples, ({ node }) => node)].sort(([a], [b]) => compareNodeIds(a, b));
+  return byNode.map(([node, own]) => ({
     node,
     max_ms: knownByLag(own).at(-1)?.lagMs ?? null,
     has_gaps: own.some(({ lagMs, isBound }) => lagMs === null || isBound),

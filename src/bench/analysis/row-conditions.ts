@@ -4,11 +4,11 @@ import { type Action, describeAction, type MarkKind, TRAITS } from '../../cluste
 import { describeFaults, lossInForce, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { formatDelaysByNode, recordedDelays } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import { list } from '../../lib/text.ts';
 import { describeStore } from '../../store/api/store.ts';
 import { CHANGING, type Conditions } from './conditions.ts';
 import type { BenchCluster, Mark, Workload } from './result-schema.ts';
-import { compareNodeIds } from './row-figures.ts';
 import { downNodes, faultsAt } from './timeline.ts';
 
 export function workloadConditions(workload: Workload): Conditions {

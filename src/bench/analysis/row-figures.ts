@@ -4,11 +4,6 @@ import { toleratedOutages } from '../../lib/majority.ts';
 import type { QuorumResult, RowFigures } from './result-schema.ts';
 import { AT_LEADER } from './sweep-schema.ts';
 
-/** Sorts n2 before n10. */
-export function compareNodeIds(a: string, b: string): number {
-  return a.localeCompare(b, 'en', { numeric: true });
-}
-
 /** Returns the distance from the mean to the upper end of its 95 % interval, in ms, because the lower end may be cut at zero. */
 export function halfInterval({ ci95_ms: interval, avg_latency_ms: mean }: Pick<RowFigures, 'ci95_ms' | 'avg_latency_ms'>): number | null {
   return interval === null || mean === null ? null : interval[1] - mean;

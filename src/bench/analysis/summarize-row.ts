@@ -9,6 +9,7 @@
 import type { ParityTotals } from '../../cluster/model/parity-schema.ts';
 import { replicationTimes, type WriteTrace } from '../../cluster/model/write-trace.ts';
 import type { Distribution } from '../../lib/distribution.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import { percentile } from '../../lib/quantile.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
@@ -20,7 +21,7 @@ import { correlatedInterval, isMostlyRampDown } from './figure-limits.ts';
 import { type LagSample, peakLags } from './lag.ts';
 import { reorderingOf } from './reordering.ts';
 import type { ReadResult, RowFigures } from './result-schema.ts';
-import { compareNodeIds, toleratedOutagesIn } from './row-figures.ts';
+import { toleratedOutagesIn } from './row-figures.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 import { awaitedFollower } from './slow-follower.ts';
 import { countStale, countUnjudged } from './staleness.ts';

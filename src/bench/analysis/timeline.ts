@@ -6,6 +6,7 @@
  */
 
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { meanInterval95, summarise } from '../stats/statistics.ts';
@@ -14,7 +15,6 @@ import { partAt } from './boundary.ts';
 import { greatestLag, type LagSamples, lagInPart, peakLags } from './lag.ts';
 import { type Load, withLoads } from './loads.ts';
 import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
-import { compareNodeIds } from './row-figures.ts';
 import { judgePhase } from './row-reliability.ts';
 import { countStale, countUnjudged } from './staleness.ts';
 import { outagesOf } from './write-outage.ts';

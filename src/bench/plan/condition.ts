@@ -5,9 +5,11 @@
  * A sweep returns to the same condition before each row. It goes through the three lists of stages below, in their order. Each stage
  * compares one aspect of the present condition with the wanted one, and returns the actions that remove the difference.
  */
+
 import type { Action } from '../../cluster/model/action.ts';
 import { type Link, pairsOf, type Settings, withCuts } from '../../cluster/spec/runtime-settings.ts';
 import { type Distribution, formatDistribution } from '../../lib/distribution.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 
 export interface Condition {
   readonly settings: Settings;
@@ -135,7 +137,7 @@ function onNodes(kind: 'kill' | 'pause' | 'resume' | 'restart', condition: Condi
 }
 
 function idsOf({ settings }: Condition): string[] {
-  return [...settings.links.keys()].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  return [...settings.links.keys()].sort(compareNodeIds);
 }
 
 /** Groups the nodes by a property, which the nodes of a group share. */

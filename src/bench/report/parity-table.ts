@@ -5,6 +5,7 @@
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp } from '../../cluster/model/replica-diff.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import { list } from '../../lib/text.ts';
 import { type Load, type Run, withLoads } from '../analysis/loads.ts';
 import type { ParityColumn, RunResult } from '../analysis/result-schema.ts';
@@ -216,7 +217,7 @@ function followerColumns<Row>(
   cell: (row: Row, node: string) => string | null,
   last: (row: Row) => readonly ParityRow[],
 ): ColumnDefinition<Row>[] {
-  const nodes = [...new Set(compared.map(({ node }) => node))].sort(new Intl.Collator('en', { numeric: true }).compare);
+  const nodes = [...new Set(compared.map(({ node }) => node))].sort(compareNodeIds);
   return nodes.map((node) => ({
     heading: node,
     isNumber: true,

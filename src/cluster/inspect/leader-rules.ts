@@ -10,6 +10,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { type PollOptions, pollFor } from '../../io/wait.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 import { majorityOf, promotionOf } from '../../lib/majority.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -217,6 +218,6 @@ export function mostAdvancedOf<Node extends { readonly node: string; readonly wa
   statuses: readonly Node[],
 ): Node | null {
   const versionOf = ({ watermark }: Node): Version => parseVersion(watermark ?? '') ?? ZERO;
-  const byName = statuses.toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
+  const byName = statuses.toSorted((a, b) => compareNodeIds(a.node, b.node));
   return byName.toSorted((a, b) => compareVersions(versionOf(b), versionOf(a)))[0] ?? null;
 }

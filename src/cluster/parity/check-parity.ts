@@ -2,9 +2,11 @@
  * Compares the replicas while other clients may write. `ParityCheck.#compare` takes the readings, and model/key-verdict.ts decides from
  * them. The rest of this file is about how long to wait, and about a change of the leader, after which the comparison starts again.
  */
+
 import { traitsOf } from '../../databases/traits.ts';
 import { pollFor, sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -288,7 +290,7 @@ class ParityCheck {
     const { leader: found } = await waitForOpenLeader(() => this.#findLeader(), { withinMs, everyMs: SLOW_POLL_MS }, keepsWaiting);
     if (found?.phase !== 'open') return null;
     if (!this.#wasLeaderless && found.node === last.id && found.epoch === this.#initial?.epoch) return null;
-    const nodes = [last, ...followers].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
+    const nodes = [last, ...followers].sort((a, b) => compareNodeIds(a.id, b.id));
     const leader = nodes.find(({ id }) => id === found.node) ?? last;
     return { ...this.#cluster, leader, followers: nodes.filter((node) => node !== leader) };
   }

@@ -13,6 +13,11 @@ test('a gap of any follower makes the greatest lag a lower bound, and only gaps 
   expect(greatestLag(peakLags([unknown]))).toBeUndefined();
 });
 
+test('the peaks are in the order of the nodes, whichever follower has the first sample', () => {
+  const samples = ['n10', 'n3', 'n2'].map((node, index) => ({ node, atMs: index, lagMs: 5 }));
+  expect(peakLags(samples).map(({ node }) => node)).toEqual(['n2', 'n3', 'n10']);
+});
+
 test('an hour of samples is thinned to a few hundred, and each phase keeps its peak and its gap', () => {
   const special = new Map([
     [1_000_000, 7_000],

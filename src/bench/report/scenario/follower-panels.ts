@@ -1,6 +1,6 @@
 /** The plots of a timeline that show the followers: their lag, and what the reads at each node returned. The time is in the field `s`. */
+import { compareNodeIds } from '../../../lib/node-order.ts';
 import { type LagSample, peakLags } from '../../analysis/lag.ts';
-import { compareNodeIds } from '../../analysis/row-figures.ts';
 import { countStale, countUnjudged } from '../../analysis/staleness.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, TEXT } from '../charts/chart.ts';
 import { thinOut } from '../charts/time.ts';

@@ -3,6 +3,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { host } from '../../../io/host/host.ts';
+import { compareNodeIds } from '../../../lib/node-order.ts';
 import type { ProcessState } from '../../state/observe.ts';
 import { STATES } from './containers.ts';
 import { type Labels, listContainers, PODMAN_COMPOSE_LABEL, PROJECT_LABEL, type ServiceContainer } from './list-containers.ts';
@@ -52,7 +53,7 @@ export async function findContainerId(project: string, service: string): Promise
 export async function projectsOf(file: string, timeoutMs?: number): Promise<UserProject[]> {
   const all = await listContainers({ timeoutMs });
   const nodes = all.filter(({ service, environment, labels }) => environment.get('NODE_ID') === service && isOfFile(labels, file));
-  nodes.sort((a, b) => a.service.localeCompare(b.service, 'en', { numeric: true }));
+  nodes.sort((a, b) => compareNodeIds(a.service, b.service));
   return [...Map.groupBy(nodes, ({ project }) => project)].map(([name, members]) => {
     const labels = members[0]?.labels ?? {};
     const podmanComposeVersion = labels[PODMAN_COMPOSE_LABEL] ?? null;
