@@ -13,7 +13,7 @@ const WAIT_MS: Ms = 1_000;
 const POLL_MS: Ms = 5;
 
 export async function admitsReplica(context: Context, opening: Opening, node: number): Promise<boolean> {
-  const { leadership, replicas, servers, engine, time } = context;
+  const { leadership, replicas, servers, time } = context;
   if (node === leadership.roles.source) return false;
   const isServed = (): boolean => leadership.transfer?.receivers.includes(node) ?? leadership.phase.name === 'open';
   await awaitDecision(context, isServed);
@@ -23,9 +23,24 @@ export async function admitsReplica(context: Context, opening: Opening, node: nu
     (await tryWithin(WAIT_MS, servers.incarnationOf(roles.source), time)) === (transfer ?? phase).incarnation;
   await opening.compare(node);
   if ((transfer === null && !replicas.mayFollow(node)) || !(await isSameSource())) return false;
-  if ((await engine.control?.canFollow?.(node, roles.source)) === false) return false;
-  await engine.control?.keepData?.(node, roles.source);
-  return (await isSameSource()) && phase === leadership.phase;
+  const isPrepared = prepareToFollow(context, node, roles.source);
+  // A frozen source does not respond, and a replica that waits here makes no connection to the next source.
+  while (phase === leadership.phase) {
+    const result = await tryWithin(WAIT_MS, isPrepared, time);
+    if (result !== null) return result && (await isSameSource()) && phase === leadership.phase;
+  }
+  return false;
+}
+
+/** Returns false if the replica cannot follow the source, or if the data that the source would overwrite could not be set aside. */
+async function prepareToFollow({ engine: { control } }: Context, node: number, source: number): Promise<boolean> {
+  try {
+    if ((await control?.canFollow?.(node, source)) === false) return false;
+    await control?.keepData?.(node, source);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 export async function admitsClient(context: Context, opening: Opening, node: number): Promise<boolean> {

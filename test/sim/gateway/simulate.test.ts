@@ -23,6 +23,12 @@ test('a held replica that has diverged passes the dry run of a forced promotion'
   expect(history.join('\n')).toMatch(/> hold \(n3\).*> reset log \(n1\).*> rehearse \(n3\)/s);
 });
 
+test('a replica whose admission waits for a frozen primary catches up from the next source', async () => {
+  const { violation, history } = await simulateGateway(700_000_041, [23, 27, 34, 36, 37, 39, 40, 41, 42, 48]);
+  expect(violation).toBeNull();
+  expect(history.join('\n')).toMatch(/^.*redis.*> promote \(n4\).*> pause \(n4\).*> rehearse \(n1\)/s);
+});
+
 test('a seed repeats exactly, whatever ran before it', async () => {
   const [first, other, again] = [await simulateGateway(7), await simulateGateway(8), await simulateGateway(7)];
   expect(again).toEqual(first);
