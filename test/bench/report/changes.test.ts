@@ -222,6 +222,7 @@ test('the marks of failed writes keep their words at the left end of an axis, an
   const drawn = charts.get('latency-vs-delay') ?? '';
   expect(drawn.match(/"text":"× \d+ failed"/g)).toHaveLength(2);
   expect(drawn).toContain('× writes failed');
+  expect(charts.get('model')).toContain('× writes failed');
 });
 
 test('the mean of a load with actions is marked in the plot if it omits writes that timed out, and its first phase is not', () => {

@@ -15,11 +15,9 @@ import { endLabels, errorBars, lines, type Point, pointLabels, type Series } fro
 import { type SweptAxis, sweptAxis } from './swept-axis.ts';
 
 export function latencyPanel(facts: Facts): Panel {
-  const caveat = facts.measured.some(({ verdict }) => verdict !== 'ok') ? ` · ${CAVEAT_MARK} not reliable` : '';
-  const failures = failureLegend(facts).map((legend) => ` · ${legend}`);
   return {
     title: titleOf(facts),
-    subtitle: [sweepCaption(facts.result) + caveat + failures.join('')],
+    subtitle: [captionOf(facts)],
     alt: latencyAlt(facts),
     draw: (width, height) => drawLatency(facts, percentilesOf(facts.measured), width, height),
   };
@@ -32,10 +30,16 @@ export function meanVsModel(facts: Facts): Panel | null {
   const drawn: Series = { label: 'delays', color: COLORS.text, style: 'rings', points };
   return {
     title: 'The mean, the model, and the delays that this run drew',
-    subtitle: [sweepCaption(facts.result), 'rings: what the drawn delays cost, without any overhead'],
+    subtitle: [captionOf(facts), 'rings: what the drawn delays cost, without any overhead'],
     alt: `What the drawn delays cost. ${points.map((point) => `${point.x}: ${latencyText(point.ms)}`).join('; ')}.`,
     draw: (width, height) => drawLatency(facts, [drawn], width, height),
   };
+}
+
+/** Returns the conditions of the sweep, and a legend of the marks that `drawLatency` makes. */
+function captionOf(facts: Facts): string {
+  const caveats = facts.measured.some(({ verdict }) => verdict !== 'ok') ? [`${CAVEAT_MARK} not reliable`] : [];
+  return [sweepCaption(facts.result), ...caveats, ...failureLegend(facts)].join(' · ');
 }
 
 /** Draws the mean over the model and the `background`. */
