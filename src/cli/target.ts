@@ -107,7 +107,7 @@ export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promi
 }
 
 /** Returns a node's refusal of a quorum with the name of the cluster, which the node lacks. Returns other errors as they are. */
-export function withClusterOfQuorum(error: unknown, { name, nodes }: Cluster, quorum: number | undefined): unknown {
+export function withClusterOfQuorum<Thrown>(error: Thrown, { name, nodes }: Cluster, quorum: number | undefined): Thrown | KvctlError {
   const followers = nodes.length - 1;
   if (!(error instanceof KvctlError) || error.code !== 'invalid_quorum' || quorum === undefined || quorum <= followers) return error;
   return new KvctlError(error.code, describeTooFewFollowers(name, followers, quorum), error.detail, error);

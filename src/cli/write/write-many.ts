@@ -16,7 +16,7 @@ import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BulkWriter } from '../../store/client/bulk-writer.ts';
 import type { Context } from '../context.ts';
 import { promptForStdin } from '../options/stdin.ts';
-import { type TargetNode, targetNodeOf } from '../target.ts';
+import { type TargetNode, targetNodeOf, withClusterOfQuorum } from '../target.ts';
 import { type Entry, EntryReader, type ReadOptions } from './read-entries.ts';
 import { retryOptionsOfWrite, type WriteCommandOptions } from './write-one.ts';
 
@@ -153,7 +153,8 @@ class Writer {
         () => {
           this.written += 1;
         },
-        (error: KvctlError) => {
+        (refusal: KvctlError) => {
+          const error = withClusterOfQuorum(refusal, this.#cluster, this.#options.quorum);
           this.fail(
             new KvctlError(error.code, `${this.#source.name}: entry ${entry.number}: ${reasonOf(error, entry)}`, error.detail, error),
           );
