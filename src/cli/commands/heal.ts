@@ -4,7 +4,7 @@
  */
 import type { Command } from 'commander';
 import { endHold } from '../../cluster/admin/end-hold.ts';
-import { heal } from '../../cluster/faults/partitions.ts';
+import { areConnected, heal } from '../../cluster/faults/partitions.ts';
 import { adviceFor, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { describeStopped, isClusterStopped } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
@@ -40,10 +40,11 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
   const cluster = await clusterOf(context, { needs: 'all' });
   const groups = await resolveGroups(cluster, selectors);
   const isStopped = await isClusterStopped(cluster);
+  const wasConnected = await areConnected(cluster, groups);
   const outcome = await context.out.change(
     'healing partitions',
     () => heal(cluster, groups),
-    () => !isStopped,
+    () => !isStopped && !wasConnected,
   );
   if (outcome.unreached.length > 0) {
     const ids = outcome.unreached.join(',');
@@ -56,6 +57,9 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
     context.out.warn(`${who} ${why}; then heal again`);
   }
   const result = healResult(cluster.name, outcome, selectors.length === 0);
-  context.out.result(isStopped ? { ...result, table: () => describeStopped(cluster.name) } : result);
+  if (isStopped) context.out.result({ ...result, table: () => describeStopped(cluster.name) });
+  else if (wasConnected)
+    context.out.result({ ...result, table: () => (groups.length === 0 ? 'there was no partition' : 'these nodes were not cut off') });
+  else context.out.result(result);
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
 }

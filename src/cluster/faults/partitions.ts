@@ -10,11 +10,12 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { recordedSettings } from '../admin/change-settings.ts';
+import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo, adviceFor, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
 import { requireRunning } from '../inspect/liveness.ts';
 import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { nameOption } from '../spec/names.ts';
-import { type CutChange, cutsAt, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
+import { type CutChange, cutsAt, cutsIn, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { lacksGateway, type ObservedNode } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
@@ -80,6 +81,22 @@ export async function heal(
   return { ...(await setLinks(cluster, groups, 'open', options)), reconnected };
 }
 
+/** Returns true if all nodes concerned report that no link between these groups is cut. The groups are those of `heal`. */
+export async function areConnected(cluster: Cluster, groups: readonly (readonly string[])[]): Promise<boolean> {
+  const observed = cluster.target === 'remote' ? [] : await observeNodes(cluster);
+  if (observed.some(isAway)) return false;
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: cluster.target === 'remote' ? REMOTE_RESPONSE_TIMEOUT_MS : CALL_MS });
+  const ids = cluster.nodes.map(({ id }) => id);
+  const links = withCuts({ cut: new Map() }, 'open', pairsOf(ids, groups));
+  const reports = cluster.nodes.map(async ({ id, url }): Promise<boolean> => {
+    const others = Object.keys(cutsAt(links, id));
+    if (others.length === 0) return true;
+    const cut = await client.network(url).then(cutsIn, () => null);
+    return cut !== null && !others.some((other) => cut.includes(other));
+  });
+  return !(await Promise.all(reports)).includes(false);
+}
+
 /** Puts nodes back on their network. Returns those that were off it. */
 function reconnect(name: string, ids: readonly string[], options: LifecycleOptions): Promise<string[]> {
   return onNodes(name, ids, { ...options, doing: 'kvctl heal' }, async ({ driver, state, observed }) => {
@@ -91,6 +108,10 @@ function reconnect(name: string, ids: readonly string[], options: LifecycleOptio
 
 function connectionOf({ container }: ObservedNode): NetworkConnection {
   return container?.isConnected === false ? 'disconnected' : 'connected';
+}
+
+function isAway(item: ObservedNode): boolean {
+  return item.state !== 'running' || connectionOf(item) === 'disconnected';
 }
 
 async function setLinks(
@@ -151,7 +172,7 @@ async function tell(cluster: Cluster, ids: readonly string[], links: Pick<Settin
 function awayFrom({ name }: ClusterState, observed: readonly ObservedNode[], named: readonly string[]): string[] {
   const wanted = observed.filter(({ node }) => named.includes(node.id));
   requireRunning(name, wanted, observed);
-  const away = observed.filter((item) => item.state !== 'running' || connectionOf(item) === 'disconnected').map(({ node }) => node.id);
+  const away = observed.filter(isAway).map(({ node }) => node.id);
   const disconnected = named.filter((id) => away.includes(id));
   if (disconnected.length > 0) throw offNetwork(name, disconnected);
   return away;

@@ -5,7 +5,7 @@
 import { isDataSetting } from '../../databases/data-settings.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import type { NodeStatus } from '../../store/api/api.ts';
 import type { DamageReport } from '../../store/api/damage.ts';
 import { knownLagMs } from '../../store/api/lag.ts';
 import { damageInOldMessage, findingInOldMessage } from '../../store/api/older-messages.ts';
@@ -15,6 +15,7 @@ import { maxVersion, parseVersion, ZERO } from '../../store/core/version.ts';
 import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
+import { cutsIn } from '../spec/runtime-settings.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import type { ObservedNode, ProcessState } from '../state/observe.ts';
 import { clusterPaths, stateHome } from '../state/paths.ts';
@@ -237,10 +238,6 @@ async function completeReport(client: KvClient, node: InspectedNode, status: Nod
 function failureOf(message: string | null | undefined, damage: NodeStatus['damage']): Failure | null {
   if (message === null || message === undefined) return null;
   return { message, damage: damage === undefined ? damageInOldMessage(message) : damage };
-}
-
-function cutsIn({ nodes }: NetworkResponse): string[] {
-  return Object.keys(nodes).filter((id) => nodes[id]?.is_partitioned || nodes[id]?.one_way);
 }
 
 /** Returns the ids of the nodes that run, but take nothing more until they are started again. */

@@ -8,7 +8,7 @@
 
 import { type Distribution, formatDistribution, parseDistribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import type { FaultsRequest, NetworkRequest } from '../../store/api/api.ts';
+import type { FaultsRequest, NetworkRequest, NetworkResponse } from '../../store/api/api.ts';
 import type { Action, NetworkChange } from '../model/action.ts';
 
 /** Messages to a node are delayed, and lost with the probability `loss`. */
@@ -184,6 +184,11 @@ export function cutsAt({ cut }: Pick<Settings, 'cut'>, id: string): LinkChanges 
     return [other, { one_way: isIncomingLost ? 'in' : 'out' }];
   });
   return Object.fromEntries(changes);
+}
+
+/** Returns the nodes to which a node reports a cut, in one direction or both. */
+export function cutsIn({ nodes }: NetworkResponse): string[] {
+  return Object.keys(nodes).filter((id) => nodes[id]?.is_partitioned || nodes[id]?.one_way);
 }
 
 /**
