@@ -27,7 +27,7 @@ import {
   titleOf,
   UNKNOWN,
 } from './parity-notes.ts';
-import { firstRowOf, sweptHeading } from './sweep.ts';
+import { firstRowOf, isOneQuorumSweep, sweptHeading } from './sweep.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 /** With more followers, a column for each does not fit a screen. */
@@ -173,7 +173,7 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
   const areAllReached = loads.every(({ settled }) => reachedIn(settled).length === settled.length);
   type Column = ColumnDefinition<readonly [name: string, parity: RepeatedParity]>;
   const quorum: Column = { heading: 'quorum', isNumber: true, value: ([, parity]) => `${parity.quorum}` };
-  const label: Column = results.every(({ sweeps }) => sweeps.length === 1) ? quorum : { heading: 'row', value: ([name]) => name };
+  const label: Column = results.every(({ sweeps }) => isOneQuorumSweep(sweeps)) ? quorum : { heading: 'row', value: ([name]) => name };
   const columns: readonly Column[] = [
     label,
     { heading: 'fewest', isNumber: true, value: ([, { fewestInSync, followers }]) => `${fewestInSync} of ${followers}` },

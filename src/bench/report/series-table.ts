@@ -13,7 +13,7 @@ import { loadNotes } from './latency-tables.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { readNotes } from './read-notes.ts';
 import { type Spread, spreadOf } from './series-rows.ts';
-import { rowsInRunOrder } from './sweep.ts';
+import { isOneQuorumSweep, rowsInRunOrder } from './sweep.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 /** A level of `synchronous_commit` has no `row`. */
@@ -29,8 +29,8 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
   const { results, sweeps } = pooled;
   const rows = sweeps.flatMap(rowsInRunOrder);
   const lines = spreadOf(pooled).map((spread): SeriesLine => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
-  const isOneSweep = sweeps.length === 1 && lines.length === rows.length;
-  const label: Column = isOneSweep ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
+  const isByQuorum = isOneQuorumSweep(sweeps) && lines.length === rows.length;
+  const label: Column = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
   const facts = { lines, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
   const counts = columnsOf('series', facts);

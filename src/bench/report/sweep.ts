@@ -113,3 +113,8 @@ function unique(values: readonly string[]): string[] {
 export function isSwept({ is_split: isSplit, sweep: { parameter, values, fixed } }: BenchResult): boolean {
   return !isSplit && (parameter !== 'quorum' || values.length > 1 || fixed !== undefined);
 }
+
+/** Returns true if the quorum alone identifies a row of these sweeps. */
+export function isOneQuorumSweep(sweeps: readonly BenchResult[]): boolean {
+  return sweeps.length === 1 && sweeps[0]?.sweep.parameter === 'quorum';
+}

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
-import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { chartsOf, type ReportDocument } from '../../../src/bench/report/document.ts';
 import { reportMarkdown, screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { seriesDocument } from '../../../src/bench/report/kinds/series.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import type { Lab } from './bench-fixture.ts';
-import { makeBenchRun } from './run-fixture.ts';
+import { makeBenchRun, makeRun } from './run-fixture.ts';
 
 /** Each run has these means at quorums 1 and 5. */
 function seriesOf(means: readonly (readonly [number, number])[], labOfRun: (index: number) => Lab = () => ({})): ReportDocument {
@@ -18,6 +18,10 @@ function seriesOf(means: readonly (readonly [number, number])[], labOfRun: (inde
     };
     return makeBenchRun({ quorums: [1, 5], seed: index + 1, override, ...labOfRun(index) }).result;
   });
+  return documentOfSeries(results);
+}
+
+function documentOfSeries(results: readonly RunResult[]): ReportDocument {
   return seriesDocument({
     pooled: poolRuns(results),
     plannedRuns: 3,
@@ -72,4 +76,13 @@ test('the short delays of an interrupted load are not put down to chance', () =>
 test('the caption of a series says that a run is missing, and that a follower was down in another', () => {
   const { circumstances } = seriesOf(MEANS.slice(0, 2), (index) => ({ down: index === 0 ? [] : ['n6'] }));
   expect(circumstances).toEqual(expect.arrayContaining(['2 of 3 runs from seed 1', 'n6 down in some runs']));
+});
+
+test('the tables of a series of several sizes of a cluster name the followers, and not the quorum', () => {
+  const each = (value: string): Lab => ({ followers: Number(value), quorums: [Number(value) / 2] });
+  const results = [1, 2].map(
+    (seed) => makeRun({ sweeps: [{ name: 'bench', parameter: 'followers', values: ['2', '4'], each, seed }] }).result,
+  );
+  const screen = screenMarkdown(documentOfSeries(results), false);
+  expect(screen.match(/^\| (row|followers=\d) \|/gm)).toEqual(Array(2).fill(['| row |', '| followers=2 |', '| followers=4 |']).flat());
 });
