@@ -169,11 +169,10 @@ test('a row on a running cluster has its settings, and a partition that another 
   const up = `up --followers 2 --quorum 1 --delay 1 --store memory --set QUORUM_TIMEOUT_MS=29000 --port ${await freePorts(3)}`;
   await succeed(home, ...up.split(' '));
   const head = async (): Promise<string> => JSON.parse(await succeed(home, 'status', '-o', 'json')).nodes[2].head;
-  const before = await head();
   // The write of the first row reaches n3, and then waits until n2 is healed.
   await succeed(home, 'partition', 'n2');
   const bench = home.kvctl(['bench', '--quorums', '2,1', '--writes', '1', ...QUICK]);
-  await expect.poll(head, { timeout: 60_000 }).not.toBe(before);
+  await expect.poll(head, { timeout: 60_000 }).toBe('1.1');
   await succeed(home, 'partition', 'n3');
   await succeed(home, 'heal', 'n2');
   const { results } = JSON.parse((await bench).stdout);
@@ -185,7 +184,9 @@ test('a row on a running cluster has its settings, and a partition that another 
 
 test('a series has the reads and the lag of all its runs', async () => {
   const load = { rate: 100, duration: '300ms', read_share: 0.5, read_from: 'n2', keys: 1 };
-  const result = await run(homeOfTest(), { cluster: { ...CLUSTER, quorum: 0 }, steps: [{ load }, { partition: 'n2' }, { load }] });
+  // The `put` makes the reads of the second load stale even if that load gets no acknowledgement before its last read.
+  const steps = [{ load }, { partition: 'n2' }, { put: { key: 'key0', value: 1 } }, { load }];
+  const result = await run(homeOfTest(), { cluster: { ...CLUSTER, quorum: 0 }, steps });
   // The two loads stand for the same row in two runs.
   const runs = result.sweeps.map((sweep) => ({
     ...result,

@@ -74,11 +74,12 @@ test('a temporary cluster rehearses a row with short delays, records its writes,
 });
 
 test('after Ctrl-C in the warm-up, the progress does not go on to the first row', async () => {
-  const head = async (): Promise<string> => JSON.parse(await succeed(home, 'status', '-o', 'json')).nodes[0].head;
-  const before = await head();
+  // NaN if the leader does not respond.
+  const headSeq = async (): Promise<number> => Number(JSON.parse(await succeed(home, 'status', '-o', 'json')).nodes[0].head?.split('.')[1]);
+  const before = await nextSeq();
   const child = home.start(['bench', '--initial-warmup', '1000000']);
   const ended = finished(child);
-  await expect.poll(head).not.toBe(before);
+  await expect.poll(headSeq).toBeGreaterThan(before);
   child.kill('SIGINT');
   expect((await ended).stderr.match(/^(warm-up|quorum 1):/gm)).toEqual(['warm-up:']);
 });
