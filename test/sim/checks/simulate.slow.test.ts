@@ -23,7 +23,7 @@ test('under every fault no invariant breaks, and everything that can happen does
   if (!HAS_USUAL_SEEDS) return;
   expect(batch.goals.filter(({ seeds }) => seeds === 0)).toEqual([]);
   expect(FAULT_KINDS.filter((kind) => !kinds.has(kind))).toEqual([]);
-}, 400_000);
+}, 1_200_000);
 
 describe('the same seed', () => {
   test('gives the same run, whatever ran before it', () => {

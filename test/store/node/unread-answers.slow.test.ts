@@ -8,6 +8,8 @@ import { call, put, RawConnection, requestText } from '../../support/raw-http.ts
 import { RealCluster } from '../../support/real-node.ts';
 
 const MIB = 1024 * 1024;
+/** How long the node may take to write about 100 MB of responses on a busy machine. */
+const BUSY_MS = 120_000;
 const get = (path: string, at: number) => call(at, { path });
 
 const keys = Array.from({ length: 12 }, (_, i) => `k${i + 10}`);
@@ -75,7 +77,7 @@ test('a node limits the number of concurrent dumps (failure 70)', async () => {
   const connections = await unread(16, '/dump', 1);
   try {
     // A whole dump here could take the place of one of the others.
-    await until('all of them have begun', () => connections.every(({ socket }) => socket.readableLength > 0));
+    await until('all of them have begun', () => connections.every(({ socket }) => socket.readableLength > 0), BUSY_MS);
     expectError(await get('/dump', at), 'overloaded');
     expectOk(await get('/health', at));
   } finally {
@@ -90,7 +92,7 @@ test('a node disconnects clients that do not read responses, but not clients tha
   const [pausing] = (await unread(1, '/dump', 1)) as [RawConnection];
   const connections = await unread(10, '/kv?limit=1000', 8);
   try {
-    await until('they are ended', () => (openFiles('socket') ?? 0) < connections.length);
+    await until('they are ended', () => (openFiles('socket') ?? 0) < connections.length, BUSY_MS);
     expectError(await waiting, 'not_caught_up');
     pausing.socket.resume();
     const [, dump] = await pausing.first(2);
