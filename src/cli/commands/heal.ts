@@ -13,7 +13,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
-import { healResult } from '../views/faults.ts';
+import { healResult, nothingToHealResult } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command
@@ -56,10 +56,7 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
       outcome.unreached.length === 1 ? `${ids} may still drop messages, because it is` : `${ids} may still drop messages, because they are`;
     context.out.warn(`${who} ${why}; then heal again`);
   }
-  const result = healResult(cluster.name, outcome, selectors.length === 0);
-  if (isStopped) context.out.result({ ...result, table: () => describeStopped(cluster.name) });
-  else if (wasConnected)
-    context.out.result({ ...result, table: () => (groups.length === 0 ? 'there was no partition' : 'these nodes were not cut off') });
-  else context.out.result(result);
+  const result = (wasConnected ? nothingToHealResult : healResult)(cluster.name, outcome, selectors.length === 0);
+  context.out.result(isStopped ? { ...result, table: () => describeStopped(cluster.name) } : result);
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
 }

@@ -35,6 +35,11 @@ export function healResult(name: string, outcome: PartitionOutcome, isAll: boole
   return linksResult(name, outcome, 'open', (links) => [...back, `healed: ${isAll ? 'all connections' : links}${except}`]);
 }
 
+/** Like `healResult`, for links that were not cut. */
+export function nothingToHealResult(name: string, outcome: PartitionOutcome, isAll: boolean): CommandResult {
+  return linksResult(name, outcome, 'open', (links) => [isAll ? 'there was no partition' : `not cut: ${links}`]);
+}
+
 function linksResult(
   name: string,
   { pairs, unreached, reconnected }: PartitionOutcome,

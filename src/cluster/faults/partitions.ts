@@ -84,14 +84,14 @@ export async function heal(
 /** Returns true if all nodes concerned report that no link between these groups is cut. The groups are those of `heal`. */
 export async function areConnected(cluster: Cluster, groups: readonly (readonly string[])[]): Promise<boolean> {
   const observed = cluster.target === 'remote' ? [] : await observeNodes(cluster);
-  if (observed.some(isAway)) return false;
+  const away = observed.filter(isAway).map(({ node }) => node.id);
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: cluster.target === 'remote' ? REMOTE_RESPONSE_TIMEOUT_MS : CALL_MS });
   const ids = cluster.nodes.map(({ id }) => id);
   const links = withCuts({ cut: new Map() }, 'open', pairsOf(ids, groups));
   const reports = cluster.nodes.map(async ({ id, url }): Promise<boolean> => {
     const others = Object.keys(cutsAt(links, id));
     if (others.length === 0) return true;
-    const cut = await client.network(url).then(cutsIn, () => null);
+    const cut = away.includes(id) ? null : await client.network(url).then(cutsIn, () => null);
     return cut !== null && !others.some((other) => cut.includes(other));
   });
   return !(await Promise.all(reports)).includes(false);
