@@ -3,23 +3,14 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { findChangedFiles } from './test/support/datadriven/changed.ts';
 import { ownersOf } from './test/support/datadriven/owner.ts';
-import FailureReporter from './test/support/failure-reporter.ts';
-import SkipReporter from './test/support/skip-reporter.ts';
+import SummaryReporter from './test/support/summary-reporter.ts';
 
-// The project of a test follows from its name or its directory; CONTRIBUTING.md has the table. `npm test` runs `unit` and `integration`.
-const INTEGRATION = 'test/**/*.integration.test.ts';
+// The directory of a test says what it needs, and `.slow` in its name that only `.ci/run --full` runs it. CONTRIBUTING.md has the table.
+export const END_TO_END = 'test/e2e/**';
 export const SLOW = 'test/**/*.slow.test.ts';
-export const E2E = ['test/**/e2e/**/*.test.ts', 'test/**/*.e2e.test.ts'];
-const BROWSER = ['test/pages/e2e/*.test.ts', 'test/{pages,bench/report/render}/**/*.slow.test.ts'];
-const DATABASES = [
-  'test/{e2e/databases,pages/e2e/databases,e2e/contract,deploy/e2e}/*.test.ts',
-  'test/{databases,cluster/drivers/database}/**/*.{e2e,slow}.test.ts',
-];
-const CONTAINERS = [
-  'test/{e2e/containers,docs/e2e,grader/e2e}/*.test.ts',
-  'test/{cluster/drivers/compose,support/docker-stand-in}/*.e2e.test.ts',
-];
-const GRADING = 'test/grader/e2e/check-*.test.ts';
+const PRERELEASE = 'test/prerelease/**';
+const INTEGRATION = 'test/**/*.integration.test.ts';
+const testsIn = (directory: string): string[] => [`test/e2e/${directory}/**/*.test.ts`];
 
 // The projects run in two groups. The browser is in the first, because it breaks off what it loads when a network of the machine appears,
 // as those of containers do in the second. There are more workers than cores, because tests also wait for processes and timers.
@@ -27,19 +18,19 @@ const FIRST_GROUP = { maxWorkers: availableParallelism() + 2, sequence: { groupO
 const SECOND_GROUP = { maxWorkers: 4, sequence: { groupOrder: 2 } };
 // The timeout is long enough for a busy machine, because it only has to end a test that hangs.
 const OF_NPM_TEST = { ...FIRST_GROUP, setupFiles: ['test/support/only-node.ts'], testTimeout: 120_000 };
-const END_TO_END = { ...SECOND_GROUP, env: { KVCTL_WARM_UP_WRITES: '100' }, testTimeout: 120_000 };
+const ON_CLUSTERS = { ...SECOND_GROUP, env: { KVCTL_WARM_UP_WRITES: '100' }, testTimeout: 180_000 };
 
 /** In each group, the projects with the longest files come first, so that in the end no core idles until one of them is done. */
-const PROJECTS = [
-  { ...FIRST_GROUP, name: 'slow', include: [SLOW], exclude: [...BROWSER, ...DATABASES], testTimeout: 180_000 },
-  { ...FIRST_GROUP, name: 'browser', include: BROWSER, testTimeout: 180_000 },
-  { ...OF_NPM_TEST, name: 'integration', include: [INTEGRATION] },
-  { ...OF_NPM_TEST, name: 'unit', include: ['test/**/*.test.ts'], exclude: [INTEGRATION, SLOW, ...E2E, 'test/prerelease/**'] },
+export const PROJECTS = [
+  { ...FIRST_GROUP, name: 'slow', include: [SLOW], exclude: [END_TO_END, PRERELEASE], testTimeout: 180_000 },
+  { ...FIRST_GROUP, name: 'browser', include: testsIn('browser'), testTimeout: 180_000 },
+  { ...OF_NPM_TEST, name: 'integration', include: [INTEGRATION], exclude: [END_TO_END, PRERELEASE] },
+  { ...OF_NPM_TEST, name: 'unit', include: ['test/**/*.test.ts'], exclude: [INTEGRATION, SLOW, END_TO_END, PRERELEASE] },
   // A whole grading takes minutes, and several times that on a busy machine.
-  { ...SECOND_GROUP, name: 'grading', include: [GRADING], maxConcurrency: 4, testTimeout: 900_000 },
-  { ...END_TO_END, name: 'containers', include: CONTAINERS, exclude: [GRADING] },
-  { ...END_TO_END, name: 'databases', include: DATABASES },
-  { ...END_TO_END, name: 'e2e', include: E2E, exclude: [...BROWSER, ...DATABASES, ...CONTAINERS] },
+  { ...SECOND_GROUP, name: 'grading', include: testsIn('containers/grading'), maxConcurrency: 4, testTimeout: 900_000 },
+  { ...ON_CLUSTERS, name: 'containers', include: ['test/e2e/containers/*.test.ts'] },
+  { ...ON_CLUSTERS, name: 'databases', include: testsIn('databases') },
+  { ...ON_CLUSTERS, name: 'processes', include: testsIn('processes') },
 ];
 
 class ByProject extends BaseSequencer {
@@ -57,7 +48,7 @@ if (Number.parseInt(process.versions.node, 10) < 24)
 
 export default defineConfig({
   test: {
-    reporters: ['default', new SkipReporter(), new FailureReporter()],
+    reporters: ['default', new SummaryReporter()],
     globalSetup: ['test/support/run-directory.ts'],
     setupFiles: ['test/support/posix-only.ts', 'test/support/programs.ts', 'test/support/property-seed.ts'],
     watchTriggerPatterns: [{ pattern: /\/(golden|testdata)\//, testsToRun: ownersOf }],

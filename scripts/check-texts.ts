@@ -5,6 +5,7 @@ import { brokenLinks, missingSecurityTests } from './lint/links.ts';
 import { incompleteLists } from './lint/lists.ts';
 import { unusualPhrases } from './lint/phrases.ts';
 import { backtrackingExpressions } from './lint/regular-expressions.ts';
+import { testsThatNeverRun } from './lint/test-sets.ts';
 
 const checks = [
   brokenLinks,
@@ -12,6 +13,7 @@ const checks = [
   unusualPhrases,
   wrongFailureNumbers,
   incompleteLists,
+  testsThatNeverRun,
   invalidForms,
   backtrackingExpressions,
 ];

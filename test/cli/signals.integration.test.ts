@@ -1,4 +1,4 @@
-/** What signals do. Commands that get real ones are in foreign-server.integration.test.ts and test/e2e/bench.test.ts. */
+/** What signals do. Commands that get real ones are in foreign-server.integration.test.ts and test/e2e/processes/bench.slow.test.ts. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test, vi } from 'vitest';

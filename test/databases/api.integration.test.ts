@@ -1,4 +1,4 @@
-/** A node of kvctl's store and the gateway of a database (api.e2e.test.ts) give the same responses to the same golden files. */
+/** A node of kvctl's store and the gateway of a database (test/e2e/databases/servers/api.slow.test.ts) give the same responses to the same golden files. */
 import { describe } from 'vitest';
 import { httpCommands } from '../store/node/http-commands.ts';
 import { command } from '../support/datadriven/command.ts';

@@ -1,4 +1,4 @@
-/** The operations of a node. operations.e2e.test.ts expects the same of a database's gateway. */
+/** The operations of a node. test/e2e/databases/servers/operations.slow.test.ts expects the same of a database's gateway. */
 import { brotliCompressSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import * as api from '../../src/store/api/api.ts';

@@ -1,4 +1,4 @@
-/** Databases in versions and states that are hard to come by. scripted-contract.e2e.test.ts holds the scripted answers against real servers. */
+/** Databases in versions and states that are hard to come by. test/e2e/databases/servers/scripted-contract.slow.test.ts holds the scripted answers against real servers. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { Connection } from '../../src/databases/mariadb/connection.ts';

@@ -1,4 +1,4 @@
-/** The mistakes that single writes with a minimum delay of 0 do not show. e2e/check-mistakes.test.ts has them in containers. */
+/** The mistakes that single writes with a minimum delay of 0 do not show. test/e2e/containers/grading/check-mistakes.slow.test.ts has them in containers. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { checkMinimum } from '../../src/grader/checks/minimum-delay.ts';

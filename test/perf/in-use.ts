@@ -8,9 +8,9 @@ import { parseArgs } from 'node:util';
 import { execaNode } from 'execa';
 import type { ParityRow } from '../../src/cluster/model/parity-schema.ts';
 import { stateHome } from '../../src/cluster/state/paths.ts';
-import { writeNatively } from '../e2e/in-use/native-writer.ts';
-import { PLANTED_KEYS, PLANTED_REASONS, plantDifferences, reasonsOf } from '../e2e/in-use/planted.ts';
-import { Writer } from '../e2e/in-use/writer.ts';
+import { writeNatively } from '../e2e/processes/in-use/native-writer.ts';
+import { PLANTED_KEYS, PLANTED_REASONS, plantDifferences, reasonsOf } from '../e2e/processes/in-use/planted.ts';
+import { Writer } from '../e2e/processes/in-use/writer.ts';
 import { type BenchmarkCluster, median, withCluster, withRange } from './cluster.ts';
 import { BIN, type CommandOutcome, kvctl } from './command.ts';
 

@@ -1,4 +1,4 @@
-/** test/e2e/databases/tutorials.test.ts has MariaDB. */
+/** test/e2e/databases/tutorials.slow.test.ts has MariaDB. */
 import { describe, test } from 'vitest';
 import { followTutorial, TUTORIALS } from '../e2e/databases/tutorials.ts';
 import { requireEngine } from '../support/require.ts';

@@ -1,4 +1,4 @@
-/** test/e2e/databases/upgrade.test.ts tries more cases, with one released commit. */
+/** test/e2e/databases/upgrade.slow.test.ts tries more cases, with one released commit. */
 
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../cluster/sandbox.ts';

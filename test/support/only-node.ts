@@ -21,7 +21,7 @@ const PROGRAMS_BY_PROJECT = {
 };
 
 const trapOf = (program: string, project: string): string => `#!/bin/sh
-message="npm test must not run '${program} $*': move this test to the project ${project} (test/e2e/${project}), or use a stand-in"
+message="npm test must not run '${program} $*': move this test to test/e2e/${project}, or use a stand-in"
 printf '%s\\n' "$message" >>"\${0%/*}/calls"
 printf '%s\\n' "$message" >&2
 exit 127

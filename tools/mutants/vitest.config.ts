@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { E2E, SLOW } from '../../vitest.config.ts';
+import { END_TO_END, SLOW } from '../../vitest.config.ts';
 
 /** The longest time that each file has taken. Later runs have only some of its tests. */
 const durations = new Map<string, number>();
@@ -23,10 +23,16 @@ export default defineConfig({
     deps: { interopDefault: false },
     setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts', 'tools/mutants/load-first.ts'],
     globalSetup: ['test/support/run-directory.ts'],
-    include: ['test/!(e2e|docs|deploy|docker|prerelease)/**/*.test.ts'],
+    include: ['test/!(docs|deploy|docker|prerelease)/**/*.test.ts'],
     // `saved-run` changes the working directory, which the threads of StrykerJS cannot do. `file` notices every change of a source.
     // `submission-files` becomes another user if root runs it, which the threads cannot do either.
-    exclude: [SLOW, ...E2E, 'test/bench/run-folder/reader.test.ts', 'test/pages/browser/file.test.ts', 'test/labs/source-files.test.ts'],
+    exclude: [
+      SLOW,
+      END_TO_END,
+      'test/bench/run-folder/reader.test.ts',
+      'test/pages/browser/file.test.ts',
+      'test/labs/source-files.test.ts',
+    ],
     // All tests run in one thread first, with the sources that note which lines they run. StrykerJS has its own limit for the mistakes.
     testTimeout: 200_000,
     hookTimeout: 200_000,

@@ -1,4 +1,4 @@
-/** The words for conditions. test/e2e/conditions.test.ts tests that a run records them. */
+/** The words for conditions. test/e2e/processes/conditions.slow.test.ts tests that a run records them. */
 import { expect, test } from 'vitest';
 import { compareConditions } from '../../../src/bench/analysis/compare-conditions.ts';
 import {

@@ -1,4 +1,4 @@
-/** The cells of the parity table for each state of a follower. test/e2e/parity-table.test.ts checks its numbers on real nodes. */
+/** The cells of the parity table for each state of a follower. test/e2e/processes/first-screen.slow.test.ts checks its numbers on real nodes. */
 import { expect, test } from 'vitest';
 import { type Run, withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';

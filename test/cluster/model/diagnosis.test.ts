@@ -1,4 +1,4 @@
-/** What helps a cluster that takes no writes. test/e2e/ways-back.test.ts follows such advice on real nodes. */
+/** What helps a cluster that takes no writes. test/e2e/processes/ways-back.slow.test.ts follows such advice on real nodes. */
 import { expect, test } from 'vitest';
 import {
   type Candidacy,

@@ -1,6 +1,6 @@
 /**
  * Real databases behind kvctl's verbs, through the real executable. What is not installed is skipped, and named. The tests of one database go on
- * with the same cluster; engines-alone.test.ts has those that need their own.
+ * with the same cluster; engines-alone.slow.test.ts has those that need their own.
  */
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

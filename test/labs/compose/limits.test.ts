@@ -1,4 +1,4 @@
-/** What a submission may use of this machine, whatever its Compose file asks for. test/grader/e2e/check-guards.test.ts has containers that reach the limits. */
+/** What a submission may use of this machine, whatever its Compose file asks for. test/e2e/containers/grading/check-guards.slow.test.ts has containers that reach the limits. */
 import { expect, test } from 'vitest';
 import { limited, limitsFor, limitsReached, tooManyContainers } from '../../../src/labs/compose/limits.ts';
 

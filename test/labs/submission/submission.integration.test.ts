@@ -1,4 +1,4 @@
-/** Submissions that are read, started and measured, with a stand-in for Docker. test/grader/e2e has the real one. */
+/** Submissions that are read, started and measured, with a stand-in for Docker. test/e2e/containers/grading has the real one. */
 
 import { realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The few parts of a document that the page needs to run without a browser: elements, their events and a clock. Nothing has a size, so layout.slow.test.ts and e2e/ have the layout. */
+/** The few parts of a document that the page needs to run without a browser: elements, their events and a clock. Nothing has a size, so test/e2e/browser/layout.slow.test.ts and e2e/ have the layout. */
 import { onTestFinished, vi } from 'vitest';
 
 type Handler = (event: object) => void;

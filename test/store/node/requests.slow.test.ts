@@ -1,6 +1,6 @@
 /**
  * Requests that no play can show (plays.test.ts): bytes, connections, large bodies, and requests that come late or not to their end. Nothing normalises or
- * repairs what is sent. test/e2e/bad-input-fuzz.test.ts has random requests.
+ * repairs what is sent. test/e2e/processes/bad-input-fuzz.slow.test.ts has random requests.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ApiErrorCode } from '../../../src/lib/errors.ts';

@@ -1,4 +1,4 @@
-/** The stand-in for Docker gives the results that contract.e2e.test.ts gets from the real one. */
+/** The stand-in for Docker gives the results that test/e2e/containers/stand-in-contract.slow.test.ts gets from the real one. */
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
 import { goldenTests } from '../datadriven/golden-tests.ts';

@@ -1,4 +1,4 @@
-/** The steps that ask a single node. Steps that need a cluster are tested in test/e2e/run.test.ts. */
+/** The steps that ask a single node. Steps that need a cluster are tested in test/e2e/processes/run.slow.test.ts. */
 
 import { expect, onTestFinished, test } from 'vitest';
 import { Recorder } from '../../../../src/bench/execute/recorder.ts';

@@ -1,4 +1,4 @@
-/** The compose files, read as Compose does: merge keys are resolved and variables filled in. test/e2e/containers/compose.test.ts runs them. */
+/** The compose files, read as Compose does: merge keys are resolved and variables filled in. test/e2e/containers/compose.slow.test.ts runs them. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';

@@ -1,4 +1,4 @@
-/** What the commands say of a cluster of containers, with the stand-in for Docker. containers.e2e.test.ts expects the same of the real one. */
+/** What the commands say of a cluster of containers, with the stand-in for Docker. test/e2e/containers/commands.slow.test.ts expects the same of the real one. */
 import { onTestFinished } from 'vitest';
 import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 import { DockerStandIn } from '../../../support/docker-stand-in.ts';

@@ -1,4 +1,4 @@
-/** The name of the image. test/e2e/containers/compose.test.ts builds the image itself. */
+/** The name of the image. test/e2e/containers/compose.slow.test.ts builds the image itself. */
 import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,7 +1,0 @@
-/** A Redis and a MariaDB that kvctl did not start. test/e2e/existing-*.test.ts interrupts runs on such servers. */
-import { goldenTests } from '../support/datadriven/golden-tests.ts';
-import { DATABASE_SERVER } from '../support/datadriven/masks.ts';
-import { existingFixture } from './existing-fixture.ts';
-import { serverCommands } from './server-commands.ts';
-
-goldenTests(import.meta, (context) => existingFixture((stage) => serverCommands(stage, context), DATABASE_SERVER));

@@ -1,0 +1,67 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { listNames, loadState } from '../../../src/cluster/state/state-file.ts';
+import { runHere } from '../../cli/here.ts';
+import { freePorts, until } from '../../cluster/sandbox.ts';
+import { homeOfTest } from '../home-per-test.ts';
+import { findNews, useBrowser } from './browser.ts';
+import { urlOf } from './url-of.ts';
+
+/** Longer than a busy machine needs to start nodes and to look at them. */
+const TIMEOUT_MS = 60_000;
+const { newPage } = useBrowser();
+
+test('with a quorum of 1, writes that two nodes have acknowledged are lost', async () => {
+  const home = homeOfTest();
+  const dashboard = home.start(['dashboard', '--lesson', 'quorum-1', '--port', `${await freePorts(1)}`, '-o', 'json']);
+  const ended = new Promise((resolve) => dashboard.once('close', resolve));
+  onTestFinished(async () => {
+    dashboard.kill('SIGINT');
+    await ended;
+    expect(listNames(home.path)).toEqual([]);
+  });
+  const url = await urlOf(dashboard);
+  expect(loadState('default', home.path).spec).toMatchObject({ followers: 5, quorum: 1, delay: '2000,n2=5' });
+  const page = await newPage();
+  await page.goto(url);
+
+  const lesson = page.getByRole('region', { name: 'Lesson' });
+  const guess = async (answer: string) => {
+    await lesson.getByRole('button', { name: answer }).click();
+    await lesson.getByText('Correct.').waitFor();
+  };
+  const next = () => lesson.getByRole('button', { name: 'Next' }).click();
+  // Without writes there is nothing to lose.
+  await page.getByText(/^n\d is (?:9|1\d) writes behind/).waitFor();
+  // The comparison below needs a write that is older than the longest delay.
+  await page
+    .getByText(/ms on average/)
+    .first()
+    .waitFor();
+  await guess('only n1 and n2');
+  await next();
+  await guess('only the two failed nodes');
+  await page.getByText(/^Only n1 and n2 have the last acknowledged writes \(about \d+\)/).waitFor();
+  await next();
+  await guess('an older value');
+  await findNews(page, /^At least \d+ writes are lost, though the client was told “stored”.*Same failures/s);
+  // n3 lacks the writes of the last two seconds.
+  expect(Number(/\d+/.exec(await page.locator('h1').innerText())?.[0])).toBeGreaterThanOrEqual(5);
+  // What another quorum would have kept follows from the acks of the real nodes.
+  await page.getByRole('button', { name: 'Same failures, but wait for 2' }).click();
+  await page.getByRole('heading', { name: 'Waiting for 2 followers loses nothing in the same failures.' }).waitFor();
+  expect(await page.locator('.run').last().innerText()).toMatch(/^waited for 2 followers: \d+ ms per write\s+no acknowledged write lost/);
+  await next();
+  await guess('no, n1 and n2 roll them back');
+  const givenUp = async (node: string) => {
+    const { stdout } = await runHere(home, ['list', '--rolled-back', '--node', node, '-o', 'json']);
+    return new Set(stdout.match(/(?<="version": ?")1\.\d+/g));
+  };
+  // The client of each write that n2 had was told that it is stored.
+  await until('n2 has given up the last write of each key', async () => (await givenUp('n2')).size >= 5, TIMEOUT_MS);
+  const lost = await givenUp('n2');
+  // Writes that were under way at the crash may be on only one of the two.
+  await until('n1 has given them up, too', async () => lost.intersection(await givenUp('n1')).size > lost.size / 2, TIMEOUT_MS);
+  await expect.poll(() => lesson.getByRole('alert').count()).toBe(0);
+  await page.reload();
+  await lesson.getByText('The cluster was changed: it has n3 as its last leader, but the text assumes n1').waitFor();
+});
