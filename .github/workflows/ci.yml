@@ -17,7 +17,7 @@ jobs:
   parts:
     uses: ./.github/workflows/parts.yml
     with:
-      list: .ci/run --list
+      list: .ci/run --list --full
 
   test:
     strategy:
@@ -30,7 +30,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: npm ci
       - run: npm test
-      - run: npx vitest run test/e2e/every-system
+      - run: npx vitest run test/e2e/processes/every-system
 
   kind:
     runs-on: ubuntu-24.04
