@@ -8,7 +8,7 @@
 
 import { majorityOf } from '../../src/lib/majority.ts';
 import type { Ms } from '../../src/lib/units.ts';
-import type { Effect } from '../../src/store/core/message.ts';
+import type { CommittedRecord, Effect } from '../../src/store/core/message.ts';
 import type { KvRecord } from '../../src/store/core/record.ts';
 import type { ClientHistory } from './client-history.ts';
 import type { ClientWrites } from './client-writes.ts';
@@ -78,13 +78,13 @@ export class ClientReads {
     if (result.code === 'not_caught_up') this.#goals.reach('a linearizable read was not confirmed in time');
   }
 
-  shows(node: SimNode, id: number, record: KvRecord | null | undefined): void {
+  shows(node: SimNode, id: number, record: CommittedRecord): void {
     const read = this.#reads.get(id);
     must(read !== undefined, 'I8', () => `read ${id} is answered once`);
     this.#reads.delete(id);
     const { key, startedAt, confirmed } = read;
     if (confirmed !== null) this.#checkConfirmed(id, confirmed);
-    const found = record === undefined ? node.disk.store.get(key) : record;
+    const found = record === 'in-store' ? node.disk.store.get(key) : record;
     const order = found === null ? 0 : ordinalOf(found.version);
     if (found !== null) this.#checkShown(id, key, found);
     const isNewest = node.replica.epoch === this.#ledger.lineage.open?.epoch;

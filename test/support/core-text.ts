@@ -123,7 +123,7 @@ export function formatEffect(node: Pick<CoreNode, 'id' | 'replica'>, effect: Eff
       return `promote: ${isDryRun ? 'could open' : 'opened'} epoch ${epoch} with ${responders.join(' ')}${how}`;
     }
     case 'readReady': {
-      if (effect.record === undefined) return `read ${effect.id}: what the store holds`;
+      if (effect.record === 'in-store') return `read ${effect.id}: what the store holds`;
       return `read ${effect.id}: ${effect.record === null ? 'nothing committed' : formatRecords([effect.record])}`;
     }
     case 'readFailed':

@@ -64,7 +64,7 @@ export class AckTracker {
   /** The client of this request has disconnected. */
   onClientDisconnect(id: number, now: Ms): void {
     const write = this.#writes.waitingFor(id);
-    if (write === undefined) return;
+    if (write === null) return;
     this.#trace.clientLeft(write.record.version.seq, now);
     this.#giveUp(write);
   }
@@ -83,8 +83,8 @@ export class AckTracker {
       for (const write of this.#writes.heldWith(record.key, record.version)) this.#ack(write, link, now);
       return;
     }
-    const write = record.version.epoch === this.#epochStart.epoch ? this.#writes.get(record.version.seq) : undefined;
-    if (write !== undefined) this.#ack(write, link, now);
+    const write = record.version.epoch === this.#epochStart.epoch ? this.#writes.get(record.version.seq) : null;
+    if (write !== null) this.#ack(write, link, now);
   }
 
   /** Counts a follower's ack of every write up to its watermark. */
@@ -95,7 +95,7 @@ export class AckTracker {
     // The loop runs over seqs, not over the pending writes: with a slow follower there may be thousands of those below the range.
     for (let seq = Math.max(lastAckedSeq + 1, this.#writes.oldestSeq); seq <= watermark.seq; seq++) {
       const write = this.#writes.get(seq);
-      if (write !== undefined) this.#ack(write, link, now);
+      if (write !== null) this.#ack(write, link, now);
     }
   }
 

@@ -466,7 +466,7 @@ export class Leader implements LinkOwner {
     const version = newest === null || newest.value === null ? ZERO : newest.version;
     if (compareVersions(version, ifVersion) === 0) return null;
     // The seq identifies the write, because this epoch's seqs continue after those of all rows in the store.
-    const isPending = newest !== null && this.pendingWrites.get(newest.version.seq) !== undefined;
+    const isPending = newest !== null && this.pendingWrites.has(newest.version.seq);
     return refusalOfVersion({ key, ifVersion }, version, isPending);
   }
 
@@ -496,7 +496,7 @@ export class Leader implements LinkOwner {
     const now = this.#host.now();
     for (const write of writes) {
       this.trace.stored(write.record.version.seq, now);
-      this.pendingWrites.stored(write, previous.get(write.record.key), now);
+      this.pendingWrites.stored(write, previous, now);
     }
     // A write may have left the table meanwhile, because a newer write of its key has replaced it.
     for (const write of writes) if (this.pendingWrites.get(write.record.version.seq) === write) this.#acks.settleIfCommitted(write, now);

@@ -208,8 +208,7 @@ export type Effect =
   | { readonly t: 'reply'; readonly id: number; readonly result: WriteSuccess | WriteFailure }
   | { readonly t: 'quorumReply'; readonly id: number; readonly result: QuorumOutcome }
   | { readonly t: 'promoteReply'; readonly id: number; readonly result: PromoteResult }
-  /** The committed record of the key is `record`; undefined means that it is the one in the store. */
-  | { readonly t: 'readReady'; readonly id: number; readonly record: KvRecord | null | undefined }
+  | { readonly t: 'readReady'; readonly id: number; readonly record: CommittedRecord }
   /** This node does not lead, or stopped leading while the read was waiting. */
   | { readonly t: 'readFailed'; readonly id: number; readonly result: WriteFailure }
   /** Write this to the log. */
@@ -435,6 +434,9 @@ export type PeerResponse = ReplicateResponse | InstallResponse | NodePosition | 
 
 /** Rows by their keys; null means that the key has no row. */
 export type Rows = ReadonlyMap<string, KvRecord | null>;
+
+/** The newest committed record of a key; null if it has none. Without a pending write, it is the row that the store has. */
+export type CommittedRecord = KvRecord | null | 'in-store';
 
 /**
  * The interface through which the core's parts cause effects and read the store. A write takes a callback, which runs in the step that

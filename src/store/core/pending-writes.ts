@@ -8,6 +8,7 @@
 import { assert } from '../../lib/assert.ts';
 import { Numbered } from '../../lib/numbered.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { CommittedRecord, Rows } from './message.ts';
 import type { AckSet } from './quorum.ts';
 import type { KvRecord } from './record.ts';
 import { isNewer, type Version } from './version.ts';
@@ -42,8 +43,10 @@ export interface PendingWrite {
 interface KeyState {
   /** The pending writes of the key, in ascending order of their versions. */
   readonly pending: PendingWrite[];
-  /** The newest committed record; null if there is none, and undefined until the store has reported the row before the pending writes. */
-  committed: KvRecord | null | undefined;
+  /** The newest committed record; null if none is known. */
+  committed: KvRecord | null;
+  /** False until a write is committed, or the store has reported the row before the pending writes. */
+  isCommittedKnown: boolean;
   /** Reads that wait for `committed`. */
   readers: ((committed: KvRecord | null) => void)[];
 }
@@ -64,8 +67,8 @@ export class PendingWrites {
     return this.#waiting.size;
   }
 
-  waitingFor(id: number): PendingWrite | undefined {
-    return this.#waiting.get(id);
+  waitingFor(id: number): PendingWrite | null {
+    return this.#waiting.get(id) ?? null;
   }
 
   /** Returns the approximate size of all records in the table. */
@@ -83,8 +86,12 @@ export class PendingWrites {
     return this.#bySeq.first ?? Number.POSITIVE_INFINITY;
   }
 
-  get(seq: number): PendingWrite | undefined {
-    return this.#bySeq.get(seq);
+  has(seq: number): boolean {
+    return this.get(seq) !== null;
+  }
+
+  get(seq: number): PendingWrite | null {
+    return this.#bySeq.get(seq) ?? null;
   }
 
   /**
@@ -103,11 +110,11 @@ export class PendingWrites {
     let state = this.#keys.get(key);
     const isNew = state === undefined;
     if (state === undefined) {
-      state = { pending: [], committed: undefined, readers: [] };
+      state = { pending: [], committed: null, isCommittedKnown: false, readers: [] };
       this.#keys.set(key, state);
     }
-    const previous = newestOf(state.pending.at(-1)?.record, state.committed);
-    if (previous !== undefined && previous !== null) write.existed = previous.value !== null;
+    const previous = newestOf(state);
+    if (previous !== null) write.existed = previous.value !== null;
     state.pending.push(write);
     this.#bySeq.set(seq, write);
     this.#unsettled.set(seq, write);
@@ -119,20 +126,22 @@ export class PendingWrites {
 
   /**
    * The leader's store holds the write.
-   * @param previous the row before it, if the store was asked for it
+   * @param previousRows the rows before the commit, of the keys for which the store was asked
    */
-  stored(write: PendingWrite, previous: KvRecord | null | undefined, now: Ms): void {
+  stored(write: PendingWrite, previousRows: Rows, now: Ms): void {
+    const { key } = write.record;
     write.storedAt = now;
-    const state = this.#keys.get(write.record.key);
-    if (previous === undefined || state === undefined || state.committed !== undefined) return;
+    const state = this.#keys.get(key);
+    if (state === undefined || state.isCommittedKnown || !previousRows.has(key)) return;
+    const previous = previousRows.get(key) ?? null;
     write.existed = previous !== null && previous.value !== null;
     this.#setCommitted(state, previous);
   }
 
-  /** Returns the newest record of the key, committed or not; undefined if it is the one in the store. */
-  newest(key: string): KvRecord | undefined {
+  /** Returns the newest record of the key, committed or not; null if the key has no pending write. */
+  newest(key: string): KvRecord | null {
     const state = this.#keys.get(key);
-    return newestOf(state?.pending.at(-1)?.record, state?.committed) ?? undefined;
+    return state === undefined ? null : newestOf(state);
   }
 
   /** Returns the pending writes of the key up to this version, the oldest first. */
@@ -144,6 +153,7 @@ export class PendingWrites {
     return pending.filter((each) => !isNewer(each.record.version, version));
   }
 
+  /** The quorum rule: the leader has stored the write, and so have as many followers as its quorum. */
   isCommitted(write: PendingWrite): boolean {
     return write.storedAt !== null && write.acks.count >= write.record.quorum;
   }
@@ -154,8 +164,7 @@ export class PendingWrites {
     const state = this.#keys.get(write.record.key);
     assert(state !== undefined, 'a write that is not settled has its key in the table');
     this.stopWaiting(write);
-    if (state.committed === undefined || state.committed === null || isNewer(write.record.version, state.committed.version))
-      this.#setCommitted(state, write.record);
+    if (state.committed === null || isNewer(write.record.version, state.committed.version)) this.#setCommitted(state, write.record);
     for (const older of this.heldWith(write.record.key, write.record.version)) {
       if (older === write || !older.isWaiting) this.#remove(state, older);
     }
@@ -168,8 +177,7 @@ export class PendingWrites {
     const state = this.#keys.get(write.record.key);
     const newest = state?.pending.at(-1);
     if (state === undefined || newest === undefined) return;
-    const isSuperseded =
-      state.committed !== undefined && state.committed !== null && isNewer(state.committed.version, write.record.version);
+    const isSuperseded = state.committed !== null && isNewer(state.committed.version, write.record.version);
     if (isSuperseded) this.#remove(state, write);
     else this.#dropReplaced(state, newest);
     this.#dropSettled(state, write.record.key);
@@ -182,20 +190,20 @@ export class PendingWrites {
   }
 
   /**
-   * Calls back with the newest committed record of the key, or with undefined if it is the one in the store. This happens at once or,
-   * if the row before the pending writes is not known yet, when the store has reported it.
+   * Calls back with the newest committed record of the key. This happens at once or, if the row before the pending writes is not known
+   * yet, when the store has reported it.
    */
-  committed(key: string, then: (record: KvRecord | null | undefined) => void): void {
+  committed(key: string, then: (record: CommittedRecord) => void): void {
     const state = this.#keys.get(key);
-    if (state === undefined) then(undefined);
-    else if (state.committed !== undefined) then(state.committed);
+    if (state === undefined) then('in-store');
+    else if (state.isCommittedKnown) then(state.committed);
     else state.readers.push(then);
   }
 
   /** Returns what `committed` would call back with at once, and null also if the store has not reported it yet. */
-  committedNow(key: string): KvRecord | null | undefined {
+  committedNow(key: string): CommittedRecord {
     const state = this.#keys.get(key);
-    return state === undefined ? undefined : (state.committed ?? null);
+    return state === undefined ? 'in-store' : state.committed;
   }
 
   /** Returns the keys of the table. The store may have another record of them than the committed one. */
@@ -209,8 +217,9 @@ export class PendingWrites {
   }
 
   #setCommitted(state: KeyState, record: KvRecord | null): void {
-    if (state.committed) this.#bytes -= bytesOf(state.committed);
+    if (state.committed !== null) this.#bytes -= bytesOf(state.committed);
     state.committed = record;
+    state.isCommittedKnown = true;
     if (record !== null) this.#bytes += bytesOf(record);
     const readers = state.readers;
     state.readers = [];
@@ -236,7 +245,7 @@ export class PendingWrites {
   #dropSettled(state: KeyState, key: string): void {
     if (state.pending.length > 0) return;
     this.#keys.delete(key);
-    if (state.committed) this.#bytes -= bytesOf(state.committed);
+    if (state.committed !== null) this.#bytes -= bytesOf(state.committed);
   }
 
   #remove(state: KeyState, write: PendingWrite): void {
@@ -247,9 +256,10 @@ export class PendingWrites {
   }
 }
 
-function newestOf(pending: KvRecord | undefined, committed: KvRecord | null | undefined): KvRecord | null | undefined {
-  if (pending === undefined || !committed) return pending ?? committed;
-  return isNewer(committed.version, pending.version) ? committed : pending;
+function newestOf({ pending, committed }: KeyState): KvRecord | null {
+  const last = pending.at(-1)?.record ?? null;
+  if (last === null || committed === null) return last ?? committed;
+  return isNewer(committed.version, last.version) ? committed : last;
 }
 
 function bytesOf(record: KvRecord): number {

@@ -20,6 +20,7 @@ import { Failover } from './failover.ts';
 import { Follower } from './follower.ts';
 import { Leader, type LeaderSettings } from './leader.ts';
 import type {
+  CommittedRecord,
   Effect,
   Host,
   Input,
@@ -37,7 +38,7 @@ import { type LinkSetting, Network } from './network.ts';
 import { describeMissingHardState } from './obstacle-text.ts';
 import { Operations, StoreReadError } from './operations.ts';
 import type { StoredState } from './promise.ts';
-import type { KvRecord, Member } from './record.ts';
+import type { Member } from './record.ts';
 import { type NodeAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
 import { isOfNewerLeader, showsOpenEpoch } from './sender-role.ts';
 import type { Phase, Status, Wait } from './status.ts';
@@ -272,9 +273,9 @@ export class Replica {
     return this.leader?.pendingWrites.pendingKeys() ?? [];
   }
 
-  /** Returns the committed record of a key with a pending write, or undefined if there is no such write, or the record is not known yet. */
-  committedNow(key: string): KvRecord | null | undefined {
-    return this.leader?.pendingWrites.committedNow(key);
+  /** See `PendingWrites.committedNow`. */
+  committedNow(key: string): CommittedRecord {
+    return this.leader === null ? 'in-store' : this.leader.pendingWrites.committedNow(key);
   }
 
   nodePosition(): NodePosition {

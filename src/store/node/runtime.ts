@@ -191,7 +191,7 @@ export class Runtime {
       this.#reads.set(id, (outcome) => {
         if (outcome.t === 'readFailed') return reject(toKvctlError(outcome.result));
         try {
-          resolve(outcome.record === undefined ? this.store.get(key) : outcome.record);
+          resolve(outcome.record === 'in-store' ? this.store.get(key) : outcome.record);
         } catch (error) {
           reject(error);
         }

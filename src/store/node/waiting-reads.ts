@@ -48,8 +48,8 @@ export class WaitingReads {
 
   /** Returns true if a read of the key would now return a row that is new enough. */
   isServed({ key, version, isLocal }: WantedVersion): boolean {
-    const committed = isLocal ? undefined : this.#replica.committedNow(key);
-    const shown = committed === undefined ? this.#store.get(key) : committed;
+    const committed = isLocal ? 'in-store' : this.#replica.committedNow(key);
+    const shown = committed === 'in-store' ? this.#store.get(key) : committed;
     return shown !== null && !isNewer(version, shown.version);
   }
 
@@ -108,6 +108,6 @@ export class WaitingReads {
   }
 
   #isPending({ key, isLocal }: WantedVersion): boolean {
-    return !isLocal && this.#replica.committedNow(key) !== undefined;
+    return !isLocal && this.#replica.committedNow(key) !== 'in-store';
   }
 }

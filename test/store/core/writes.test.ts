@@ -51,7 +51,7 @@ class Comparison {
       this.#modelOf(write).isStored = true;
     }
     this.#judge();
-    for (const write of stored) this.writes.stored(write, previous.get(write.record.key), 1);
+    for (const write of stored) this.writes.stored(write, previous, 1);
     for (const write of stored) if (this.writes.get(write.record.version.seq) === write) this.#settle(write);
     // `existed` must be correct as soon as the write is stored.
     for (const write of stored) {
@@ -85,7 +85,7 @@ class Comparison {
     let isAtOnce = true;
     this.writes.committed(key, (record) => {
       this.readers.splice(this.readers.indexOf(reader), 1);
-      const found = record === undefined ? (this.#store.get(key) ?? null) : record;
+      const found = record === 'in-store' ? (this.#store.get(key) ?? null) : record;
       const seq = found?.version.seq ?? 0;
       // A read that did not have to wait returns exactly what was committed
       // when it began. One that waited for the store may return a newer write.

@@ -76,7 +76,7 @@ function newestVersion(runtime: Runtime, key: string): NewestVersion {
   const newest = pendingWrites?.newest(key) ?? runtime.store.get(key);
   if (newest === null) return { version: null, isPending: false };
   const version = newest.value === null ? null : formatVersion(newest.version);
-  return { version, isPending: pendingWrites?.get(newest.version.seq) !== undefined };
+  return { version, isPending: pendingWrites?.has(newest.version.seq) === true };
 }
 
 async function listKeys({ runtime }: NodeContext, { query }: Input<'listKeys'>): Promise<string> {
@@ -154,10 +154,9 @@ function committedFreshness(runtime: Runtime, key: string, record: KvRecord | nu
 }
 
 function pageFreshness(runtime: Runtime, range: ListRange, next: string | null): Freshness {
-  const pendingWrites = runtime.replica.leader?.pendingWrites;
   const versions = pendingKeysOf(runtime, range, next).flatMap((key) => {
-    const shown = pendingWrites?.committedNow(key) ?? null;
-    return hiddenVersion(runtime, key, shown) ?? [];
+    const shown = runtime.replica.committedNow(key);
+    return shown === 'in-store' ? [] : (hiddenVersion(runtime, key, shown) ?? []);
   });
   if (versions.length === 0) return { isCommitted: true };
   return { isCommitted: true, pendingVersion: formatVersion(versions.reduce(maxVersion)) };
