@@ -2,12 +2,6 @@
  * The leader of one epoch: it accepts writes, stores them in group commits and hands them to a link per follower.
  *
  * A write succeeds only after the leader's own store has it. It is sent to the followers meanwhile. See docs/protocol.md, "Writing".
- *
- * The cluster's quorum has four views (quorum.ts), which differ only while it is being changed:
- * - `setting` is sent to the followers and stored. It is the new value as soon as the change is broadcast.
- * - `inForce` is what a new write waits for. It is the new value once a majority has stored that, or at once if the change is forced.
- * - `promised` is what a write needs to survive a failover. After a forced decrease it is the old value, until a majority has the new one.
- * - `settled` is `setting` if no change is under way, and null otherwise.
  */
 
 import { assert } from '../../lib/assert.ts';
@@ -139,6 +133,51 @@ export class Leader implements LinkOwner {
     this.#acks = new AckTracker(this.pendingWrites, this.trace, this.links, context);
   }
 
+  /** Accepts a write, and queues it for the store and for each follower. ack-tracker.ts responds to the client. */
+  put(input: PutInput, now: Ms): void {
+    const refusal = this.#checkAdmission(input) ?? this.#checkIfVersion(input);
+    if (refusal !== null) {
+      this.#host.emit({ t: 'reply', id: input.id, result: refusal });
+      return;
+    }
+    const quorum = input.quorum ?? this.quorum;
+    const version = { epoch: this.epoch, seq: this.#head.seq + 1 };
+    this.#head = version;
+    const record: KvRecord = { key: input.key, value: input.value, version, quorum, timestampMs: input.timestampMs };
+    const delays = this.#network.drawDelays(this.#followers);
+    this.trace.admit(record, now, delays);
+    const write = this.#addPendingWrite(input, record, delays, now);
+    const lacksFollowers = this.#acks.admit(write, now);
+    for (const link of this.links) {
+      link.admit(record, now + (delays[link.index] as number), now);
+      if (!this.#acks.areAllUp) link.probeSoon(now, lacksFollowers);
+    }
+  }
+
+  /** Adds a write to those that wait for their quorum, and to the next commit of the leader's own store. */
+  #addPendingWrite(input: PutInput, record: KvRecord, delays: Float64Array, now: Ms): PendingWrite {
+    const write: PendingWrite = {
+      id: input.id,
+      record,
+      clusterQuorum: this.#quorum.promised,
+      admittedAt: now,
+      floorMs: minLatencyMs(delays, record.quorum),
+      timeoutMs: input.timeoutMs ?? this.#limits.quorumTimeoutMs,
+      mayFailEarly: input.timeoutMs === null,
+      acks: new AckSet(),
+      storedAt: null,
+      isWaiting: true,
+      existed: false,
+      unmeetableSince: null,
+      // The lowest seq that is committed with this write. It gets lower if the write replaces an older pending one of its key.
+      settles: record.version.seq,
+    };
+    const needsPreviousRow = this.pendingWrites.admit(write);
+    if (needsPreviousRow) this.#keysNeedingPrevious.push(record.key);
+    this.#batch.push(write);
+    return write;
+  }
+
   get head(): Version {
     return this.#head;
   }
@@ -179,44 +218,6 @@ export class Leader implements LinkOwner {
     if (epoch !== this.epoch) return this.#openedAt;
     if (seq >= this.#head.seq) return null;
     return this.trace.admittedAt(Math.max(seq, this.#epochStart.seq) + 1) ?? this.#openedAt;
-  }
-
-  put(input: PutInput, now: Ms): void {
-    const refusal = this.#checkAdmission(input) ?? this.#checkIfVersion(input);
-    if (refusal !== null) {
-      this.#host.emit({ t: 'reply', id: input.id, result: refusal });
-      return;
-    }
-    const quorum = input.quorum ?? this.quorum;
-    const version = { epoch: this.epoch, seq: this.#head.seq + 1 };
-    this.#head = version;
-    const record: KvRecord = { key: input.key, value: input.value, version, quorum, timestampMs: input.timestampMs };
-    const delays = this.#network.drawDelays(this.#followers);
-    this.trace.admit(record, now, delays);
-    const write: PendingWrite = {
-      id: input.id,
-      record,
-      clusterQuorum: this.#quorum.promised,
-      admittedAt: now,
-      floorMs: minLatencyMs(delays, quorum),
-      timeoutMs: input.timeoutMs ?? this.#limits.quorumTimeoutMs,
-      mayFailEarly: input.timeoutMs === null,
-      acks: new AckSet(),
-      storedAt: null,
-      isWaiting: true,
-      existed: false,
-      unmeetableSince: null,
-      // The lowest seq that is committed with this write. It gets lower if the write replaces an older pending one of its key.
-      settles: version.seq,
-    };
-    const needsPreviousRow = this.pendingWrites.admit(write);
-    if (needsPreviousRow) this.#keysNeedingPrevious.push(input.key);
-    this.#batch.push(write);
-    const lacksFollowers = this.#acks.admit(write, now);
-    for (const link of this.links) {
-      link.admit(record, now + (delays[link.index] as number), now);
-      if (!this.#acks.areAllUp) link.probeSoon(now, lacksFollowers);
-    }
   }
 
   /** The client of this `put` has disconnected. Its write goes on. */

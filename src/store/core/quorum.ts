@@ -99,7 +99,15 @@ interface QuorumContext {
   readonly host: Host;
 }
 
-/** The cluster's write quorum while one node leads. */
+/**
+ * The cluster's write quorum while one node leads.
+ *
+ * It has four views, which differ only while it is being changed:
+ * - `setting` is sent to the followers and stored. It is the new value as soon as the change is broadcast.
+ * - `inForce` is what a new write waits for. It is the new value once a majority has stored that, or at once if the change is forced.
+ * - `promised` is what a write needs to survive a failover. After a forced decrease it is the old value, until a majority has the new one.
+ * - `settled` is `setting` if no change is under way, and null otherwise.
+ */
 export class ClusterQuorum {
   /** The lower quorums of earlier writes that some node may still lack. */
   readonly #earlier = new QuorumHistory<Version>(isNewer);
