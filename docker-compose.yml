@@ -8,6 +8,36 @@
 # Without CLUSTER_TOKEN, every program that can reach 127.0.0.1 can administer the nodes.
 # Data stays in the volumes until `docker compose down --volumes`.
 
+x-environment: &environment
+  # The number of followers that must store a write before the leader acknowledges it.
+  WRITE_QUORUM: "${WRITE_QUORUM:-3}"
+  # The simulated delay of each write to each follower: either DELAY, or one pair of bounds. The default is 0 to 1000 ms.
+  DELAY: "${DELAY:-}"
+  MIN_DELAY_MS: "${MIN_DELAY_MS:-}"
+  MAX_DELAY_MS: "${MAX_DELAY_MS:-}"
+  MIN_DELAY: "${MIN_DELAY:-}"
+  MAX_DELAY: "${MAX_DELAY:-}"
+  SEED: "${SEED:-1}"
+  STORE: "${STORE:-sqlite}"
+  CLUSTER_TOKEN: "${CLUSTER_TOKEN:-}"
+  REQUEST_TIMEOUT: "${REQUEST_TIMEOUT:-}"
+  QUORUM_TIMEOUT_MS: "${QUORUM_TIMEOUT_MS:-}"
+  FAIL_EARLY_MS: "${FAIL_EARLY_MS:-}"
+  FAILOVER_MS: "${FAILOVER_MS:-}"
+  RETRANSMIT_MS: "${RETRANSMIT_MS:-}"
+  # With `debug`, `kvctl logs` shows the steps of each write.
+  LOG_LEVEL: "${LOG_LEVEL:-}"
+  BATCH_MAX: "${BATCH_MAX:-}"
+  WINDOW: "${WINDOW:-}"
+  MAX_VALUE_BYTES: "${MAX_VALUE_BYTES:-}"
+  ALLOWED_HOSTS: "${ALLOWED_HOSTS:-}"
+  DIALECT: "${DIALECT:-}"
+  PORT: "8000"
+  # The first start fixes the members, and an added follower gets no data. Before you edit them or the services below, read
+  # "Add or remove followers" in docs/repair.md.
+  NODES: "n1=http://n1:8000,n2=http://n2:8000,n3=http://n3:8000,n4=http://n4:8000,n5=http://n5:8000,n6=http://n6:8000"
+  PUBLIC_URLS: "n1=http://127.0.0.1:${PORT_PREFIX:-800}0,n2=http://127.0.0.1:${PORT_PREFIX:-800}1,n3=http://127.0.0.1:${PORT_PREFIX:-800}2,n4=http://127.0.0.1:${PORT_PREFIX:-800}3,n5=http://127.0.0.1:${PORT_PREFIX:-800}4,n6=http://127.0.0.1:${PORT_PREFIX:-800}5"
+
 x-node: &node
   image: "${KVCTL_IMAGE:-kvctl-node}"
   # A killed node stays down, so that its absence can be observed.
@@ -30,38 +60,6 @@ x-node: &node
 x-follower: &follower
   <<: *node
   pull_policy: never
-
-x-environment: &environment
-  PORT: "8000"
-  # The first start fixes the members. If you have already edited them, restore this file and start it. To add or remove a follower:
-  # 1. Stop your clients, and export the keys with the port of n1: `kvctl list --leader http://127.0.0.1:8000 -o ndjson > keys.ndjson`.
-  # 2. Only if that has succeeded, and the file has your keys, delete the data with `docker compose down --volumes`.
-  # 3. Edit this file, and start it. WRITE_QUORUM must not exceed the number of followers.
-  # 4. Import the keys: `kvctl put --leader http://127.0.0.1:8000 --from keys.ndjson`.
-  NODES: "n1=http://n1:8000,n2=http://n2:8000,n3=http://n3:8000,n4=http://n4:8000,n5=http://n5:8000,n6=http://n6:8000"
-  PUBLIC_URLS: "n1=http://127.0.0.1:${PORT_PREFIX:-800}0,n2=http://127.0.0.1:${PORT_PREFIX:-800}1,n3=http://127.0.0.1:${PORT_PREFIX:-800}2,n4=http://127.0.0.1:${PORT_PREFIX:-800}3,n5=http://127.0.0.1:${PORT_PREFIX:-800}4,n6=http://127.0.0.1:${PORT_PREFIX:-800}5"
-  WRITE_QUORUM: "${WRITE_QUORUM:-3}"
-  # Either DELAY, or one pair of bounds. The default is 0 to 1000 ms.
-  DELAY: "${DELAY:-}"
-  MIN_DELAY_MS: "${MIN_DELAY_MS:-}"
-  MAX_DELAY_MS: "${MAX_DELAY_MS:-}"
-  MIN_DELAY: "${MIN_DELAY:-}"
-  MAX_DELAY: "${MAX_DELAY:-}"
-  SEED: "${SEED:-1}"
-  STORE: "${STORE:-sqlite}"
-  CLUSTER_TOKEN: "${CLUSTER_TOKEN:-}"
-  REQUEST_TIMEOUT: "${REQUEST_TIMEOUT:-}"
-  QUORUM_TIMEOUT_MS: "${QUORUM_TIMEOUT_MS:-}"
-  FAIL_EARLY_MS: "${FAIL_EARLY_MS:-}"
-  FAILOVER_MS: "${FAILOVER_MS:-}"
-  RETRANSMIT_MS: "${RETRANSMIT_MS:-}"
-  # With `debug`, `kvctl logs` shows the steps of each write.
-  LOG_LEVEL: "${LOG_LEVEL:-}"
-  BATCH_MAX: "${BATCH_MAX:-}"
-  WINDOW: "${WINDOW:-}"
-  MAX_VALUE_BYTES: "${MAX_VALUE_BYTES:-}"
-  ALLOWED_HOSTS: "${ALLOWED_HOSTS:-}"
-  DIALECT: "${DIALECT:-}"
 
 # Published for this machine only.
 services:
