@@ -5,8 +5,11 @@ import { exists, filesLike, textOf } from './project-files.ts';
 /** A link of Markdown, or a picture in HTML, which can have a width. */
 const LOCAL_LINK = /(?:\]\(|<img src=")(?!https?:)([^)#\s"]*)(?:#([^)]*))?[)"]/g;
 
+/** The package has no sources, but the manual may lead to their first page, which its readers open in the repository. */
+const TOUR = 'src/README.md';
+
 export function brokenLinks(): string[] {
-  return filesLike('*.md', 'docs/*.md', 'test/*.md', 'test/perf/*.md').flatMap(brokenLinksIn);
+  return filesLike('*.md', 'docs/*.md', 'src/**/*.md', 'test/*.md', 'test/perf/*.md').flatMap(brokenLinksIn);
 }
 
 /** SECURITY.md names the tests of each promise by their paths below `test/`. */
@@ -20,7 +23,8 @@ function brokenLinksIn(page: string): string[] {
     const target = path === '' ? page : join(dirname(page), path);
     const isThere = exists(target) && (heading === undefined || anchorsOf(target).includes(heading));
     if (!isThere) return [`${page}: the target of ${link.slice(1)} does not exist`];
-    return isPackaged(page) && !isPackaged(target) ? [`${page}: the target of ${link.slice(1)} is not in the package`] : [];
+    const isMissingInPackage = isPackaged(page) && !isPackaged(target) && target !== TOUR;
+    return isMissingInPackage ? [`${page}: the target of ${link.slice(1)} is not in the package`] : [];
   });
 }
 

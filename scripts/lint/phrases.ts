@@ -11,7 +11,7 @@ const PHRASES: readonly (readonly [phrase: RegExp, instead: string])[] = [
 ];
 
 export function unusualPhrases(): string[] {
-  return filesLike('*.md', 'docs/**/*.md').flatMap(phrasesIn);
+  return filesLike('*.md', 'docs/**/*.md', 'src/README.md').flatMap(phrasesIn);
 }
 
 function phrasesIn(file: string): string[] {
