@@ -1,14 +1,51 @@
-/** Rewrites the short forms that options and scenario files accept in thresholds: `p95`, `200ms`, `1.5s` and `failed<1%`. */
+/** The units in thresholds: the short forms that options and scenario files accept, and numbers that seem to be in another scale. */
+import { judge, type Lookup, type Threshold, termNamed, type Vocabulary } from './threshold.ts';
 
 const NUMBER = String.raw`(?<![\w.])(\d+(?:\.\d+)?)`;
 const TIME = new RegExp(String.raw`${NUMBER} ?(ms|s)\b`, 'g');
 const PERCENTILE = /\bp(\d{1,3}(?:\.\d{1,9})?)\b/g;
-const FAILED_PERCENT = new RegExp(`^ *failed *([<>]=?|[=!]=) *${NUMBER} *% *$`);
+const PERCENTAGE = new RegExp(String.raw`^ *(\w+) *([<>]=?|[=!]=) *${NUMBER} *% *$`);
 
-/** Returns the threshold with times in ms and without units. */
-export function withoutUnits(text: string): string {
+/** Rewrites `p95`, `200ms`, `1.5s` and `failed<1%`. The result has times in ms, shares as fractions, and no units. */
+export function withoutUnits(text: string, vocabulary: Vocabulary): string {
   return text
     .replace(TIME, (_, number: string, unit: string) => (unit === 'ms' ? number : `${Number(`${number}e3`)}`))
     .replace(PERCENTILE, 'p($1)')
-    .replace(FAILED_PERCENT, (_, operator: string, percent: string) => `failed_share${operator}${Number(`${percent}e-2`)}`);
+    .replace(PERCENTAGE, (whole, name: string, operator: string, percent: string) => {
+      const term = termNamed(vocabulary, name);
+      const share = term?.isShare ? name : term?.share;
+      return share === undefined ? whole : `${share}${operator}${Number(`${percent}e-2`)}`;
+    });
+}
+
+/**
+ * Returns a warning if no value can miss the threshold, and one for each percentile below 1. `failed>=0` gets none, because it is the
+ * way to accept any number of failures.
+ * @param typed the threshold as the user wrote it
+ */
+export function scaleWarnings(threshold: Threshold, typed: string, vocabulary: Vocabulary): string[] {
+  const shares = new Set<string>();
+  const ranks = new Set<number>();
+  const anyValue: Lookup = (name, rank) => {
+    const term = termNamed(vocabulary, name);
+    if (rank !== null) ranks.add(rank);
+    if (term?.isShare) shares.add(name);
+    return term?.words ? null : { atLeast: 0, atMost: term?.isShare ? 1 : Infinity };
+  };
+  const isAlwaysMet = judge(threshold, anyValue).isMet && !/>= *0$/.test(threshold.text);
+  const ofPercentiles = [...ranks].filter((rank) => rank < 1).map((rank) => percentileWarning(typed, rank));
+  return isAlwaysMet ? [alwaysMetWarning(typed.trim(), [...shares]), ...ofPercentiles] : ofPercentiles;
+}
+
+function alwaysMetWarning(typed: string, [share]: readonly string[]): string {
+  const finding = `no measured value can break the limit ${typed}`;
+  if (share === undefined) return finding;
+  const asPercentage = `${typed}%`;
+  const isSimple = PERCENTAGE.test(asPercentage.replace(/\{[^{}]*\}/, ''));
+  return `${finding}, because ${share} is a fraction from 0 to 1${isSimple ? `: for a percentage, write ${asPercentage}` : ''}`;
+}
+
+function percentileWarning(typed: string, rank: number): string {
+  const percent = Number((100 * rank).toPrecision(12));
+  return `${typed.trim()} limits only the fastest ${rank} % of the writes: for ${percent} % of them, write p(${percent})`;
 }

@@ -26,6 +26,10 @@ export interface Term {
   readonly hasArgument?: true;
   /** Its possible values from the best to the worst, if it is a word and not a number. */
   readonly words?: readonly string[];
+  /** True for a fraction from 0 to 1. */
+  readonly isShare?: true;
+  /** For a count, the name of its fraction, to which a limit with `%` applies. */
+  readonly share?: string;
 }
 
 export type Vocabulary = readonly Term[];
@@ -34,9 +38,10 @@ export function termNamed<Entry extends Term>(vocabulary: readonly Entry[], name
   return vocabulary.find(({ names }) => names.includes(name));
 }
 
-/** A number that is at least this, and may be any greater one. */
+/** A number that is at least this, and may be any greater one, or any up to `atMost`. */
 export interface AtLeast {
   readonly atLeast: number;
+  readonly atMost?: number;
 }
 
 /** A word that stands in for an unknown one: a follower that is `unreachable` may also have wrong data. */
@@ -226,7 +231,7 @@ function evaluate(expression: Expression, lookup: Lookup): Range {
 }
 
 function rangeOf(value: Value): Range {
-  if (typeof value === 'object' && value !== null && 'atLeast' in value) return [value.atLeast, Infinity];
+  if (typeof value === 'object' && value !== null && 'atLeast' in value) return [value.atLeast, value.atMost ?? Infinity];
   return typeof value === 'number' ? [value, value] : NOTHING;
 }
 

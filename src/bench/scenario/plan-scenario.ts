@@ -374,7 +374,7 @@ class ScenarioPlanner {
       );
       return;
     }
-    const until = parseThreshold(withoutUnits(config.until), WAIT_METRICS);
+    const until = parseThreshold(withoutUnits(config.until, WAIT_METRICS), WAIT_METRICS);
     if (!until.ok) throw new ScenarioMistake([...path, 'until'], until.message);
     const { nodes = 'followers' } = config;
     // Without followers, a scenario can still wait for the leader.

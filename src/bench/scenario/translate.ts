@@ -16,7 +16,7 @@ import { isEngine } from '../../store/api/store.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThreshold, type Vocabulary } from '../analysis/threshold.ts';
-import { withoutUnits } from '../analysis/threshold-units.ts';
+import { scaleWarnings, withoutUnits } from '../analysis/threshold-units.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts';
 import { isExemptFromAll } from './appended-sweep.ts';
@@ -289,9 +289,10 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
     for (const [index, text] of thresholds.entries()) {
       const isSetForAll = selector.trim() === ALL_ROWS && !file.isInFile(['expect', selector, index]);
       for (const { subject, step, kind } of matching) {
-        const threshold = parseThreshold(withoutUnits(text), VOCABULARIES[kind]);
+        const threshold = parseThreshold(withoutUnits(text, VOCABULARIES[kind]), VOCABULARIES[kind]);
         if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
         const { value } = threshold;
+        for (const warning of scaleWarnings(value, text, VOCABULARIES[kind])) warnings.add(warning);
         if (isSetForAll && isExemptFromAll(file.scenario.name, step, value)) {
           warnings.add(`${value.text} applies only to the first sweep; set expect.${step} for the second`);
           continue;

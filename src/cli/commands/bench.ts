@@ -9,7 +9,7 @@ import { requireFeature } from '../../io/host/features.ts';
 import { chooseMode } from '../bench/modes.ts';
 import { addBenchOptions, type RawBenchOptions, withoutAliases } from '../bench/options.ts';
 import type { Context } from '../context.ts';
-import { reversedLimitWarnings } from '../options/fail-on.ts';
+import { limitWarnings } from '../options/fail-on.ts';
 import { examples, exitCodes } from '../options/parsers.ts';
 
 export function describe(command: Command): void {
@@ -40,6 +40,6 @@ export async function run(context: Context, typed: RawBenchOptions, directory?: 
   const options = withoutAliases(typed);
   const mode = chooseMode(context, options, directory);
   if (mode.feature !== undefined) requireFeature(mode.feature, `bench with ${mode.selectedBy}`);
-  for (const warning of reversedLimitWarnings(options.failOn)) context.out.warn(warning);
+  for (const warning of limitWarnings(options.failOn)) context.out.warn(warning);
   return mode.run(context, await mode.prepare(context, options, directory));
 }

@@ -14,7 +14,7 @@ import {
   type Threshold,
   termNamed,
 } from '../../bench/analysis/threshold.ts';
-import { withoutUnits } from '../../bench/analysis/threshold-units.ts';
+import { scaleWarnings, withoutUnits } from '../../bench/analysis/threshold-units.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
 import { host } from '../../io/host/host.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -53,7 +53,7 @@ export function expectOption<Limit>(description: string, parse: (text: string, o
 /** Parses `p(95)>200`, `mean{quorum=3}>20ms` or `failed>1%`. */
 export function parseRowLimit(text: string, option: LimitOption = '--fail-on'): Result<RowLimit> {
   const [, start = '', row = null, end = ''] = /^([^{}]*)(?:\{([^{}]+)\}([^{}]*))?$/.exec(text) ?? [];
-  const condition = withoutUnits(start + end);
+  const condition = withoutUnits(start + end, ROW_METRICS);
   const required = option === '--expect' ? condition : condition.replace(/[<>]=?|[=!]=/, (operator) => OPPOSITES[operator] ?? operator);
   const threshold = parseThreshold(required, ROW_METRICS);
   if (threshold.ok) return ok({ option, text, row, threshold: threshold.value });
@@ -73,8 +73,13 @@ function extremeRow(isBest: boolean): Lookup {
   };
 }
 
+/** Returns warnings for the limits that probably do not say what the user meant. */
+export function limitWarnings(limits: readonly RowLimit[]): string[] {
+  return [...reversedLimitWarnings(limits), ...limits.flatMap(({ threshold, text }) => scaleWarnings(threshold, text, ROW_METRICS))];
+}
+
 /** Returns a warning for each limit that the worst row meets and the best row breaks, because it was probably meant the other way. */
-export function reversedLimitWarnings(limits: readonly RowLimit[]): string[] {
+function reversedLimitWarnings(limits: readonly RowLimit[]): string[] {
   return limits
     .filter(({ threshold }) => judge(threshold, extremeRow(false)).isMet && !judge(threshold, extremeRow(true)).isMet)
     .map(({ option, text }) => {

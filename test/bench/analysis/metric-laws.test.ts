@@ -36,7 +36,7 @@ function concluded(run: RunResult): RunResult {
   return { ...run, ...conclude(run, { isInterrupted: false, error: null }, { failures: true, inconclusive: false }) };
 }
 
-test.each(named(ROW_METRICS.filter(({ bound }) => bound)))(
+test.each(named(ROW_METRICS.filter(({ bound, column }) => bound && column)))(
   'a bound of $name stays one in CSV, tables and expectations',
   ({ name, metric }) => {
     const { value, bound } = readMetric(name, BOUNDED)!;
@@ -57,6 +57,8 @@ test.each(named(ROW_METRICS.filter(({ bound }) => bound)))(
 );
 
 test.each([
+  ['reads_stale<75%', 1],
+  ['reads_stale<79%', 0],
   ['lag_max<40', 1],
   ['lag_max<2s', 0],
   ['lag_max>10', 0],

@@ -56,6 +56,7 @@ test.each([
   ['cluster: { failover: _ }\nsteps: [load: {}]', '0', '0s'],
   ['cluster: { store: _ }\nsteps: [load: {}]', 'PostgreSQL', 'postgres'],
   ['steps: [{ sweep: { store: _ }, load: {} }]', '"kvctl,postgresql"', '[sqlite, postgres]'],
+  ['steps: [{ name: s, stale-reads: { writes: 5, after: [0ms] } }]\nexpect: { s: _ }', '[stale<5%, share<9%]', '[share<0.05, share<0.09]'],
   ['steps: [load: {}]\nexpect: { all: _ }', '[p95<200ms, failed<1%]', '[p(95)<200, failed_share<0.01]'],
 ])('%j takes %s, as the command line does', (template, form, usual) => {
   expect(planOf(template.replace(/ _/, ` ${form}`))).toEqual(planOf(template.replace(/ _/, ` ${usual}`)));

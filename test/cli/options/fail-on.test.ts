@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { planExperiment } from '../../../src/bench/plan/command-plans.ts';
 import { LAB_LOAD } from '../../../src/bench/plan/load.ts';
-import { parseRowLimit, reversedLimitWarnings, withLimits } from '../../../src/cli/options/fail-on.ts';
+import { limitWarnings, parseRowLimit, withLimits } from '../../../src/cli/options/fail-on.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 
 function limitOf(text: string, option: '--fail-on' | '--expect' = '--fail-on') {
@@ -43,6 +43,10 @@ test.each([
   ['p(95)<200', 'p(95)<200'],
   ['p95{quorum=3}<1.1s', 'p(95)<1100'],
   ['failed<0.7%', 'failed_share<0.007'],
+  ['failed_share<5%', 'failed_share<0.05'],
+  ['reads_failed<1%', 'reads_failed_share<0.01'],
+  ['reads_stale{quorum=1} < 5 %', 'reads_stale_share<0.05'],
+  ['reads_stale<5', 'reads_stale<5'],
   ['parity==match', 'parity==match'],
 ])('--expect %j requires what it says', (text, required) => {
   expect(limitOf(text, '--expect').threshold.text).toBe(required);
@@ -52,7 +56,7 @@ test.each(['p(95)<200', '200>mean', 'failed==0', 'failed<1%', 'rate>50', 'abs(me
   '%j lets bad writes pass with --fail-on, and is right with --expect',
   (text) => {
     const meant = `--fail-on '${text}' fails if the condition is true, so slow or failed writes pass. For the opposite, use --expect '${text}'`;
-    expect(reversedLimitWarnings([limitOf(text), limitOf(text, '--expect')]).map((line) => line.replace(/["']/g, ''))).toEqual([
+    expect(limitWarnings([limitOf(text), limitOf(text, '--expect')]).map((line) => line.replace(/["']/g, ''))).toEqual([
       meant.replaceAll("'", ''),
     ]);
   },
@@ -61,8 +65,31 @@ test.each(['p(95)<200', '200>mean', 'failed==0', 'failed<1%', 'rate>50', 'abs(me
 test.each(['p(95)>200', 'failed>0', 'failed!=0', 'rate<50', 'verdict==inconclusive'])(
   '%j is right with --fail-on, and reversed with --expect',
   (text) => {
-    expect(reversedLimitWarnings([limitOf(text), limitOf(text, '--expect')])).toEqual([
-      expect.stringMatching(/^--expect .* use --fail-on /),
-    ]);
+    expect(limitWarnings([limitOf(text), limitOf(text, '--expect')])).toEqual([expect.stringMatching(/^--expect .* use --fail-on /)]);
   },
+);
+
+const FRACTION = 'because failed_share is a fraction from 0 to 1';
+
+test.each([
+  [
+    '--expect',
+    'failed_share<5',
+    `no measured value can break the limit failed_share<5, ${FRACTION}: for a percentage, write failed_share<5%`,
+  ],
+  [
+    '--fail-on',
+    'failed_share>1',
+    `no measured value can break the limit failed_share>1, ${FRACTION}: for a percentage, write failed_share>1%`,
+  ],
+  ['--expect', '5>failed_share', `no measured value can break the limit 5>failed_share, ${FRACTION}`],
+  ['--expect', 'p(0.95)<500', 'p(0.95)<500 limits only the fastest 0.95 % of the writes: for 95 % of them, write p(95)'],
+  ['--fail-on', 'p0.999>1s', 'p0.999>1s limits only the fastest 0.999 % of the writes: for 99.9 % of them, write p(99.9)'],
+] as const)('%s %s gets a warning about its scale', (option, text, warning) => {
+  expect(limitWarnings([limitOf(text, option)])).toEqual([warning]);
+});
+
+test.each(['failed_share<1', 'failed_share*100<5', 'failed<5', 'reads_stale<5', 'failed>=0', 'p(1)<500', 'verdict==ok'])(
+  '--expect %s gets no warning',
+  (text) => expect(limitWarnings([limitOf(text, '--expect')])).toEqual([]),
 );

@@ -58,6 +58,16 @@ const READ_LATENCY = { isLatency: true, omitsFailed: 'reads', whenSlow: 'higher'
 const SIMULATED_LATENCY = { isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
 const OF_TRACE = { needs: "kvctl's own store, and one leader that runs until the end of the load", needsOneLeader: true } as const;
 const REPLICATION_TIME = { ...OF_TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+const READ_FAILURES = {
+  covers: 'failed_reads',
+  isMeasured: ({ row }) => row.reads !== null || row.requests > 0,
+  whyPartial: ({ rows }) => (rows.length > 0 && rows.every(({ reads }) => reads === null) ? 'is met because the load has no reads' : null),
+} satisfies Partial<RowMetric>;
+const STALE_READS = {
+  needs: 'successful reads',
+  omitsFailed: 'reads',
+  whyPartial: ({ rows }) => (rows.some(foundFewValues) ? 'says little, because most reads found no value, and so count as fresh' : null),
+} satisfies Partial<RowMetric>;
 
 const MORE_LOST: Bound = { side: 'lower', doubt: 'whether more writes are lost: a later write of its key can hide a loss' };
 const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
@@ -70,6 +80,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     meaning: 'number of failed writes',
     source: 'counts',
     column: 'fails',
+    share: 'failed_share',
     ...FAILURES,
     value: ({ row }) => row.fails,
     comparedShare: { noun: 'failed writes', count: failedOrDropped },
@@ -77,6 +88,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['failed_share'],
     meaning: 'fraction of the writes that failed',
+    isShare: true,
     source: 'counts',
     ...FAILURES,
     value: ({ row }) => row.fails / row.requests,
@@ -265,11 +277,17 @@ export const ROW_METRICS: readonly RowMetric[] = [
     meaning: 'number of failed reads',
     source: 'commits',
     column: 'reads_fails',
-    covers: 'failed_reads',
-    isMeasured: ({ row }) => row.reads !== null || row.requests > 0,
+    share: 'reads_failed_share',
+    ...READ_FAILURES,
     value: ({ row }) => row.reads?.fails ?? 0,
-    whyPartial: ({ rows }) =>
-      rows.length > 0 && rows.every(({ reads }) => reads === null) ? 'is met because the load has no reads' : null,
+  },
+  {
+    names: ['reads_failed_share'],
+    meaning: 'fraction of the reads that failed',
+    source: 'commits',
+    isShare: true,
+    ...READ_FAILURES,
+    value: ({ row: { reads } }) => (reads?.requests ? reads.fails / reads.requests : 0),
   },
   {
     names: ['reads_mean'],
@@ -319,11 +337,21 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['reads_stale'],
     meaning: 'number of [stale reads](scenarios.md#read-at-followers)',
     column: 'reads_stale',
-    needs: 'successful reads',
-    omitsFailed: 'reads',
+    share: 'reads_stale_share',
+    ...STALE_READS,
     value: ({ row }) => row.reads?.stale ?? null,
     bound: ({ row }) => staleBound(row.reads?.unjudged),
-    whyPartial: ({ rows }) => (rows.some(foundFewValues) ? 'says little, because most reads found no value, and so count as fresh' : null),
+  },
+  {
+    names: ['reads_stale_share'],
+    meaning: 'fraction of the successful reads that were stale',
+    isShare: true,
+    ...STALE_READS,
+    value: ({ row: { reads } }) => (reads?.stale === undefined || reads.successes === 0 ? null : reads.stale / reads.successes),
+    bound: ({ row: { reads } }) => {
+      const bound = staleBound(reads?.unjudged);
+      return bound && reads && { ...bound, within: (reads.unjudged ?? 0) / reads.successes };
+    },
   },
   {
     names: ['lag_max'],
@@ -346,10 +374,10 @@ export interface MetricReading {
   readonly bound: Bound | null;
 }
 
-/** Returns a numeric metric of a stored row; null if the row does not have it. Only metrics with a `column` are stored. */
+/** Returns a numeric metric of a stored row; null if the row does not have it. Only shares and metrics with a `column` follow from it. */
 export function readMetric(name: string, row: RowFigures): MetricReading | null {
   const metric = termNamed(ROW_METRICS, name);
-  if (metric?.column === undefined) throw new Error(`a row does not store the metric ${name}`);
+  if (metric === undefined || !(metric.column || metric.isShare)) throw new Error(`a row does not store the metric ${name}`);
   const evidence = { row, latencies: [], atLastAck: [], settled: [] };
   const found = metric.value(evidence, 0);
   const value = typeof found === 'object' && found !== null && 'atLeast' in found ? found.atLeast : found;

@@ -15,6 +15,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   {
     names: ['stale'],
     meaning: 'number of reads that returned an older value than the acknowledged one',
+    share: 'share',
     omitsFailed: 'reads',
     value: ({ reads, stale }) => (reads === 0 ? null : stale),
   },
@@ -22,28 +23,57 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   {
     names: ['share'],
     meaning: 'fraction of the reads that were stale',
+    isShare: true,
     omitsFailed: 'reads',
     whenSlow: 'lower',
     ideal: () => 1,
     value: ({ share }) => share,
   },
-  { names: ['model'], meaning: 'the fraction that the delays predict', needs: MODEL, better: 'neither', value: ({ model }) => model },
+  {
+    names: ['model'],
+    meaning: 'the fraction that the delays predict',
+    isShare: true,
+    needs: MODEL,
+    better: 'neither',
+    value: ({ model }) => model,
+  },
   {
     names: ['distance', 'gap'],
     meaning: 'absolute difference between `share` and `model`',
+    isShare: true,
     omitsFailed: 'reads',
     needs: MODEL,
     whenSlow: 'higher',
     value: ({ share, model }) => (share === null || model === null ? null : Math.abs(share - model)),
   },
-  { names: ['failed'], meaning: 'number of failed writes of the step', covers: 'failed_writes', value: ({ failed = 0 }) => failed },
+  {
+    names: ['failed'],
+    meaning: 'number of failed writes of the step',
+    share: 'failed_share',
+    covers: 'failed_writes',
+    value: ({ failed = 0 }) => failed,
+  },
   {
     names: ['failed_share'],
     meaning: 'fraction of these writes that failed',
+    isShare: true,
     covers: 'failed_writes',
     value: ({ failed = 0, writes }) => (writes ? failed / writes : null),
   },
-  { names: ['reads_failed'], meaning: 'number of failed reads', covers: 'failed_reads', value: (point) => point.reads_failed ?? null },
+  {
+    names: ['reads_failed'],
+    meaning: 'number of failed reads',
+    share: 'reads_failed_share',
+    covers: 'failed_reads',
+    value: (point) => point.reads_failed ?? null,
+  },
+  {
+    names: ['reads_failed_share'],
+    meaning: 'fraction of the reads that failed',
+    isShare: true,
+    covers: 'failed_reads',
+    value: ({ reads, reads_failed: failed }) => (failed === undefined || reads + failed === 0 ? null : failed / (reads + failed)),
+  },
 ];
 
 export const STATUSES = ['match', 'lag', 'unknown', 'unreachable', 'mismatch'] as const;
