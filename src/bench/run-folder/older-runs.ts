@@ -29,6 +29,9 @@ type StoredRow = StoredSweep['results'][number];
 
 const timedAction = z.object({ atMs: z.number(), action: z.object({ kind: z.string(), nodes: z.string().default('') }) });
 const planSchema = z.object({ steps: z.array(z.object({ step: z.string(), during: z.array(timedAction).default([]) })) });
+const clusterWithoutFsync = z.object({ spec: z.object({ fsync: z.literal(false) }) });
+/** The oldest plans call their testbed `target`. */
+const planWithoutFsync = z.union([z.object({ testbed: clusterWithoutFsync }), z.object({ target: clusterWithoutFsync })]);
 /** The actions of `during`, by the name of their load. */
 type PlannedActions = ReadonlyMap<string, readonly z.infer<typeof timedAction>[]>;
 
@@ -41,8 +44,15 @@ export function upgradeRun(stored: StoredRun, spec: unknown = null): RunResult {
   const sweeps = stored.sweeps.map((sweep) => upgradeSweep(sweep, stored, actions));
   const staleReads = stored.stale_reads.map((reads) => ({ ...reads, step: reads.step ?? reads.name.replace(/ quorum=\d+$/, '') }));
   const comparesEngines = stored.kind === 'run' && sweeps.length > 1 && sweeps.every(({ name }) => ENGINE_TITLE.test(name));
-  const result = { ...stored, ...(comparesEngines && { compares_engines: true }), sweeps, stale_reads: staleReads };
+  const durability = upgradeDurability(stored.durability, spec);
+  const result = { ...stored, ...(comparesEngines && { compares_engines: true }), durability, sweeps, stale_reads: staleReads };
   return { ...result, marks: marksWithBeginnings(result, actions).map(withOperands) };
+}
+
+/** Older releases recorded only in the plan that the nodes skipped fsync. */
+function upgradeDurability(stored: StoredRun['durability'], spec: unknown): RunResult['durability'] {
+  if (stored === null || !planWithoutFsync.safeParse(spec).success) return stored;
+  return { ...stored, cluster: { ...stored.cluster, fsync: false } };
 }
 
 function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActions): BenchResult {

@@ -16,7 +16,6 @@ export function durabilityReport(result: RunResult, durability: DurabilityResult
 function bodyOf(result: RunResult, durability: DurabilityResult): ReportBody {
   const chart = chartBlocks([durabilityChart(durability)], (width) => durabilityTerminalChart(durability, width));
   const table = tableBlock(durabilityTable(durability), 'One row per write quorum');
-  // Runs of older versions did not record that the nodes skipped fsync.
   const storage = durability.cluster.fsync === false ? [describeStore(durability.cluster)] : [];
   return {
     title: titleWithCluster('Lost writes by quorum', networkConditions(durability.cluster)),
