@@ -273,6 +273,51 @@ test('a series that was interrupted before its first row does not hide the run o
   expect(JSON.parse(await succeed(home, 'compare', dir, dir, '--json')).a.runs).toBe(1);
 });
 
+test('a run that has failed before its first result hides the series from compare, but not from report', async () => {
+  using home = new Home();
+  const dir = join(home.path, NAME);
+  mixed(dir, 'run');
+  for (const file of ['summary.json', 'samples.ndjson']) rmSync(join(dir, file));
+  const report = await runHere(home, ['report', dir, '--json']);
+  expect(report).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('has no results, so this is the earlier series') });
+  expect(JSON.parse(report.stdout).spread[0].runs).toBe(2);
+  expect((await runHere(home, ['compare', dir, dir])).exitCode).toBe(1);
+});
+
+test('runs that the user has numbered are pooled, with their differences and the missing number', async () => {
+  using home = new Home();
+  const dir = join(home.path, NAME);
+  for (const delay of ['50', '200']) {
+    const override = ({ conditions }: QuorumResult): Partial<QuorumResult> => ({ conditions: { ...conditions, delay } });
+    await writeRunFolder(join(dir, delay), makeBenchRun({ quorums: [1, 2], override }));
+  }
+  const why = 'the numbered directories are read as a series, but number 1 is missing';
+  const report = await runHere(home, ['report', dir, '--json']);
+  expect(report.stderr).toContain('the runs are pooled, although they differ in delay (50 ms, 200 ms)');
+  expect(JSON.parse(report.stdout)).toMatchObject({ verdict: 'inconclusive', why, planned_runs: 2, spread: [{ runs: 2 }, { runs: 2 }] });
+  const compare = await runHere(home, ['compare', dir, dir, '--fail-on', 'mean>10%']);
+  expect(compare).toMatchObject({ exitCode: 5, stderr: expect.stringContaining(`a: ${why}, so no limit counts as met`) });
+
+  numbered(NUMBERED, join(home.path, 'equal'));
+  expect((await runHere(home, ['report', join(home.path, 'equal')])).stderr).toBe('');
+});
+
+test.each(['target', 'testbed'])(
+  'a durability run with its fsync only in the %s of its plan has the store of a newer one',
+  async (member) => {
+    using home = new Home();
+    const [older, newer] = [join(home.path, 'older'), join(home.path, 'newer')];
+    for (const dir of [older, newer]) {
+      copy(join(testdata, 'runs', 'durability'), dir);
+      writeFileSync(join(dir, 'spec.json'), JSON.stringify({ [member]: { spec: { fsync: false } } }));
+    }
+    change<{ durability: { cluster: object } }>(join(newer, 'summary.json'), ({ durability }) =>
+      Object.assign(durability.cluster, { fsync: false }),
+    );
+    expect(JSON.parse(await succeed(home, 'compare', older, newer, '--json')).settings).toEqual([]);
+  },
+);
+
 test('compare says why it cannot compare two runs of reads alone', async () => {
   using home = new Home();
   const dir = join(home.path, 'reads');

@@ -21,6 +21,16 @@ export function compareConditions(a: readonly RunResult[], b: readonly RunResult
   });
 }
 
+/** Returns a text like `delay (50 ms, 200 ms)` for each condition in which the rows of one name differ between the runs of a series. */
+export function differencesWithin(results: readonly RunResult[]): string[] {
+  const rows = new Set(results.flatMap(({ sweeps }) => sweeps.flatMap((sweep) => sweep.results.map(({ row }) => row))));
+  const ofRows = [...rows].map((row) => conditionsOfRuns(results, row));
+  return CONDITION_NAMES.flatMap((name) => {
+    const values = ofRows.map((runs) => new Set(valuesOf(runs, name))).find(({ size }) => size > 1);
+    return values === undefined ? [] : `${CONDITIONS[name].noun} (${[...values].join(', ')})`;
+  });
+}
+
 /**
  * Takes a value for each run of each side. Returns a text like `none in a, n3 in b`; null if each value has the same share of the runs
  * on both sides, or if a side has no value.

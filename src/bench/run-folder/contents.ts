@@ -31,9 +31,13 @@ export interface FoundRun {
 }
 
 export interface FoundSeries {
-  /** The runs that exist, by their numbers, in ascending order. Some may be left from a longer series. */
+  /** The runs that exist, by their numbers, in ascending order. Those above `lastNumber` are left from a longer series. */
   readonly runs: ReadonlyMap<number, FoundRun>;
+  readonly lastNumber: number;
+  /** If no run has recorded a series, as when the user numbers the directories, this is the number of runs that exist. */
   readonly plannedRuns: number;
+  /** Only for such runs: the first number that is missing among them, or null. */
+  readonly missingNumber: number | null;
   /** The folders that series.json names; none if the series contains its runs. */
   readonly listed: readonly string[];
 }
@@ -86,12 +90,24 @@ export async function runIn(dir: string): Promise<FoundRun | null> {
 async function seriesIn(dir: string): Promise<FoundSeries | null> {
   const numbers = (await namesIn(dir)).filter((name) => /^[1-9]\d{0,5}$/.test(name)).map(Number);
   const inside = await runsAt(numbers.sort((a, b) => a - b).map((number) => [number, join(dir, `${number}`)]));
-  if (inside.size > 0) return { runs: inside, plannedRuns: plannedIn(inside) ?? Math.max(...inside.keys()), listed: [] };
+  if (inside.size > 0) return numberedSeries(inside);
   if (!existsSync(join(dir, SERIES_FILE))) return null;
   const { runs: names } = await readDocument(dir, SERIES_FILE, seriesSchema);
   const listed = names.map((name) => join(dir, '..', name));
   const beside = await runsAt(listed.map((folder, index) => [index + 1, folder]));
-  return { runs: beside, plannedRuns: plannedIn(beside) ?? listed.length, listed };
+  return plannedSeries(beside, plannedIn(beside) ?? listed.length, listed);
+}
+
+function plannedSeries(runs: FoundSeries['runs'], plannedRuns: number, listed: readonly string[]): FoundSeries {
+  return { runs, lastNumber: plannedRuns, plannedRuns, missingNumber: null, listed };
+}
+
+function numberedSeries(runs: FoundSeries['runs']): FoundSeries {
+  const plannedRuns = plannedIn(runs);
+  if (plannedRuns !== undefined) return plannedSeries(runs, plannedRuns, []);
+  const numbers = [...runs.keys()];
+  const gap = numbers.findIndex((number, index) => number !== index + 1);
+  return { runs, lastNumber: Math.max(...numbers), plannedRuns: runs.size, missingNumber: gap === -1 ? null : gap + 1, listed: [] };
 }
 
 async function runsAt(folders: readonly (readonly [number: number, dir: string])[]): Promise<Map<number, FoundRun>> {

@@ -55,14 +55,14 @@ function describeRun({ dir, outcome }: FoundRun): ListedResult {
   return { run: basename(dir), started_at, ending, exit_code, command };
 }
 
-function describeSeries(dir: string, { runs: found, plannedRuns }: FoundSeries): ListedResult {
-  const runs = [...found].filter(([number]) => number <= plannedRuns).map(([, run]) => describeRun(run));
+function describeSeries(dir: string, { runs: found, lastNumber, plannedRuns }: FoundSeries): ListedResult {
+  const runs = [...found].filter(([number]) => number <= lastNumber).map(([, run]) => describeRun(run));
   const endOfRun = runs.find(({ ending }) => ending !== 'complete')?.ending;
   const command = runs[0]?.command ?? null;
   return {
     run: basename(dir),
     started_at: runs.at(-1)?.started_at ?? null,
-    ending: endOfRun ?? (runs.length < plannedRuns ? 'incomplete' : 'complete'),
+    ending: endOfRun ?? (runs.length < lastNumber ? 'incomplete' : 'complete'),
     exit_code: null,
     command: command === null ? null : `${command} --runs ${plannedRuns}`,
   };

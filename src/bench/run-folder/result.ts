@@ -3,7 +3,8 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { list } from '../../lib/text.ts';
-import { contentsOf, currentSeries, type FoundSeries, seriesFolderOf } from './contents.ts';
+import { differencesWithin } from '../analysis/compare-conditions.ts';
+import { contentsOf, currentSeries, type FoundRun, type FoundSeries, seriesFolderOf } from './contents.ts';
 import { RUN_FILES } from './layout.ts';
 import { hasSeriesReport } from './overwrite-guard.ts';
 import { readRun, type SavedRun, unreadableRunError } from './reader.ts';
@@ -14,6 +15,8 @@ export interface SavedResult {
   readonly runs: readonly [SavedRun, ...SavedRun[]];
   /** More than `runs` has if a series ended early. */
   readonly plannedRuns: number;
+  /** See `FoundSeries`. */
+  readonly missingNumber: number | null;
   /** The series to which a single run belongs. Its `dir` is null if no folder stands for it. */
   readonly partOf: { readonly dir: string | null; readonly plannedRuns: number } | null;
   /** Messages for people about incomplete data. */
@@ -32,29 +35,52 @@ export async function readResult(dir: string): Promise<SavedResult> {
   return { ...result, remarks: [`${dir} also has ${ignored} left out`, ...result.remarks] };
 }
 
-export function isComplete({ runs, plannedRuns }: SavedResult): boolean {
-  return runs.length === plannedRuns && runs.every(({ ending }) => ending === 'complete');
+/**
+ * Reads the folder's series if a later run has ended before its first result. Only for showing a result: a comparison with the
+ * earlier series would pass although the last measurement has failed.
+ */
+export async function readLastMeasured(dir: string): Promise<SavedResult> {
+  const contents = await contentsOf(dir);
+  const { run, series } = contents;
+  if (run === null || series === null || hasResults(run) || currentSeries(contents) !== null) return readResult(dir);
+  const result = await readSeries(dir, series);
+  return { ...result, remarks: [`the last run in ${dir} has no results, so this is the earlier series`, ...result.remarks] };
+}
+
+export function isComplete({ runs, plannedRuns, missingNumber }: SavedResult): boolean {
+  return runs.length === plannedRuns && missingNumber === null && runs.every(({ ending }) => ending === 'complete');
 }
 
 async function readSingleRun(dir: string): Promise<SavedResult> {
   const run = await readRun(dir);
   const { runsOfSeries } = run;
   const partOf = runsOfSeries === undefined ? null : { dir: await seriesFolderOf(dir), plannedRuns: runsOfSeries };
-  return { dir, kind: 'run', runs: [run], plannedRuns: 1, partOf, remarks: run.remarks };
+  return { dir, kind: 'run', runs: [run], plannedRuns: 1, missingNumber: null, partOf, remarks: run.remarks };
 }
 
-async function readSeries(dir: string, { runs: found, plannedRuns, listed }: FoundSeries): Promise<SavedResult> {
+async function readSeries(dir: string, series: FoundSeries): Promise<SavedResult> {
+  const { runs: found, lastNumber, plannedRuns, missingNumber, listed } = series;
   const [anyRun] = found.values();
   if (anyRun === undefined) throw missingRunsError(dir, listed);
-  const measured = [...found].filter(([, run]) => existsSync(join(run.dir, RUN_FILES.summary)));
+  const measured = [...found].filter(([, run]) => hasResults(run));
   // If no run has results, reading one says so.
-  const [firstDir = anyRun.dir, ...laterDirs] = measured.filter(([number]) => number <= plannedRuns).map(([, run]) => run.dir);
+  const [firstDir = anyRun.dir, ...laterDirs] = measured.filter(([number]) => number <= lastNumber).map(([, run]) => run.dir);
   const runs: [SavedRun, ...SavedRun[]] = [await readRun(firstDir)];
   for (const laterDir of laterDirs) runs.push(await readRun(laterDir));
   const ofRuns = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
-  const surplus = measured.filter(([number, run]) => number > plannedRuns && run.dir !== firstDir);
+  const surplus = measured.filter(([number, run]) => number > lastNumber && run.dir !== firstDir);
   const leftOut = surplus.map(([number]) => `run ${number} is left out, because only ${plannedRuns} runs were planned`);
-  return { dir, kind: 'series', runs, plannedRuns, partOf: null, remarks: [...ofRuns, ...leftOut] };
+  const remarks = [...ofRuns, ...leftOut, ...conditionRemarks(runs)];
+  return { dir, kind: 'series', runs, plannedRuns, missingNumber, partOf: null, remarks };
+}
+
+function hasResults({ dir }: FoundRun): boolean {
+  return existsSync(join(dir, RUN_FILES.summary));
+}
+
+function conditionRemarks(runs: readonly SavedRun[]): string[] {
+  const differences = differencesWithin(runs.map(({ result }) => result));
+  return differences.length === 0 ? [] : [`the runs are pooled, although they differ in ${list(differences)}`];
 }
 
 function missingRunsError(dir: string, listed: readonly string[]): Error {

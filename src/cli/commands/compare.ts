@@ -1,4 +1,5 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
+
 import { type Command, Option } from 'commander';
 import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts';
 import { compareConditions, describeDifference } from '../../bench/analysis/compare-conditions.ts';
@@ -18,6 +19,7 @@ import { withLoads } from '../../bench/analysis/loads.ts';
 import { fragmentsToLeaveOut, withoutRows } from '../../bench/analysis/pool-runs.ts';
 import type { QuorumResult } from '../../bench/analysis/result-schema.ts';
 import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/row-figures.ts';
+import { missingNumberText } from '../../bench/analysis/verdict/series.ts';
 import { classify } from '../../bench/report/classify.ts';
 import {
   comparisonSentence,
@@ -172,7 +174,7 @@ function noRowError({ option, text, figure }: Limit, changes: readonly Change[])
 
 /** A single run does not show the spread between runs, by which a series is judged. */
 function requireSameUnit(a: SavedResult, b: SavedResult): void {
-  const [series, other] = [a, b].filter(({ plannedRuns }) => plannedRuns > 1);
+  const [series, other] = [a, b].filter(({ plannedRuns, missingNumber }) => plannedRuns > 1 || missingNumber !== null);
   if (series === undefined || other !== undefined) return;
   const command = seriesCommand(a, b);
   const advice =
@@ -246,7 +248,9 @@ function comparabilityWarnings(
 ): string[] {
   const unmatched = own.filter(({ row }) => !others.some((other) => other.row === row));
   const missing = unmatched.length === 0 ? [] : [`not compared, because the other run lacks ${listRowNames(unmatched)}`];
-  const early = isComplete(series) ? [] : ['a run is missing, was interrupted or ended with an error, so no limit counts as met'];
+  const { missingNumber } = series;
+  const why = missingNumber === null ? 'a run is missing, was interrupted or ended with an error' : missingNumberText(missingNumber);
+  const early = isComplete(series) ? [] : [`${why}, so no limit counts as met`];
   const rows = measuredRows(series);
   const ofRows = ROW_REMARKS.flatMap(([remark, applies]) =>
     rows.some(applies) ? [`${remark}: ${listRowNames(rows.filter(applies))}`] : [],

@@ -10,7 +10,7 @@ import { openRun, RunDirectory } from '../../bench/run-folder/layout.ts';
 import { listResults } from '../../bench/run-folder/listing.ts';
 import { mustTakeReport } from '../../bench/run-folder/overwrite-guard.ts';
 import { findRun, RUNS, type SavedRun } from '../../bench/run-folder/reader.ts';
-import { readResult, type SavedResult } from '../../bench/run-folder/result.ts';
+import { readLastMeasured, type SavedResult } from '../../bench/run-folder/result.ts';
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
@@ -49,7 +49,7 @@ export async function run(context: Context, options: ReportOptions, named: strin
   if (options.list) return printRuns(context, options, named);
   if (options.out !== undefined) mustTakeReport(options.out);
   const dir = await findRun(named);
-  const kept = await readResult(dir);
+  const kept = await readLastMeasured(dir);
   const target =
     options.out === undefined ? new RunDirectory(dir, null) : await openRun({ root: '', out: options.out, name: '', now: new Date(0) });
   for (const remark of kept.remarks) out.warn(remark);
@@ -68,12 +68,13 @@ async function redrawRun({ out }: Context, kept: SavedRun, target: RunDirectory)
 }
 
 /** Prints the result, and returns the folder of the report; null if it was not written. */
-async function redrawSeries({ out }: Context, { runs, plannedRuns }: SavedResult, target: RunDirectory): Promise<string | null> {
+async function redrawSeries({ out }: Context, series: SavedResult, target: RunDirectory): Promise<string | null> {
+  const { runs, plannedRuns, missingNumber } = series;
   const [{ startedAt, environment, command }] = runs;
   const results = runs.map(({ result }) => result);
   // This command ends with 0 whatever the verdict is.
   const outcomes = results.map((result) => ({ result, exitCode: 0 }));
-  const { verdict, reason } = concludeSeries(outcomes, { isInterrupted: runs.length < plannedRuns, error: null });
+  const { verdict, reason } = concludeSeries(outcomes, { isInterrupted: runs.length < plannedRuns, missingNumber, error: null });
   const input = { pooled: poolRuns(results), plannedRuns, verdict, reason, startedAt, environment, command };
   const report = await reportSeries(out, target, input);
   out.result(showSeries(out, { input, runFolders: runs.map(({ dir }) => dir), report }));

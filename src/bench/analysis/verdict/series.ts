@@ -11,6 +11,8 @@ interface SeriesRun {
 
 interface SeriesEnding {
   readonly isInterrupted: boolean;
+  /** A number that is missing among directories that are not known to be a series. */
+  readonly missingNumber?: number | null;
   /** The error that kept the next run from starting. */
   readonly error: Pick<KvctlError, 'message' | 'exitCode'> | null;
 }
@@ -20,13 +22,17 @@ interface Outcome extends Decision {
   readonly exitCode: number;
 }
 
-export function concludeSeries(runs: readonly SeriesRun[], { isInterrupted, error }: SeriesEnding): Outcome {
+export function concludeSeries(runs: readonly SeriesRun[], { isInterrupted, missingNumber = null, error }: SeriesEnding): Outcome {
   const outcomes = runs.map(({ result: { verdict, reason, findings = [] }, exitCode }, index): Outcome => {
     return { verdict, reason: `run ${index + 1}: ${reason}`, findings, exitCode };
   });
   if (isInterrupted) {
     const reason = 'the series is incomplete';
     outcomes.push({ verdict: 'interrupted', reason, findings: [runFinding('interrupted', reason)], exitCode: EXIT.interrupted });
+  }
+  if (missingNumber !== null) {
+    const reason = missingNumberText(missingNumber);
+    outcomes.push({ verdict: 'inconclusive', reason, findings: [runFinding('undecided', reason)], exitCode: EXIT.inconclusive });
   }
   if (error !== null) {
     const reason = `run ${runs.length + 1}: ${error.message}`;
@@ -35,4 +41,8 @@ export function concludeSeries(runs: readonly SeriesRun[], { isInterrupted, erro
   // Errors have their own exit codes. Taking the highest makes the result independent of the order of the runs.
   const [worst] = worstRuns(outcomes).sort((a, b) => b.exitCode - a.exitCode);
   return worst ?? { verdict: 'ok', reason: 'every run passed', findings: [], exitCode: EXIT.ok };
+}
+
+export function missingNumberText(number: number): string {
+  return `the numbered directories are read as a series, but number ${number} is missing`;
 }
