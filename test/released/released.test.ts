@@ -1,6 +1,6 @@
 /**
  * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. Its runs and its cluster in `testdata` were written by that release,
- * except the run "timelines", which eb9cb45 wrote, the run "lag" and "series", which ce82732 wrote, and "series-3cc10c6". The cluster is opened by test/e2e/processes/released.slow.test.ts.
+ * except the run "timelines", which eb9cb45 wrote, the run "lag" and "series", which ce82732 wrote, and "series-3cc10c6". The cluster is opened by test/e2e/processes/released.test.ts.
  */
 
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
