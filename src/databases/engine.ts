@@ -143,6 +143,8 @@ export interface EngineStatus {
   readonly electedIn?: number;
   /** True if it may lack writes that it has acknowledged, because it has not recovered or received them again. */
   readonly mayHaveLostWrites?: boolean;
+  /** True if readers of a replica may not see commits before `position`, until it has applied a later one (`Engine.commitNothing`). */
+  readonly mayHideCommits?: boolean;
   /** True if it will never apply, or pass on, what it has received beyond `position`. It may still acknowledge writes. */
   readonly hasReplayFailed?: boolean;
   /** True if it is known to have no data and no log, as after a purge. */
@@ -178,9 +180,9 @@ export function hasErrantTransaction(replica: Origins | undefined, primary: Orig
   );
 }
 
-/** Returns true if a node has applied all that its source had. Positions that cannot be compared never count. */
-export function hasApplied({ position, log }: EngineStatus, source: EngineStatus): boolean {
-  return log === source.log && source.position !== UNKNOWN_POSITION && position >= source.position;
+/** Returns true if the readers of a node see all that its source had. Positions that cannot be compared never count. */
+export function hasApplied({ position, log, mayHideCommits = false }: EngineStatus, source: EngineStatus): boolean {
+  return log === source.log && source.position !== UNKNOWN_POSITION && position >= source.position && !mayHideCommits;
 }
 
 /**
@@ -344,6 +346,8 @@ export interface Engine {
   sampleLog?(primary: number): Promise<LogSample>;
   /** Returns when the primary's position includes all commits so far. Absent if it always does. */
   flush?(primary: number): Promise<void>;
+  /** Adds a commit to the log that changes no data, and waits for no replica. Present if a replica `mayHideCommits`. */
+  commitNothing?(primary: number): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */
   isServerError(error: unknown): boolean;
   /** Returns what an error of the server says about its role or its state; null if it is about the request or the storage. */

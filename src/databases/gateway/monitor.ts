@@ -38,6 +38,8 @@ interface Watch {
   dueAt: Ms;
   /** Since when the server has rejected all connections; null if it has not rejected the last one. */
   rejectsSince: Ms | null;
+  /** The phase in which the primary has made an empty commit for this incarnation; null if it has made none. */
+  committedIn: Phase | null;
   endPause: () => void;
 }
 
@@ -51,6 +53,8 @@ export class Monitor {
   readonly #startedAt: Ms;
   /** When another member of etcd was first seen to lead, in a phase in which the primary is not open. */
   #rivalSeen: { readonly phase: Phase; readonly at: Ms } | null = null;
+  /** The position at which the primary was first seen in this phase. */
+  #primarySeen: { readonly phase: Phase; readonly position: number } | null = null;
   #isStopped = false;
 
   constructor(context: Context, opening: Opening, onReplicaStart: () => void) {
@@ -65,6 +69,7 @@ export class Monitor {
       eventAt: context.time.now(),
       dueAt: 0,
       rejectsSince: null,
+      committedIn: null,
       endPause: () => undefined,
     }));
   }
@@ -134,6 +139,7 @@ export class Monitor {
       replicas.connects(node);
     }
     watch.incarnation = incarnation;
+    watch.committedIn = null;
     if (node !== leadership.roles.primary) this.#onReplicaStart();
     this.wake([node, leadership.roles.primary]);
     return true;
@@ -190,7 +196,8 @@ export class Monitor {
     const isComplete = refills.isComplete(node, await servers.incarnationOf(node));
     if (isComplete && replicas.mayFollow(node) && replicas.isStreaming(node, linkGeneration) && !hold.isOn) return true;
     const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
-    const isStreaming = (await this.#recordRefill(node, seen)) && seen.isStreaming;
+    const isReceiving = (await this.#recordRefill(node, seen)) && seen.isStreaming;
+    const isStreaming = isReceiving && !seen.mayHideCommits && (await this.#hasPassedPromotion(node, seen, phase));
     // A hold lasts while the replica could not connect anyway.
     const primary = await servers.awaitResponse(roles.primary, NODE_STATUS_TIMEOUT_MS, servers.incarnationOf(roles.primary));
     if (phase !== leadership.phase || primary !== phase.incarnation) return false;
@@ -198,7 +205,30 @@ export class Monitor {
     else if (!network.isCut(node, roles.primary)) replicas.connects(node);
     reconciler.reconcileLinks();
     await reconciler.reconcile(node);
+    if (isReceiving && seen.mayHideCommits) await this.#revealCommits(node, phase);
     return isStreaming;
+  }
+
+  /**
+   * A standby of PostgreSQL first streams the rest of the old timeline. It needs four more exchanges to change to the new one, and may
+   * fail at that.
+   */
+  async #hasPassedPromotion(node: number, { position }: Observation, phase: Phase): Promise<boolean> {
+    const { leadership, servers, replicas } = this.#context;
+    if (!replicas.missedPromotion.includes(node)) return true;
+    if (this.#primarySeen?.phase !== phase)
+      this.#primarySeen = { phase, position: (await servers.observe(leadership.roles.primary, NODE_STATUS_TIMEOUT_MS)).position };
+    return position >= this.#primarySeen.position;
+  }
+
+  /** One commit is enough, so a replica that is slow to apply it causes no more. */
+  async #revealCommits(node: number, phase: Phase): Promise<void> {
+    const { leadership, servers, engine } = this.#context;
+    const watch = this.#watches[node] as Watch;
+    if (engine.commitNothing === undefined || phase !== leadership.phase || watch.committedIn === phase) return;
+    const { primary } = leadership.roles;
+    await servers.awaitResponse(primary, NODE_STATUS_TIMEOUT_MS, engine.commitNothing(primary));
+    watch.committedIn = phase;
   }
 
   /** Returns true if the replica is complete (refill-watch.ts). */

@@ -105,14 +105,12 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
 }
 
 /** Returns the nodes that do not follow the primary in time. */
-async function awaitFollowers({ leadership, replicas, servers, network, engine, time }: Context, nodes: number[]): Promise<number[]> {
+async function awaitFollowers({ leadership, replicas, servers, network, time }: Context, nodes: number[]): Promise<number[]> {
   const { roles, linkGeneration } = leadership;
   const withinMs = FOLLOW_MS + Math.max(0, ...nodes.map((node) => network.delayOf(node, roles.primary)));
-  // If the engine rolls back, a streaming replica always converges. Otherwise one may stream briefly, fail and reconnect forever.
-  const goal = engine.rollsBack ? null : await servers.tryObserve(roles.primary, NODE_STATUS_TIMEOUT_MS);
   const follows = async (node: number): Promise<boolean> => {
     const seen = replicas.isStreaming(node, linkGeneration) ? await servers.tryObserve(node) : null;
-    return seen?.isComplete === true && (goal === null ? seen.isStreaming : seen.position >= goal.position);
+    return seen?.isComplete === true && seen.isStreaming;
   };
   const polling = { withinMs, everyMs: POLL_MS, slowingToMs: 4 * POLL_MS, time };
   const results = await Promise.all(nodes.map((node) => until(() => follows(node), polling)));

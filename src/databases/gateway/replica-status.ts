@@ -33,7 +33,7 @@ async function replicaStatus(context: Context, node: number, primary: Primary): 
   const isReached = (seen !== null || stuck !== null) && !network.isCut(node, leadership.roles.primary);
   // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
   const isConnected = isReached && (record.isConnected || stuck !== null);
-  const log = logOf(context, primary, { head: record.head, sharesLog }, now);
+  const log = logOf(context, primary, { head: record.head, positionCounts: sharesLog && !seen?.mayHideCommits }, now);
   const whileReached = stuck === null && isSettled(context, node, seen) ? 'stream' : 'catch-up';
   const { id, url } = config.members[node] as Member;
   return {
@@ -50,13 +50,18 @@ async function replicaStatus(context: Context, node: number, primary: Primary): 
   };
 }
 
-function logOf({ tracker }: Context, primary: Primary, replica: { head: number | null; sharesLog: boolean }, now: Ms): LeaderLog<number> {
+interface ReplicaReading {
+  readonly head: number | null;
+  /** False if its position does not show that readers see any write, because it is in another log or the replica hides commits. */
+  readonly positionCounts: boolean;
+}
+
+function logOf({ tracker }: Context, primary: Primary, replica: ReplicaReading, now: Ms): LeaderLog<number> {
   const { history } = tracker;
   const knownSince = Math.min(now, history.firstWriteAfter(UNKNOWN_POSITION) ?? now);
   const firstWriteAfter = (position: number): Ms | null => {
     const sampledAt = history.firstWriteAfter(position);
-    // A position in another log does not show that the replica has any write.
-    if (!replica.sharesLog || primary.position === UNKNOWN_POSITION) return Math.min(now, sampledAt ?? knownSince);
+    if (!replica.positionCounts || primary.position === UNKNOWN_POSITION) return Math.min(now, sampledAt ?? knownSince);
     if (position >= primary.position || (sampledAt === null && primary.isSampled)) return null;
     return Math.min(now, sampledAt ?? now);
   };

@@ -26,6 +26,7 @@ import {
   type EngineStatus,
   type EngineWrite,
   EPOCH_SIZE,
+  hasApplied,
   type LeadOrder,
   type LogRelation,
   type LogSample,
@@ -115,9 +116,9 @@ pg_current_wal_insert_lsn() - flushed <= case
   when (flushed - '0/0'::pg_lsn) % current_setting('wal_block_size')::int = 0 then 24
   else 0 end`;
 
-/** Forces a WAL flush with an empty commit. It is skipped if all is flushed, because the commit makes every follower lag briefly. */
-const FLUSH = `
-select set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'kvctl', '')
+const EMPTY_COMMIT = `select set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'kvctl', '')`;
+/** Forces a WAL flush. It is skipped if all is flushed, because the commit makes every follower lag briefly. */
+const FLUSH = `${EMPTY_COMMIT}
 where case when not pg_is_in_recovery() then not (select ${IS_ALL_FLUSHED} from pg_current_wal_flush_lsn() flushed) end`;
 
 /** The mark is the next transaction id. It counts only while no transaction that has written is open. */
@@ -125,6 +126,27 @@ const SAMPLE = `
 select (select last_value / ${EPOCH_SIZE} from kv_seq)::float8 as epoch, pg_wal_lsn_diff(flushed, '0/0')::float8 as lsn,
   case when age(oldest::xid) = 0 then oldest::text end as mark, ${IS_ALL_FLUSHED} as "isFlushed"
 from pg_current_wal_flush_lsn() flushed, pg_snapshot_xmin(pg_current_snapshot()) oldest`;
+
+/** Readers see no transaction from the `xmax` of a snapshot on. `age` counts the ids that were given out since. */
+const STATUS = `
+select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_receiver where status = 'streaming') as "isStreaming",
+  (select last_value / ${EPOCH_SIZE} from kv_seq)::float8 as epoch, (select coalesce(max(seq), 0) from kv)::float8 as head,
+  pg_wal_lsn_diff(case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end, '0/0')::float8 as shown,
+  pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0')::float8 as received, pg_postmaster_start_time()::text as start,
+  unseen::text::float8 as "firstUnseenXid", unseen::text::float8 + age(unseen::xid) as "nextXid"
+from pg_snapshot_xmax(pg_current_snapshot()) unseen`;
+
+interface StatusRow {
+  readonly isReplica: boolean;
+  readonly isStreaming: boolean;
+  readonly epoch: number;
+  readonly head: number;
+  readonly shown: number | null;
+  readonly received: number | null;
+  readonly start: string;
+  readonly firstUnseenXid: number;
+  readonly nextXid: number;
+}
 
 /** An immediate shutdown by SQL. COPY runs the program in the data directory, where postmaster.pid is. */
 const SHUT_DOWN = `copy (select 1) to program 'kill -QUIT $(head -n 1 postmaster.pid)'`;
@@ -165,6 +187,8 @@ export class PostgresEngine implements Engine {
   };
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
+  /** By node: the first status of the server that runs. */
+  readonly #firstStatuses = new Map<number, StatusRow>();
   #flushedMark: string | undefined;
 
   constructor(options: EngineOptions) {
@@ -376,7 +400,8 @@ export class PostgresEngine implements Engine {
   }
 
   async #isCaughtUp(node: number, primary: number): Promise<boolean> {
-    return (await this.status(primary)).position <= (await this.status(node)).position;
+    const goal = await this.status(primary);
+    return hasApplied(await this.status(node), goal);
   }
 
   async #hasNoWaitingCommits(primary: number): Promise<boolean> {
@@ -385,26 +410,25 @@ export class PostgresEngine implements Engine {
   }
 
   async status(node: number): Promise<EngineStatus> {
-    const shown = 'case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end';
-    const text = `
-select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_receiver where status = 'streaming') as "isStreaming",
-  (select last_value / ${EPOCH_SIZE} from kv_seq)::float8 as epoch, (select coalesce(max(seq), 0) from kv)::float8 as head,
-  pg_wal_lsn_diff(${shown}, '0/0')::float8 as shown, pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0')::float8 as received`;
-    type StatusRow = {
-      isReplica: boolean;
-      isStreaming: boolean;
-      epoch: number;
-      head: number;
-      shown: number | null;
-      received: number | null;
-    };
-    const [row] = await this.#query<StatusRow>(node, text);
+    const [row] = await this.#query<StatusRow>(node, STATUS);
     if (row === undefined) throw new Error('expected a row');
     const position = row.epoch * POSITIONS_PER_EPOCH + (row.shown ?? 0);
     const received = Math.max(position, row.epoch * POSITIONS_PER_EPOCH + (row.received ?? 0));
     // After a restart, the receive LSN is null until the standby has replayed its local WAL. Until then, `received` is too low.
     const mayHaveLostWrites = row.isReplica && row.received === null;
-    return { head: row.head, position, received, isStreaming: row.isStreaming, mayHaveLostWrites };
+    const mayHideCommits = row.isReplica && this.#mayHideCommits(node, row);
+    return { head: row.head, position, received, isStreaming: row.isStreaming, mayHaveLostWrites, mayHideCommits };
+  }
+
+  /**
+   * A standby starts at a checkpoint. A commit that waited for its quorum during that checkpoint precedes it in the log, so the standby
+   * never replays it. Readers see it only after the end of a later transaction, or after a record that the primary logs every 15 s.
+   */
+  #mayHideCommits(node: number, row: StatusRow): boolean {
+    const known = this.#firstStatuses.get(node);
+    const first = known?.start === row.start ? known : row;
+    this.#firstStatuses.set(node, first);
+    return row.firstUnseenXid < first.nextXid;
   }
 
   async sampleLog(primary: number): Promise<LogSample> {
@@ -419,6 +443,10 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
   /** An asynchronous commit is visible before it is in the flushed log. A local commit flushes all that precedes it. */
   async flush(primary: number): Promise<void> {
     await this.#query(primary, FLUSH);
+  }
+
+  async commitNothing(primary: number): Promise<void> {
+    await this.#query(primary, EMPTY_COMMIT);
   }
 
   async whyReplicaIsStuck(node: number, behind: number, primary: number): Promise<Advice | null> {
