@@ -4,6 +4,7 @@
  * A replica that hangs must not delay every write: after it has missed several in a row, `follow` no longer waits for it until it
  * is back.
  */
+import { awakeNow } from '../io/standstill.ts';
 import { sleep } from '../io/wait.ts';
 import type { Ms } from '../lib/units.ts';
 import { type Lags, WRITE_MS } from './existing.ts';
@@ -30,7 +31,7 @@ export class LagWatch {
     signal: AbortSignal,
     count = ids.length,
   ): Promise<Lags> {
-    const beganMs = performance.now();
+    const beganMs = awakeNow();
     const lags = new Map<string, Ms>();
     const gone = new Set<string>();
     const isAwaited = (id: string) => !lags.has(id) && !gone.has(id) && (this.#missed.get(id) ?? 0) < MAX_MISSED;
@@ -38,10 +39,10 @@ export class LagWatch {
     do {
       if (nowMs > 0) await sleep(POLL_MS, signal);
       const absentAtMs = askedMs;
-      askedMs = performance.now() - beganMs;
+      askedMs = awakeNow() - beganMs;
       await poll();
       const previousPollMs = nowMs;
-      nowMs = performance.now() - beganMs;
+      nowMs = awakeNow() - beganMs;
       for (const id of ids) {
         const arrival = arrivalAt(id);
         if (arrival === 'gone') gone.add(id);

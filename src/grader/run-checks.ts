@@ -1,8 +1,10 @@
 /**
  * Runs the checks one after the other. If something that a check needs is missing, its verdict is unknown. If a server stops answering
  * during a check, that check has failed, and the servers are started again; if that is not possible, all later checks are unknown.
+ * A check that has failed while kvctl stood still is repeated.
  */
 
+import { stillMsBetween } from '../io/standstill.ts';
 import { isCrash, type LabExchange } from '../labs/api/exchange.ts';
 import { lastOutput } from '../labs/control.ts';
 import type { LabNode } from '../labs/servers.ts';
@@ -18,6 +20,12 @@ import { readsMissing } from './harness/unreadable-followers.ts';
 
 export interface CheckResult extends Check, CheckFinding {
   readonly tookMs: Ms;
+}
+
+interface Attempt {
+  readonly finding: CheckFinding;
+  /** True if kvctl stood still during it, and perhaps the servers with it. */
+  readonly hasStoodStill: boolean;
 }
 
 /** A node that does not answer for this long, in ms, counts as dead. */
@@ -53,9 +61,20 @@ export class Grader implements CheckContext {
   /** Rejects only if the signal is aborted or kvctl itself has a bug. */
   async run(check: Check): Promise<CheckResult> {
     const startMs = performance.now();
-    const finding = await this.#find(check);
+    const first = await this.#attempt(check);
+    const isRepeated = first.hasStoodStill && isInDoubt(first.finding) && this.#ended === null;
+    const finding = unlessStandstillExplains(check, isRepeated ? await this.#attempt(check) : first);
     const requests = finding.requests.map((request) => ({ ...request, settings: this.subject.settingsAt(request.sentMs) }));
     return { ...check, ...finding, ...(await this.#logOf({ ...finding, requests })), requests, tookMs: performance.now() - startMs };
+  }
+
+  async #attempt(check: Check): Promise<Attempt> {
+    const [startMs, timing, outage] = [performance.now(), this.#timing, this.#outage];
+    const finding = await this.#find(check);
+    const hasStoodStill = stillMsBetween(startMs) > 0;
+    // No later check may use a measurement that was made meanwhile.
+    if (hasStoodStill) [this.#timing, this.#outage] = [timing, outage];
+    return { finding, hasStoodStill };
   }
 
   /** Returns the last lines of the server that failed, which have the exception. They are lost when it is restarted for the next check. */
@@ -102,6 +121,23 @@ export class Grader implements CheckContext {
     const answers = await Promise.all(peers.map((peer) => subject.waitForLiveness(peer, true, ANSWER_MS)));
     return peers.filter((_, index) => answers[index] === false);
   }
+}
+
+function isInDoubt({ verdict, isNotApplicable = false }: CheckFinding): boolean {
+  return verdict !== 'pass' && !isNotApplicable;
+}
+
+/**
+ * Returns unknown instead of a result that a standstill can explain. A failure is such a result if it follows from measured times, or from
+ * a request that was under way meanwhile and got no response, or the error of a server's own timeout. A wrong answer remains a failure.
+ */
+function unlessStandstillExplains({ isTimed = false }: Check, { finding, hasStoodStill }: Attempt): CheckFinding {
+  const hasTimedOut = ({ status, sentMs, endMs }: LabExchange): boolean =>
+    (status === null || status >= 500) && stillMsBetween(sentMs, endMs) > 0;
+  const restsOnTimes = isTimed || finding.verdict === 'unknown';
+  const isExplained = (hasStoodStill && restsOnTimes) || finding.requests.some(hasTimedOut);
+  if (!isInDoubt(finding) || !isExplained) return finding;
+  return { ...unknown('Not decided: kvctl stood still during this check, as when the machine sleeps. Check again.'), isPrevented: true };
 }
 
 /** Returns the checks with these ids, in the order in which they run; all of them for null. */

@@ -8,7 +8,10 @@ import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
-import got, { type Agents, type Delays, type Method, type PlainResponse, RequestError } from 'got';
+import type { Duplex } from 'node:stream';
+import got, { type Agents, type Method, type PlainResponse, RequestError } from 'got';
+import type { Ms } from '../lib/units.ts';
+import { afterAwake } from './standstill.ts';
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -19,8 +22,8 @@ export interface HttpRequest {
   readonly headers: Headers;
   readonly body?: string | undefined;
   readonly agent: Agents;
-  /** In ms: `request` until the end of the response, `socket` without any data. */
-  readonly timeout?: Pick<Delays, 'request' | 'socket'>;
+  /** `request` counts until the end of the response, and `socket` until its next data. Neither counts a standstill of this process. */
+  readonly timeout: { readonly request: Ms } | { readonly socket: Ms };
   readonly signal?: AbortSignal | undefined;
   /** Accepts the small mistakes of hand-written servers, like a line feed without a carriage return, or surplus bytes. */
   readonly isLenient?: boolean;
@@ -50,29 +53,44 @@ const client = got.extend({
 
 /** Resolves when the response begins. If the timeout or the signal comes later, reading the body fails. */
 export async function sendRequest(origin: string, request: HttpRequest): Promise<HttpResponse> {
-  const { method, headers, body, agent, timeout = {}, signal } = request;
+  const { method, headers, body, agent, timeout, signal } = request;
   const stream = client.stream(origin, {
     method,
     headers,
     agent,
-    timeout,
     signal,
     ...(body === undefined ? {} : { body, allowGetBody: true }),
     request: (url, options) => open(url, options, request),
   });
   // The reader of the body receives the error, too. Without this handler, an error before that would end the process.
   stream.on('error', () => undefined);
+  let stopTimer = startTimer(stream, timeout);
+  for (const event of ['end', 'error', 'close']) stream.once(event, () => stopTimer());
   // Otherwise got waits for a body.
   if (body === undefined && method !== 'GET') stream.end();
   const [response] = (await once(stream, 'response').catch(throwCause)) as [PlainResponse];
   async function* chunks(): AsyncGenerator<Uint8Array> {
     try {
-      yield* stream;
+      for await (const chunk of stream) {
+        if ('socket' in timeout) stopTimer();
+        yield chunk;
+        if ('socket' in timeout) stopTimer = startTimer(stream, timeout);
+      }
     } catch (error) {
       throwCause(error);
+    } finally {
+      stopTimer();
     }
   }
   return { statusCode: response.statusCode, headers: response.headers, body: chunks(), close: () => void stream.destroy() };
+}
+
+/** Returns the function that stops the timer. The timers of got would expire during a standstill. */
+function startTimer(stream: Duplex, timeout: HttpRequest['timeout']): () => void {
+  const ms = 'socket' in timeout ? timeout.socket : timeout.request;
+  const expire = (): void =>
+    void stream.destroy(Object.assign(new Error(`no response within ${ms} ms`), { name: 'TimeoutError', code: 'ETIMEDOUT' }));
+  return afterAwake(ms, expire, { keepsAlive: false });
 }
 
 /** Undoes what got normalises: a URL removes dots from a path, which turns one key into another, and small servers expect `Content-Length`. */
@@ -83,8 +101,6 @@ function open(url: URL, options: http.RequestOptions, request: HttpRequest): htt
     ...options,
     path: request.path,
     headers: Object.fromEntries(Object.entries(options.headers ?? {}).map(([name, value]) => [asGiven(name), value])),
-    // Until the connection is made, the agent's short timeout for idle connections would apply.
-    timeout: request.timeout?.socket,
     insecureHTTPParser: request.isLenient ?? false,
   });
   if (request.isLenient) ignoreSurplusBytes(opened);

@@ -1,6 +1,7 @@
 /** Waiting, for a time or for something to happen. An aborted signal, which is how Ctrl-C arrives, ends each wait at once. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Ms } from '../lib/units.ts';
+import { afterAwake, awakeNow } from './standstill.ts';
 
 /** A monotonic clock with its timers. A simulation has a virtual one. */
 export interface Time {
@@ -11,12 +12,10 @@ export interface Time {
   delay(ms: Ms, signal?: AbortSignal): Promise<void>;
 }
 
+/** Its timeouts do not count a standstill of this process. */
 export const SYSTEM_TIME: Time = {
-  now: () => performance.now(),
-  after: (ms, run) => {
-    const timer = setTimeout(run, Math.max(0, ms));
-    return () => clearTimeout(timer);
-  },
+  now: awakeNow,
+  after: afterAwake,
   delay: (ms, signal) => delay(ms, undefined, { signal }),
 };
 

@@ -113,6 +113,8 @@ export const chaosSchema = z.object({
       took_effect: z.boolean(),
       /** What was seen of its effect, or why there was none. */
       effect: z.string(),
+      /** Present if it had no effect, and kvctl stood still during it or during a fault that prevented it. */
+      still_ms: number.optional(),
     }),
   ),
   /** The kinds that `--faults` named; absent without that option. */

@@ -1,15 +1,18 @@
 /** The program of the thread that judge-thread.ts starts. It judges one history and posts one result. */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import { judgeHistory } from '../../history/judge.ts';
 import { parseHistory } from '../../history/read.ts';
 import { linesOf } from '../../history/source.ts';
+import { awakeNow, watchStandstills } from '../../io/standstill.ts';
 import type { JudgeJob, JudgeReply } from './judge-thread.ts';
 
 function answer({ bytes, only, timeoutMs }: JudgeJob): JudgeReply {
-  const begun = performance.now();
+  watchStandstills();
+  const begun = awakeNow();
   const parsed = parseHistory(linesOf(bytes));
   if (!parsed.ok) return { kind: 'refused', message: parsed.message };
-  const shouldStop = () => performance.now() - begun > timeoutMs;
+  const shouldStop = () => awakeNow() - begun > timeoutMs;
   return { kind: 'judged', judgement: judgeHistory(parsed.value, only === null ? { shouldStop } : { shouldStop, only }) };
 }
 

@@ -126,7 +126,7 @@ function durabilityRows({ durability }: RunResult): FlatRow[] {
 }
 
 function faultRows({ chaos }: RunResult): FlatRow[] {
-  return (chaos?.faults ?? []).map(({ nodes, of_leader, took_effect, ...fault }) => ({
+  return (chaos?.faults ?? []).map(({ nodes, of_leader, took_effect, still_ms: _, ...fault }) => ({
     ...fault,
     nodes: nodes.join(' '),
     of_leader: `${of_leader}`,

@@ -10,6 +10,7 @@ import { DATABASES } from '../../databases/databases.ts';
 import { type Engine, formatSeq } from '../../databases/engine.ts';
 import { ownersIn } from '../../databases/gateway/owners.ts';
 import { traitsOf } from '../../databases/traits.ts';
+import { afterAwake } from '../../io/standstill.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -204,12 +205,12 @@ class DatabaseConnection implements LoadClient {
     return new Promise((resolve) => {
       const startMs = performance.now();
       const settle = (outcome: ConnectionOutcome) => {
-        clearTimeout(timer);
+        stopTimer();
         const status = outcome.error === null ? 200 : 0;
         resolve({ startMs, endMs: performance.now(), ok: status === 200, status, storeMs: null, quorumMs: null, ...outcome });
       };
       this.#cutOff = () => settle({ error: 'unreachable', ...NOTHING });
-      const timer = setTimeout(this.#cutOff, this.#settings.onlyReads ? READ_TIMEOUT_MS : GIVE_UP_MS);
+      const stopTimer = afterAwake(this.#settings.onlyReads ? READ_TIMEOUT_MS : GIVE_UP_MS, this.#cutOff);
       ask().then(settle, (error) => settle({ error: this.#codeOf(error), ...NOTHING }));
     });
   }

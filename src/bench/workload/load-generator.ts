@@ -13,6 +13,7 @@
 
 import { setImmediate as immediate } from 'node:timers/promises';
 import { sleepUntil } from '../../io/clock.ts';
+import { measureStalls } from '../../io/standstill.ts';
 import { sleep } from '../../io/wait.ts';
 import { NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';
@@ -94,8 +95,6 @@ const FAILURE_BACKOFF_MS = 20;
 const RAMP_STEP_MS = 10;
 /** Number of overdue requests that an open loop sends before it lets the event loop process responses. */
 const MAX_BURST = 64;
-/** Interval of the timer that detects stalls of this process. */
-const STALL_CHECK_INTERVAL_MS = 100;
 
 /** A closed loop of writes, which ask for the quorum of the cluster. */
 const DEFAULTS = {
@@ -165,12 +164,12 @@ class Load {
   async run(): Promise<LoadOutcome> {
     const { signal } = this.#hooks;
     const before = performance.eventLoopUtilization();
-    const stopStallWatch = watchStalls();
+    const endStallMeasurement = measureStalls();
     this.#originMs = performance.now();
     this.#hooks.onBegin?.(this.#originMs);
     await (this.#spec.rate === null ? this.#closedLoop() : this.#openLoop());
     const { active, idle } = performance.eventLoopUtilization(before);
-    const longestStallMs = stopStallWatch();
+    const longestStallMs = endStallMeasurement();
     const elapsedMs = this.#samples.reduce((last, { endMs }) => Math.max(last, endMs), 0);
     const busy = active + idle === 0 ? 0 : Math.max(0, active - this.#busyWaitMs) / (active + idle);
     if (this.#isAtLimit) this.#spec.limit?.onReached();
@@ -290,21 +289,4 @@ class Load {
   #nowMs(): Ms {
     return performance.now() - this.#originMs;
   }
-}
-
-/** Returns a function that ends the watch and returns the longest time in which no timer could fire. */
-function watchStalls(): () => Ms {
-  let lastMs = performance.now();
-  let longestMs = 0;
-  const tick = () => {
-    const nowMs = performance.now();
-    longestMs = Math.max(longestMs, nowMs - lastMs - STALL_CHECK_INTERVAL_MS);
-    lastMs = nowMs;
-  };
-  const timer = setInterval(tick, STALL_CHECK_INTERVAL_MS);
-  return () => {
-    clearInterval(timer);
-    tick();
-    return longestMs;
-  };
 }

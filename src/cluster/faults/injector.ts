@@ -4,6 +4,7 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -130,10 +131,10 @@ export class FaultInjector {
         return result(outcomes.map(describeOutcome).join(', '), hasChanged);
       }
       case 'restart': {
-        const beganMs = performance.now();
+        const beganMs = awakeNow();
         const previous = this.#cluster.leader.id;
         await this.#restart(nodes);
-        const ready = `${nodes.join(', ')} ready again after ${Math.round(performance.now() - beganMs)} ms`;
+        const ready = `${nodes.join(', ')} ready again after ${Math.round(awakeNow() - beganMs)} ms`;
         return result([ready, ...this.#leadership.describeChange(previous)].join('; '), true);
       }
       case 'promote': {

@@ -1,6 +1,7 @@
 /** Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is. */
 
 import { isThisMachine } from '../../io/process.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { type PollOptions, sleep } from '../../io/wait.ts';
 import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -51,8 +52,8 @@ export interface LeaderQuery {
 export async function findLeader(cluster: Cluster, query: LeaderQuery = {}): Promise<Leadership> {
   const { timeoutMs = responseTimeoutOf(cluster), signal, onRetry } = query;
   const firstTimeoutMs = cluster.target === 'remote' ? REMOTE_RESPONSE_TIMEOUT_MS : STATUS_TIMEOUT_MS;
-  const startMs = performance.now();
-  const elapsedMs = (): Ms => performance.now() - startMs;
+  const startMs = awakeNow();
+  const elapsedMs = (): Ms => awakeNow() - startMs;
   for (;;) {
     const attemptMs = Math.min(Math.max(MIN_ATTEMPT_MS, timeoutMs - elapsedMs()), Math.max(firstTimeoutMs, elapsedMs()));
     const { silent, ...found } = await askOnce(cluster, attemptMs, signal);
@@ -112,7 +113,7 @@ const MIN_ATTEMPT_MS: Ms = 200;
 
 /** Returns when a leader accepts writes, when none can be expected any more, or when the time is over. */
 export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leadership> {
-  const startMs = performance.now();
+  const startMs = awakeNow();
   const timeoutMs = wait.timeoutMs ?? Math.max(wait.withinMs, responseTimeoutOf(cluster));
   let current = cluster;
   let attemptBegunMs = startMs;
@@ -120,11 +121,11 @@ export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leade
   let onWait = wait.onWait;
   const find = (): Promise<Leadership> => {
     if (firstMissMs !== null) current = wait.reload?.() ?? cluster;
-    attemptBegunMs = performance.now();
+    attemptBegunMs = awakeNow();
     return findLeader(current, { ...wait, timeoutMs: timeoutMs - Math.round(attemptBegunMs - startMs) });
   };
   return waitForOpenLeader(find, wait, async (found) => {
-    firstMissMs ??= performance.now();
+    firstMissMs ??= awakeNow();
     const reported = current.target === 'remote' ? reportedLeaderOf(found.answers) : null;
     // That leader may have just ended. It runs if it has reached a follower after kvctl failed to reach it, and then no failover comes.
     if (reported !== null) return attemptBegunMs - reported.silentMs <= firstMissMs;

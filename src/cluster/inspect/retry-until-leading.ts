@@ -1,4 +1,5 @@
 /** Repeats a call that a change of the leader has interrupted. */
+import { awakeNow } from '../../io/standstill.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -19,15 +20,15 @@ export interface RetryOptions {
 /** Calls `work` until it reaches a node that leads. Throws its other errors at once, and the last one after the timeout. */
 export async function retryUntilLeading<T>(work: () => Promise<T>, options: RetryOptions = {}): Promise<T> {
   const { withinMs = TIMEOUT_MS, mayRepeat = ({ code }) => NOT_LEADING_ERRORS.has(code), beforeRetry, signal } = options;
-  const deadlineMs = performance.now() + withinMs;
+  const deadlineMs = awakeNow() + withinMs;
   for (;;) {
     try {
       return await work();
     } catch (error) {
-      if (!(error instanceof KvctlError) || !mayRepeat(error) || performance.now() >= deadlineMs) throw error;
+      if (!(error instanceof KvctlError) || !mayRepeat(error) || awakeNow() >= deadlineMs) throw error;
       await sleep(PAUSE_MS, signal);
       signal?.throwIfAborted();
-      await beforeRetry?.(error, deadlineMs - performance.now());
+      await beforeRetry?.(error, deadlineMs - awakeNow());
     }
   }
 }

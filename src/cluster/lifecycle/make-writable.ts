@@ -1,6 +1,7 @@
 /** Gets a cluster that `up` found running to accept writes, if starting its stopped nodes is enough. Pauses and partitions stay. */
 
 import { traitsOf } from '../../databases/traits.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -53,7 +54,7 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
 
 /** Waits while the cluster repairs itself: by a failover, because followers connect, or because all nodes run. */
 function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): Promise<Examination> {
-  const reconnectedMs = performance.now() + RECONNECT_MS;
+  const reconnectedMs = awakeNow() + RECONNECT_MS;
   const look = async (): Promise<Examination> => {
     const state = loadState(name, home);
     const status = await clusterStatus(state);
@@ -68,7 +69,7 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
       needsAdministrator(status, trouble) ||
       hasPauseOrCut(state, status) ||
       status.nodes.some((row) => row.state === 'stopped') ||
-      (haveAllResponded && performance.now() > reconnectedMs)
+      (haveAllResponded && awakeNow() > reconnectedMs)
     );
   };
   return pollFor(look, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });

@@ -5,6 +5,7 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { isListening } from '../../io/listening.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { decodePlans } from '../../lib/next-step.ts';
@@ -55,7 +56,7 @@ const LAST_LINES = 20;
 
 /** Throws `not_ready` or `port_taken`, with the node, the reason and the end of its log; and `interrupted` if aborted. */
 export async function waitUntilReady(initial: ReadinessOptions): Promise<string> {
-  let deadlineMs = performance.now() + initial.timeoutMs;
+  let deadlineMs = awakeNow() + initial.timeoutMs;
   const catchUps = new CatchUpWatch();
   let shownStep = '';
   const startedPids = new Map(initial.state.nodes.map(({ id, pid }) => [id, pid]));
@@ -77,7 +78,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
       return snapshot.leader.node;
     }
     const awaited = snapshot.leader?.replicas.filter(({ node }) => initial.wanted.includes(node)) ?? [];
-    if (catchUps.observe(awaited) && options.extendsOnProgress) deadlineMs = performance.now() + options.timeoutMs;
+    if (catchUps.observe(awaited) && options.extendsOnProgress) deadlineMs = awakeNow() + options.timeoutMs;
     const step = describeStep(snapshot.leader, catchUps);
     if (step !== shownStep) options.onStep?.(step);
     shownStep = step;
@@ -89,7 +90,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     // See `findsOtherData` for why one look is not enough.
     if (wasStuck) await throwIfStuck(options, snapshot);
     throwIfOnlyStuckAreMissing(options, snapshot);
-    const leftMs = deadlineMs - performance.now();
+    const leftMs = deadlineMs - awakeNow();
     if (leftMs <= 0) throw await timeoutError(options, snapshot, catchUps);
     await sleep(Math.min(POLL_MS, leftMs));
   }

@@ -1,6 +1,7 @@
 import { traitsOf } from '../../databases/traits.ts';
 import type { ProcessIdentity } from '../../io/host/types.ts';
 import { thisMachine } from '../../io/process.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { requireFreePorts } from '../drivers/ports.ts';
@@ -79,8 +80,8 @@ export async function waitForSurvivors(
   deadlineMs: number,
   { signal, onStep }: LaunchOptions,
 ): Promise<void> {
-  const untilMs = Math.min(deadlineMs, performance.now() + SURVIVORS_READY_TIMEOUT_MS);
-  const leftMs = () => Math.max(0, untilMs - performance.now());
+  const untilMs = Math.min(deadlineMs, awakeNow() + SURVIVORS_READY_TIMEOUT_MS);
+  const leftMs = () => Math.max(0, untilMs - awakeNow());
   const isLeaderRunning = (await observeNodes(state)).some((item) => item.node.role === 'leader' && item.state === 'running');
   // Without failover, no other node takes the leader's place.
   if (!isLeaderRunning && failoverMsOf(state) === 0) return;
@@ -101,9 +102,9 @@ export function isNotReady(error: unknown): boolean {
   return error instanceof KvctlError && error.code === 'not_ready';
 }
 
-/** Returns when the nodes have to be ready, by performance.now(). */
+/** Returns when the nodes have to be ready, by awakeNow(). */
 export function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): number {
-  return performance.now() + waitTimeoutMs;
+  return awakeNow() + waitTimeoutMs;
 }
 
 /** A failure does not undo the start, because the copies are safe where they are. */

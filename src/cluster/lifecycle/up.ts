@@ -99,7 +99,7 @@ interface ClusterStart {
   readonly reused: ClusterState | null;
   readonly paths: ClusterPaths;
   readonly isQuorumExplicit: boolean;
-  /** When the nodes have to be ready, by performance.now(). */
+  /** When the nodes have to be ready, by awakeNow(). */
   readonly deadlineMs: number;
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { pollFor, sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
@@ -98,7 +99,7 @@ const MAX_LEADERS = 5;
 
 /** Returns one row for each follower. Throws if no leader can be read. */
 export async function checkParity(cluster: ComparedCluster, query: ParityQuery): Promise<ParityAtVersion> {
-  const startMs = performance.now();
+  const startMs = awakeNow();
   let check = new ParityCheck(cluster, query, startMs);
   for (let leaders = 1; ; leaders += 1) {
     try {
@@ -214,7 +215,7 @@ class ParityCheck {
    */
   #waitWhileIdle(): Promise<NodeStatus> {
     const { gone } = this.#query;
-    const giveUpAtMs = performance.now() + GIVE_UP_MS;
+    const giveUpAtMs = awakeNow() + GIVE_UP_MS;
     let head: string | undefined;
     return this.#pollLeader(this.#leftMs, (status) => {
       head ??= status.head;
@@ -222,7 +223,7 @@ class ParityCheck {
         (replica) => !hasAcknowledged(replica, status.head) && !gone?.has(replica.node) && !replica.stuck,
       );
       const areAllDown = behind.every((replica) => !replica.is_up);
-      return status.head !== head || behind.length === 0 || (areAllDown && performance.now() > giveUpAtMs);
+      return status.head !== head || behind.length === 0 || (areAllDown && awakeNow() > giveUpAtMs);
     });
   }
 
@@ -322,7 +323,7 @@ class ParityCheck {
   }
 
   get #elapsedMs(): Ms {
-    return performance.now() - this.#startMs;
+    return awakeNow() - this.#startMs;
   }
 
   get #leftMs(): Ms {

@@ -2,6 +2,7 @@
  * Reads several streams at the same pace, so that the difference between them stays small. A silent stream delays the others only
  * for a short time, because their nodes disconnect a client that stops reading.
  */
+import { awakeNow } from '../../io/standstill.ts';
 import { sleep } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 
@@ -45,9 +46,9 @@ export class Lockstep {
 
   async #waitForOthers({ batches }: Reader): Promise<void> {
     const slow = () => [...this.#readers].filter((other) => !other.isSilent && other.batches + AHEAD < batches);
-    const giveUpAt = performance.now() + TIMEOUT_MS;
+    const giveUpAt = awakeNow() + TIMEOUT_MS;
     while (slow().length > 0) {
-      const leftMs = giveUpAt - performance.now();
+      const leftMs = giveUpAt - awakeNow();
       if (leftMs <= 0) for (const other of slow()) other.isSilent = true;
       else {
         const timer = new AbortController();

@@ -2,9 +2,11 @@
  * A connection to MariaDB or MySQL. Its errors never have the text of a statement, which may contain a password or a value, and
  * every call settles when the connection ends.
  */
+
 import { once } from 'node:events';
 import { connect, type NetConnectOpts, type Socket } from 'node:net';
 import { type ConnectionOptions, createConnection, type Connection as Driver } from 'mysql2';
+import { afterAwake } from '../../io/standstill.ts';
 import type { Ms } from '../../lib/units.ts';
 
 export interface Target extends Pick<ConnectionOptions, 'user' | 'password' | 'database' | 'ssl' | 'host' | 'multipleStatements'> {
@@ -59,7 +61,7 @@ export class Connection {
   static async open({ place, timeoutMs, onConnected, ...options }: Target): Promise<Connection> {
     const socket = connect(place).setNoDelay(true).setKeepAlive(true);
     socket.on('error', () => undefined);
-    const timer = setTimeout(() => socket.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
+    const stopTimer = afterAwake(timeoutMs, () => socket.destroy(new Error(`no response within ${timeoutMs} ms`)));
     try {
       await once(socket, 'connect');
       onConnected?.();
@@ -71,7 +73,7 @@ export class Connection {
       socket.destroy();
       throw error;
     } finally {
-      clearTimeout(timer);
+      stopTimer();
     }
   }
 

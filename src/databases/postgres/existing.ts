@@ -7,7 +7,7 @@
  */
 
 import type { Client } from 'pg';
-import { sleep, until } from '../../io/wait.ts';
+import { sleep, until, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Address } from '../address.ts';
 import { LOCAL_LEVELS } from '../advice/evaluate.ts';
@@ -183,11 +183,11 @@ export class PostgresDatabase implements ExternalDatabase {
   static async open(address: Address): Promise<PostgresDatabase> {
     const control = await connectPostgres(address);
     try {
-      const [snapshot] = (await control.query<ServerSnapshot>(limited(SNAPSHOT_QUERY))).rows as [ServerSnapshot];
+      const [snapshot] = (await queryInTime<ServerSnapshot>(control, SNAPSHOT_QUERY)) as [ServerSnapshot];
       requireWritablePrimary(snapshot, address);
-      const senders = snapshot.maySeeStandbys ? (await control.query<WalSender>(limited(SENDERS_QUERY))).rows : [];
+      const senders = snapshot.maySeeStandbys ? await queryInTime<WalSender>(control, SENDERS_QUERY) : [];
       const hasWaited = await isWaitingStill(control, snapshot.waitingXids);
-      const distance = senders.length === 0 ? {} : await untimedIfDistant(() => control.query(limited('select 1')));
+      const distance = senders.length === 0 ? {} : await untimedIfDistant(() => queryInTime(control, 'select 1'));
       return new PostgresDatabase(address, control, { ...snapshot, ...distance, hasWaited }, senders);
     } catch (error) {
       await disconnect(control);
@@ -334,13 +334,13 @@ export class PostgresDatabase implements ExternalDatabase {
    */
   async #query<T extends object>(text: string): Promise<T[]> {
     const idleClient = this.#control?.then((client) => reconnectIfBroken(client, this.#address)) ?? connectPostgres(this.#address);
-    const result = idleClient.then((client) => client.query<T>(limited(text)));
+    const result = idleClient.then((client) => queryInTime<T>(client, text));
     const idleAgain = clientAfter(result, idleClient);
     this.#control = idleAgain;
     idleAgain.catch(() => {
       if (this.#control === idleAgain) this.#control = null;
     });
-    return (await result).rows;
+    return result;
   }
 }
 
@@ -357,9 +357,11 @@ async function clientAfter(query: Promise<unknown>, client: Promise<Client>): Pr
   return client;
 }
 
-/** Returns a query that fails if the server does not respond. The driver's types lack `query_timeout` for a single query. */
-function limited(text: string): { readonly text: string; readonly query_timeout: number } {
-  return { text, query_timeout: WRITE_MS };
+/** Throws if the server does not respond. The driver's own timeout would expire during a standstill of kvctl. */
+async function queryInTime<T extends object>(client: Client, text: string, values: unknown[] = []): Promise<T[]> {
+  const result = await within(WRITE_MS, client.query<T>(text, values));
+  if (result === null) throw new Error(`no response within ${WRITE_MS / 1_000} s`);
+  return result.rows;
 }
 
 /** Checks that the same transactions still wait after `HANG_MS`. One sample is not enough: a long statement may commit many times. */
@@ -367,7 +369,7 @@ async function isWaitingStill(control: Client, transactions: readonly string[]):
   if (transactions.length === 0) return false;
   await sleep(HANG_MS);
   const same = `select from pg_stat_activity where wait_event = 'SyncRep' and backend_xid::text = any($1)`;
-  return (await control.query(limited(same), [transactions])).rows.length > 0;
+  return (await queryInTime(control, same, [transactions])).length > 0;
 }
 
 function isStreamingStandby({ isStandby, state }: WalSender): boolean {

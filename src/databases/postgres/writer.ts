@@ -1,5 +1,7 @@
 /** A connection that writes to an existing PostgreSQL, one commit at a time. */
+
 import { type Client, DatabaseError, escapeLiteral } from 'pg';
+import { afterAwake } from '../../io/standstill.ts';
 import { sleep } from '../../io/wait.ts';
 import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Address } from '../address.ts';
@@ -99,7 +101,7 @@ export class PostgresWriter implements LoadClient {
       await sleep(RELEASE_MS);
       giveUp();
     };
-    const timer = setTimeout(() => void end(), WRITE_MS);
+    const stopTimer = afterAwake(WRITE_MS, () => void end());
     this.#closing.signal.addEventListener('abort', giveUp);
     try {
       await Promise.race([client.query(text), own.promise]);
@@ -111,7 +113,7 @@ export class PostgresWriter implements LoadClient {
       if (!isBroken(error)) this.#refusal.refuse(error as Error);
       throw error;
     } finally {
-      clearTimeout(timer);
+      stopTimer();
       this.#closing.signal.removeEventListener('abort', giveUp);
       this.#isWaiting = false;
     }

@@ -5,6 +5,7 @@
  * A result is used again if the files of the submission, the options and the checks are the same. Results of other versions of kvctl are still
  * compared: `decided`, `decided_by` and `graded_at` have the same meaning in every format, and other members are read only in the present one.
  */
+
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { packageRoot } from '#entry';
@@ -12,9 +13,11 @@ import { realPath, stateHome } from '../../cluster/state/paths.ts';
 import { commitOf, readVersion } from '../../io/installation.ts';
 import { replaceFile } from '../../io/private-files.ts';
 import { readText } from '../../io/read-text.ts';
+import { stillMsBetween } from '../../io/standstill.ts';
 import { isTemporary } from '../../labs/grading-error.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
+import type { Ms } from '../../lib/units.ts';
 import { CHECKS_VERSION } from '../checks/all.ts';
 import type { GradeOptions } from '../grade-submission.ts';
 import { filesDigest } from '../submission/files-digest.ts';
@@ -74,6 +77,7 @@ export class StoredResults {
   /** The same without the choice of checks. */
   readonly #conditions: string;
   readonly #isTrusted: boolean;
+  readonly #beganMs: Ms = performance.now();
 
   constructor(root: string, options: GradeOptions, home = stateHome()) {
     this.#directory = realPath(root);
@@ -101,7 +105,7 @@ export class StoredResults {
     const changes = 'report' in outcome ? this.#changesIn(outcome.report) : null;
     const compared = 'report' in outcome && changes !== null ? { report: { ...outcome.report, changes } } : outcome;
     // A newer kvctl keeps its results.
-    if ((before?.format ?? 0) > FORMAT || mayChange(outcome)) return compared;
+    if ((before?.format ?? 0) > FORMAT || mayChange(outcome, this.#beganMs)) return compared;
     const result = {
       files: this.#files,
       options: this.#options,
@@ -143,9 +147,9 @@ export class StoredResults {
 }
 
 /** Returns true for an outcome that may be another one next time, although nothing was changed. */
-function mayChange(outcome: Outcome): boolean {
+function mayChange(outcome: Outcome, beganMs: Ms): boolean {
   if ('report' in outcome) return outcome.report.checks.some(({ is_prevented: isPrevented = false }) => isPrevented);
-  return isTemporary(outcome.trouble);
+  return isTemporary(outcome.trouble) || stillMsBetween(beganMs) > 0;
 }
 
 function storedError({ code, message, detail }: KvctlError): Trouble {

@@ -22,6 +22,7 @@ export const linux: Host = {
   machineId: () => readText('/etc/machine-id').trim(),
   isRenamedByNetwork: false,
   cpuQuota: readCpuQuota,
+  processorWaitMs: () => Number(readText('/proc/thread-self/schedstat').split(' ')[1] ?? 0) / 1e6,
 
   findProcesses: (pids) => pids.flatMap((pid) => readProc(pid) ?? []),
   childrenOf: (pid) => readProcessFile(pid, `task/${pid}/children`).trim().split(' ').filter(Boolean).map(Number),

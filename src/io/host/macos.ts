@@ -9,6 +9,7 @@ export const macos: Host = {
   machineId: hardwareId,
   isRenamedByNetwork: true,
   cpuQuota: () => null,
+  processorWaitMs: () => 0,
 
   findProcesses,
   childrenOf,

@@ -105,6 +105,8 @@ export interface Host extends Processes, Files, Sockets {
   readonly isRenamedByNetwork: boolean;
   /** Returns the smallest limit of the containers or services around this process; null without one. */
   cpuQuota(): CpuQuota | null;
+  /** Returns how long this thread has waited for a processor since its start; 0 if the system does not report that. */
+  processorWaitMs(): Ms;
   /** A sleeping thread wakes only at ticks of this distance; 0 if it wakes at any time. */
   readonly timerTickMs: Ms;
   /** Quotes a word, if necessary, for the shell of this system. */

@@ -13,6 +13,7 @@ export const windows: Host = {
   machineId: () => '',
   isRenamedByNetwork: false,
   cpuQuota: () => null,
+  processorWaitMs: () => 0,
   timerTickMs: 1000 / 64,
   quoteForShell,
   // PowerShell has no `<`, and its pipes change the encoding and the ends of lines.

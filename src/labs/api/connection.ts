@@ -45,26 +45,25 @@ export async function send(peer: LabNode, request: NodeRequest, timeoutMs: numbe
   const { method, body, contentType = 'application/json' } = request;
   const known = { node: peer.name, method, body, contentType, ...(request.headers === undefined ? {} : { headers: request.headers }) };
   const sentMs = performance.now();
-  const ending = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
   let { target } = request;
   try {
-    let answer = await answerTo(peer, { ...request, contentType }, ending);
+    let answer = await answerTo(peer, { ...request, contentType }, timeoutMs, signal);
     const redirected = REDIRECTS.includes(answer.status) ? otherSlash(target, answer.location) : null;
     if (redirected !== null) {
       target = redirected;
-      answer = await answerTo(peer, { ...request, target, contentType }, ending);
+      answer = await answerTo(peer, { ...request, target, contentType }, timeoutMs, signal);
     }
     return { ...known, url: peer.url + target, status: answer.status, answer: answer.text, sentMs, endMs: performance.now() };
   } catch (error) {
     signal.throwIfAborted();
-    const reason = reasonOf(ending.aborted ? ending.reason : error);
-    return { ...known, url: peer.url + target, status: null, answer: reason, sentMs, endMs: performance.now() };
+    return { ...known, url: peer.url + target, status: null, answer: reasonOf(error), sentMs, endMs: performance.now() };
   }
 }
 
 async function answerTo(
   peer: LabNode,
   { method, target, body, contentType, headers }: NodeRequest,
+  timeoutMs: number,
   signal: AbortSignal,
 ): Promise<RawAnswer> {
   const response = await sendRequest(peer.url, {
@@ -74,6 +73,7 @@ async function answerTo(
     body: body ?? undefined,
     agent: { http: false, https: false },
     isLenient: true,
+    timeout: { request: timeoutMs },
     signal,
   });
   const chunks: Uint8Array[] = [];

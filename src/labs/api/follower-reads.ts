@@ -5,6 +5,7 @@
  * Invariant: a read in the result has returned a value that was written at the leader.
  */
 
+import { awakeNow } from '../../io/standstill.ts';
 import { until } from '../../io/wait.ts';
 import { renderRequest } from '../../store/api/labs/call.ts';
 import type { DialectCall, Mapping } from '../../store/api/labs/dialect.ts';
@@ -54,11 +55,11 @@ export async function readFound(
   { key, value }: { readonly key: string; readonly value: string },
   signal: AbortSignal,
 ): Promise<readonly LabNode[] | null> {
-  const endMs = performance.now() + SEARCH_MS;
+  const endMs = awakeNow() + SEARCH_MS;
   const [first] = followers as [LabNode];
   for (const [port, url] of [first.url, ...(first.otherUrls ?? [])].entries()) {
     for (const call of calls) {
-      if (performance.now() > endMs) return null;
+      if (awakeNow() > endMs) return null;
       const { status, answer } = await send({ ...first, url }, renderRequest(call, { key }), READ_MS, signal);
       const body = status !== null && status < 400 ? templateAround(value, key, parsedOrText(answer)) : null;
       if (body === null || status === null) continue;

@@ -9,6 +9,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
+import { awakeNow } from '../../io/standstill.ts';
 import { pollFor, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { callText, renderRequest } from '../../store/api/labs/call.ts';
@@ -86,13 +87,13 @@ class Search {
   /** Writes that reached a route but whose value was not found afterwards. They are shown if nothing fits. */
   readonly #attempts: LabExchange[] = [];
   #hasLeaderResponded = false;
-  readonly #readyByMs = performance.now() + READY_MS;
+  readonly #readyByMs = awakeNow() + READY_MS;
   readonly #deadlineMs: number;
   readonly #hints: ApiHints;
 
   constructor(leader: LabNode, followers: readonly LabNode[], signal: AbortSignal, hints: ApiHints) {
     this.#hints = hints;
-    this.#deadlineMs = performance.now() + (hints.searchMs ?? SEARCH_MS);
+    this.#deadlineMs = awakeNow() + (hints.searchMs ?? SEARCH_MS);
     this.#leader = leader;
     this.#followers = followers;
     this.#signal = signal;
@@ -194,7 +195,7 @@ class Search {
   /** Sends a write, and repeats it while a leader that has just started says that it is not ready (RFC 9110: 503). */
   #sendOnceReady(call: DialectCall, values: { key: string; value: string }): Promise<LabExchange> {
     const write = () => this.#send(this.#leader, call, values, WRITE_TIMEOUT_MS);
-    const pollOptions = { withinMs: this.#readyByMs - performance.now(), everyMs: POLL_MS, signal: this.#signal };
+    const pollOptions = { withinMs: this.#readyByMs - awakeNow(), everyMs: POLL_MS, signal: this.#signal };
     return pollFor(write, ({ status }) => status !== NOT_READY, pollOptions);
   }
 
@@ -255,7 +256,7 @@ class Search {
   }
 
   async #send(peer: LabNode, call: DialectCall, values: { key?: string; value?: string }, timeoutMs: number): Promise<LabExchange> {
-    const leftMs = this.#deadlineMs - performance.now();
+    const leftMs = this.#deadlineMs - awakeNow();
     if (leftMs <= 0 && this.#hasLeaderResponded) throw notRecognised(this.#leader, this.#attempts);
     return send(peer, renderRequest(call, values), Math.min(timeoutMs, Math.max(1, Math.ceil(leftMs))), this.#signal);
   }

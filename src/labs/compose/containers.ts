@@ -4,12 +4,14 @@
  * The file is a restricted copy (sandbox.ts). Docker may see other files than this process, so Compose gets the text of
  * the file, and what containers may write to is copied into volumes.
  */
+
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type CommandOptions, docker, engineResources, composeText as runCompose } from '../../cluster/drivers/compose/docker.ts';
 import { listContainers, PROJECT_LABEL, type ServiceContainer } from '../../cluster/drivers/compose/list-containers.ts';
 import { projectNameOf, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -226,11 +228,11 @@ export class Containers {
         signal: this.#signal,
         graceMs: CREATE_GRACE_MS,
       });
-      const startMs = performance.now();
+      const startMs = awakeNow();
       const hasEnded = async () => !RUNNING_STATES.includes((await this.find(name)).state);
       const polling = { withinMs, everyMs: POLL_MS, slowingToMs: 5 * POLL_MS, signal: this.#signal };
       const hasTimedOut = (await until(hasEnded, polling)) === null;
-      const seconds = Math.round((performance.now() - startMs) / 1000);
+      const seconds = Math.round((awakeNow() - startMs) / 1000);
       const output = (await this.readOutput(name, PROGRAM_LINES)).replace(/^[\w.-]+ +\| ?/gm, '');
       const code = await docker(['inspect', '--format', '{{.State.ExitCode}}', (await this.find(name)).id], {
         timeoutMs: QUERY_TIMEOUT_MS,

@@ -3,9 +3,11 @@
  * settings, and finally everything is removed. Its nodes run in containers (compose/containers.ts) that can be reached only from this
  * machine. Its files are not changed.
  */
+
 import { randomInt } from 'node:crypto';
 import { abandonedProjects, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
 import { isPortFree } from '../../cluster/drivers/ports.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -137,7 +139,7 @@ export class Submission {
     await this.#containers.prepare(this.leaderImageAndNetworks.image, onLine);
     const services = [...new Set(this.#nodes.map(({ service }) => service))];
     await this.#containers.start(services, () => this.#assignPorts(), onLine);
-    const startMs = performance.now();
+    const startMs = awakeNow();
     this.#peers = await Promise.all(
       this.#nodes.map(async ({ name, service }): Promise<LabNode> => {
         const urls = this.#addresses.filter((each) => each.name === name).map(({ outside }) => `http://127.0.0.1:${outside}`);
@@ -146,7 +148,7 @@ export class Submission {
         return { ...found.value, otherUrls: urls.filter((url) => url !== found.value.url) };
       }),
     );
-    this.#firstStartMs = performance.now() - startMs;
+    this.#firstStartMs = awakeNow() - startMs;
   }
 
   /** Chooses free ports of this machine for all ports of the nodes. */
@@ -281,14 +283,14 @@ export class Submission {
    */
   async #waitForHttp(candidates: readonly LabNode[], maxRestarts = Infinity): Promise<Result<LabNode>> {
     const node = this.#nodeOf(candidates[0] as LabNode);
-    const startMs = performance.now();
+    const startMs = awakeNow();
     let restarts = 0;
     const poll = async (): Promise<Result<LabNode> | null> => {
       for (const peer of candidates)
         if ((await send(peer, PROBE_REQUEST, RESPONSE_TIMEOUT_MS, this.#signal)).status !== null) return ok(peer);
       const { state } = await this.#containers.find(node.service);
       // Some programs end and restart until the other nodes are up.
-      if (state === 'restarting' && performance.now() - startMs >= 2 * this.#firstStartMs) restarts += 1;
+      if (state === 'restarting' && awakeNow() - startMs >= 2 * this.#firstStartMs) restarts += 1;
       const hasEnded = ['exited', 'dead'].includes(state) || restarts >= maxRestarts;
       return hasEnded ? fail(await this.#failureText(node, 'its container ended')) : null;
     };
@@ -298,7 +300,7 @@ export class Submission {
       // This updates `hasHitFatalLimit`.
       await this.limitsReached();
       const { where, mayStart } = this.#containers.hasHitFatalLimit ? { where: '', mayStart: false } : await this.#diagnoseSockets(node);
-      const seconds = Math.round((performance.now() - startMs) / 1000);
+      const seconds = Math.round((awakeNow() - startMs) / 1000);
       if (mayStart && 1000 * seconds < MAX_READY_MS) continue;
       const what = `nothing spoke HTTP on its port ${node.ports.join(' or ')} for ${seconds} s${where}`;
       const slowHint = mayStart ? ', so it hangs, or this machine may be too slow for it' : '';

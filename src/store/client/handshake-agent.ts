@@ -1,7 +1,9 @@
 /** The connections of KvClient for what only a program that knows the cluster's token may get. */
+
 import http from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { afterAwake } from '../../io/standstill.ts';
 import { type ExpectedNode, handshake } from '../handshake/handshake.ts';
 import type { Call } from './response.ts';
 
@@ -76,10 +78,10 @@ export class HandshakeAgent extends http.Agent {
       callback(error, socket);
     };
     socket.once('error', fail);
-    const timer = setTimeout(() => socket.destroy(new Error('no answer in time')), this.#expected.timeoutMs).unref();
-    socket.once('close', () => clearTimeout(timer));
+    const stopTimer = afterAwake(this.#expected.timeoutMs, () => socket.destroy(new Error('no answer in time')), { keepsAlive: false });
+    socket.once('close', stopTimer);
     socket.once('connect', () => {
-      clearTimeout(timer);
+      stopTimer();
       handshake(socket, this.#expected).then(({ authorization }) => {
         socket.off('error', fail);
         this.#authorizations.set(socket, authorization);

@@ -312,7 +312,7 @@ export class KvClient {
     throw errorOf(call, response.statusCode, await textOf(response.body).catch(rethrowFor(call)));
   }
 
-  #send(call: Call, timeout: NonNullable<HttpRequest['timeout']>, body?: string): Promise<HttpResponse> {
+  #send(call: Call, timeout: HttpRequest['timeout'], body?: string): Promise<HttpResponse> {
     const { method, path, signal } = call;
     if (this.#access.stoppedUrls?.includes(call.url)) return Promise.reject(failureOf(call, new Error('a container that is stopped')));
     const headers = { ...NATIVE_API_HEADERS, ...(body === undefined ? {} : { 'content-type': 'application/json' }) };

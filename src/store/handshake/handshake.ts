@@ -8,6 +8,7 @@
 
 import type { Socket } from 'node:net';
 import { host } from '../../io/host/host.ts';
+import { afterAwake } from '../../io/standstill.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -94,7 +95,7 @@ function ask(socket: Socket, path: string, { url, host: hostHeader, timeoutMs }:
   return new Promise((resolve, reject) => {
     let bytes: Buffer = Buffer.alloc(0);
     const settle = (end: () => void) => {
-      clearTimeout(timer);
+      stopTimer();
       socket.off('readable', read).off('error', fail).off('close', close);
       end();
     };
@@ -107,7 +108,7 @@ function ask(socket: Socket, path: string, { url, host: hostHeader, timeoutMs }:
         fail(new UnverifiedPeerError(`expected a kvctl node at ${url}, got another program`));
       else if (answer !== 'incomplete') settle(() => resolve(answer));
     };
-    const timer = setTimeout(() => fail(new Error('no answer in time')), timeoutMs);
+    const stopTimer = afterAwake(timeoutMs, () => fail(new Error('no answer in time')));
     socket.on('readable', read).on('error', fail).on('close', close);
     socket.write(`GET ${path} HTTP/1.1\r\nhost: ${hostHeader ?? new URL(url).host}\r\n${DIALECT_HEADER}: ${NATIVE}\r\n\r\n`);
   });

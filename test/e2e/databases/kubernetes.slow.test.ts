@@ -78,6 +78,7 @@ async function startApiServer(): Promise<Api> {
   const api: Api = async (path, yaml) => {
     const { statusCode, headers, body } = await sendRequest(`https://127.0.0.1:${port}`, {
       method: yaml === undefined ? 'GET' : 'POST',
+      timeout: { request: 120_000 },
       path,
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/yaml' },
       body: yaml,

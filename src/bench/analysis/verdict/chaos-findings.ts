@@ -1,5 +1,6 @@
 /** The findings in the history and the faults of `chaos`. */
 import type { Judgement } from '../../../history/judgement.ts';
+import { formatMs } from '../../../lib/units.ts';
 import type { ChaosResult } from '../result-schema.ts';
 import { type Finding, runFinding } from './finding.ts';
 
@@ -36,5 +37,7 @@ function missedFaults({ faults, named_kinds: named = [] }: ChaosResult): Finding
   const planned = new Set([...named, ...faults.map(({ kind }) => kind)]);
   const missed = [...planned].filter((kind) => !faults.some((fault) => fault.kind === kind && fault.took_effect));
   if (missed.length === 0) return [];
-  return [runFinding('missed_fault', `no fault of the kind ${missed.join(', ')} took effect: try a longer --for`)];
+  const stillMs = Math.max(0, ...faults.filter(({ kind }) => missed.includes(kind)).map(({ still_ms: ms = 0 }) => ms));
+  const advice = stillMs > 0 ? `, and kvctl stood still for ${formatMs(stillMs)}: run it again` : ': try a longer --for';
+  return [runFinding('missed_fault', `no fault of the kind ${missed.join(', ')} took effect${advice}`)];
 }

@@ -15,6 +15,7 @@ import { restart } from '../../../cluster/lifecycle/restart.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { loadState } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
+import { awakeNow } from '../../../io/standstill.ts';
 import { until } from '../../../io/wait.ts';
 import { delaysOf } from '../../../lib/delay-plan.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
@@ -93,9 +94,9 @@ class Trial {
     const heldBy = await this.#findHolders();
     await this.#removeDelays();
     this.#reportProgress(`promoting ${promoted} ${mode === 'safe' ? 'safely' : 'alone'}`);
-    const beganMs = performance.now();
+    const beganMs = awakeNow();
     const promotion = await this.#promote();
-    const promoteMs = performance.now() - beganMs;
+    const promoteMs = awakeNow() - beganMs;
     if (mode === 'alone' && promotion === null) throw unexpected(`${promoted} to lead by force`, 'it refused');
     const fate = promotion === null ? 'refused' : await this.#checkWriteSurvived();
     const isBack = await this.#restoreLeader(promotion);
@@ -161,9 +162,9 @@ class Trial {
     const state = loadState(name);
     const leaderProcesses = (await observeNodes(state)).filter(({ node }) => node.id === this.#leader.id);
     this.#reportProgress('writing');
-    const beganMs = performance.now();
+    const beganMs = awakeNow();
     const response = await client.put(this.#leader.url, this.#key, JSON.stringify(this.#key));
-    const latencyMs = performance.now() - beganMs;
+    const latencyMs = awakeNow() - beganMs;
     // A real database has no failpoint, so it is killed.
     if (traitsOf(store).hasGateway) {
       const driver = await driverOf(state);

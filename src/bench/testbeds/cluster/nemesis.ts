@@ -5,13 +5,16 @@
  * A restarted node can need longer than planned, so faults may meet that the schedule had kept apart. A fault then waits, and is left out
  * in the end, so that never more nodes are away than the schedule allows.
  */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import type { ActionResult } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction, TRAITS } from '../../../cluster/model/action.ts';
+import { stillMsBetween } from '../../../io/standstill.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
+import { formatMs } from '../../../lib/units.ts';
 import type { ChaosFault } from '../../analysis/result-schema.ts';
 import { type ChaosSchedule, type Episode, type Fault, retargetFault } from '../../plan/chaos-schedule.ts';
 
@@ -41,6 +44,8 @@ export class Nemesis {
    * that is cut off is held, too: it runs, but does not count for a majority.
    */
   readonly #held = new Set<string>();
+  /** The episodes whose faults have begun, and are not undone completely. */
+  readonly #inForce = new Set<Episode>();
 
   constructor(options: NemesisOptions) {
     this.#options = options;
@@ -61,7 +66,9 @@ export class Nemesis {
     const leader = this.#options.cluster.leader.id;
     const fault = retargetFault(episode.fault, this.#options.plannedLeader ?? leader, leader);
     const { victims } = fault;
-    const keep = (beganMs: number | null, endedMs: number | null, effect: string, tookEffect: boolean) =>
+    const keep = (beganMs: number | null, endedMs: number | null, effect: string, tookEffect: boolean): void => {
+      const stillMs = tookEffect ? 0 : this.#stillMsAround(episode);
+      const standstill = `kvctl stood still for ${formatMs(stillMs)}, as when the machine sleeps`;
       this.faults.push({
         kind: fault.kind,
         text: fault.text,
@@ -71,8 +78,10 @@ export class Nemesis {
         began_ms: beganMs,
         ended_ms: endedMs,
         took_effect: tookEffect,
-        effect,
+        effect: stillMs > 0 ? `${effect}, after ${standstill}` : effect,
+        ...(stillMs > 0 && { still_ms: stillMs }),
       });
+    };
     const obstacle = await this.#untilPossible(fault, atMs + TIMEOUT_MS);
     if (obstacle !== null) {
       keep(null, null, obstacle, false);
@@ -80,6 +89,7 @@ export class Nemesis {
     }
     const held = [...victims, ...linksOf(fault), ...(TRAITS[fault.kind].isSingle ? [fault.kind] : [])];
     for (const name of held) this.#held.add(name);
+    this.#inForce.add(episode);
     let effect: ActionResult | null = null;
     let beganMs: number | null = null;
     try {
@@ -102,7 +112,14 @@ export class Nemesis {
       throw error;
     } finally {
       for (const name of held) this.#held.delete(name);
+      this.#inForce.delete(episode);
     }
+  }
+
+  /** After a standstill, all overdue faults begin at once, and those in force end late. Both prevent other faults. */
+  #stillMsAround(episode: Episode): number {
+    const earliestMs = Math.min(...[episode, ...this.#inForce].map(({ atMs }) => atMs));
+    return stillMsBetween(performance.now() - (this.#options.nowMs() - earliestMs));
   }
 
   /**

@@ -23,13 +23,15 @@ export interface RowData {
   readonly samples: readonly Sample[];
   readonly trace: readonly WriteTrace[];
   readonly parity: DatabaseParity;
-  readonly load: Pick<LoadOutcome, 'busy' | 'longestStallMs' | 'elapsedMs' | 'offeredMs' | 'dropped'>;
+  readonly load: Pick<LoadOutcome, 'busy' | 'elapsedMs' | 'offeredMs' | 'dropped'>;
 }
 
 export interface Circumstances {
   readonly database: ExternalDatabase;
   readonly observed: readonly ObservedWrite[];
   readonly beganMs: Ms;
+  /** The longest stall of kvctl during the writes on which the row rests. */
+  readonly longestStallMs: Ms;
   /** The share of the processors that other programs have used during the run; null if it is not known. */
   readonly othersBusy: number | null;
 }
@@ -58,12 +60,13 @@ export function withUnappliedAtTimeout(stored: Lags, atLevel: Lags): Lags {
 }
 
 export function summarize(step: DatabaseStep, { samples, trace, parity, load }: RowData, circumstances: Circumstances): RowFigures {
-  const { database, observed, beganMs, othersBusy } = circumstances;
+  const { database, observed, beganMs, longestStallMs, othersBusy } = circumstances;
   const row = summarizeRow({
     ...load,
     samples,
     trace,
     beganMs,
+    longestStallMs,
     row: step.step,
     readShare: step.load.readShare,
     quorum: step.quorum,
@@ -127,7 +130,7 @@ function withoutLagTimes({ sample, lags }: ObservedWrite): ObservedWrite {
 }
 
 export function sequentialLoad(samples: readonly Sample[]): RowData['load'] {
-  return { busy: 0, longestStallMs: 0, elapsedMs: (samples.at(-1)?.endMs ?? 0) - (samples[0]?.startMs ?? 0), offeredMs: null, dropped: 0 };
+  return { busy: 0, elapsedMs: (samples.at(-1)?.endMs ?? 0) - (samples[0]?.startMs ?? 0), offeredMs: null, dropped: 0 };
 }
 
 export function writeLatencies(samples: readonly Sample[]): readonly Ms[] {

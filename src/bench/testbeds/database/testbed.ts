@@ -6,6 +6,7 @@
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import type { SettingLatency } from '../../../databases/advice/topology.ts';
 import { type ExternalDatabase, type Lags, type Review, requireWritable } from '../../../databases/existing.ts';
+import { measureStalls } from '../../../io/standstill.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { LoadClient } from '../../../store/client/load-client.ts';
@@ -43,6 +44,8 @@ export class DatabaseTestbed implements Testbed {
   #signal: AbortSignal;
   /** The writes that waited for no replica, with the time until each replica had stored them. */
   #observedWrites: readonly ObservedWrite[] = [];
+  /** The longest stall of kvctl during these writes. The estimates of all rows come from them. */
+  #observedStallMs: Ms = 0;
   readonly #latencyByQuorum = new Map<number, SettingLatency>();
   /** The replicas that had the last write which was followed to all of them; null until one was. */
   #storing: readonly string[] | null = null;
@@ -142,10 +145,15 @@ export class DatabaseTestbed implements Testbed {
     const { database, signal } = context;
     const observed: ObservedWrite[] = [];
     this.#observedWrites = observed;
-    for await (const sample of writeOneByOne(context, this.#withVersions(database.writer(0)))) {
-      const [lags, levelLags] = sample.ok ? await Promise.all([this.#awaitAllReplicas(), database.levelLags?.(signal)]) : [new Map()];
-      if (sample.phase === 'load' && !signal.aborted)
-        observed.push({ sample, lags, levelLags, applyLags: database.applyLags && new Map() });
+    const endStallMeasurement = measureStalls();
+    try {
+      for await (const sample of writeOneByOne(context, this.#withVersions(database.writer(0)))) {
+        const [lags, levelLags] = sample.ok ? await Promise.all([this.#awaitAllReplicas(), database.levelLags?.(signal)]) : [new Map()];
+        if (sample.phase === 'load' && !signal.aborted)
+          observed.push({ sample, lags, levelLags, applyLags: database.applyLags && new Map() });
+      }
+    } finally {
+      this.#observedStallMs = endStallMeasurement();
     }
     const index = observed.findLastIndex(({ sample }) => sample.ok);
     const last = observed[index];
@@ -171,7 +179,11 @@ export class DatabaseTestbed implements Testbed {
 
   async #measureLoad(context: StepContext): Promise<void> {
     const load = await sendLoad(context, () => this.#connect(context.step));
-    await this.#recordRow(context, { samples: load.samples, trace: [], parity: await this.#parityAfter(context.step, load), load });
+    await this.#recordRow(
+      context,
+      { samples: load.samples, trace: [], parity: await this.#parityAfter(context.step, load), load },
+      load.longestStallMs,
+    );
   }
 
   /** Waits until the replicas have the writes of the load, if the server reports that. */
@@ -226,14 +238,16 @@ export class DatabaseTestbed implements Testbed {
   /** Measures real commits with the settings of the server, at one level of PostgreSQL's `synchronous_commit`. */
   async #measureLevel(context: StepContext): Promise<void> {
     const { step, run, database } = context;
+    const endStallMeasurement = measureStalls();
     const load = await this.#commitAtLevel(context);
+    const longestStallMs = endStallMeasurement();
     const { samples } = load;
     const untimed = database.whyLevelIsUntimed?.(step.value);
     await run.keep({ row: step.step, samples: untimed === undefined ? samples : [] });
     if (database.unreplicated !== undefined) return;
     this.#levels.push(levelOf(step.value, measured(samples, 'put'), untimed));
     const parity = { atLastAck: [], settled: [], totals: parityTotals([]), settleMs: null, method: undefined };
-    const row = summarize(step, { samples, trace: [], parity, load }, await this.#circumstances());
+    const row = summarize(step, { samples, trace: [], parity, load }, this.#circumstances(longestStallMs));
     const times = untimed === undefined ? { row, latencies: writeLatencies(samples) } : { row: withoutTimes(row), latencies: [] };
     run.recorder.judgeLoad(step.step, { ...parity, ...times });
   }
@@ -257,7 +271,7 @@ export class DatabaseTestbed implements Testbed {
     return isDone ? { ...sequentialLoad(singles), samples: singles } : sendLoad(context, connect);
   }
 
-  async #recordRow({ step, run }: StepContext, data: RowData): Promise<void> {
+  async #recordRow({ step, run }: StepContext, data: RowData, ownStallMs: Ms = 0): Promise<void> {
     const { samples, trace, parity } = data;
     const { found, unreplicated } = this.#database;
     if (unreplicated !== undefined || (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok))) {
@@ -265,7 +279,7 @@ export class DatabaseTestbed implements Testbed {
       return;
     }
     const { quorum } = step;
-    const summary = summarize(step, data, await this.#circumstances());
+    const summary = summarize(step, data, this.#circumstances(Math.max(ownStallMs, this.#observedStallMs)));
     const basis = basisOf(found, quorum);
     const estimated = basis === 'commits' ? null : estimate(this.#observation(), { quorum, replicas: found.replicas.map(({ id }) => id) });
     const isWithheld = estimated?.ms === null && summary.successes > 0;
@@ -285,8 +299,8 @@ export class DatabaseTestbed implements Testbed {
     await run.keep({ row: step.step, samples: isWithheld ? [] : samples, trace });
   }
 
-  async #circumstances(): Promise<Circumstances> {
+  #circumstances(longestStallMs: Ms): Circumstances {
     const othersBusy = othersBetween(this.#machineAtStart, readMachineTimes([]));
-    return { database: this.#database, observed: this.#observedWrites, beganMs: this.#stepBeganMs, othersBusy };
+    return { database: this.#database, observed: this.#observedWrites, beganMs: this.#stepBeganMs, longestStallMs, othersBusy };
   }
 }

@@ -1,5 +1,7 @@
 /** Compares the followers of the user's own program with its leader after a load, until they are in sync or stop changing. */
+
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
+import { stillMsBetween } from '../../../io/standstill.ts';
 import { pollFor } from '../../../io/wait.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -36,7 +38,7 @@ export async function settle(
   const readings: Reading[] = [];
   const read = async (isSettled: boolean): Promise<Reading> => {
     const replicas = await compareFollowers(lab, writes, isSettled, signal);
-    const afterMs = performance.now() - lastAckMs;
+    const afterMs = performance.now() - lastAckMs - stillMsBetween(lastAckMs);
     const state = JSON.stringify([replicas.differences, replicas.rows.map(({ compared_by: by }) => by)]);
     const before = readings.at(-1);
     const reading = { ...replicas, afterMs, state, sinceMs: before?.state === state ? before.sinceMs : afterMs };

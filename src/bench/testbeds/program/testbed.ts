@@ -1,6 +1,7 @@
 /** Carries out the steps of a plan on the user's own program: sets each quorum, sends the load, and compares the replicas. */
 
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
+import { repeatAfterStandstill } from '../../../io/standstill.ts';
 import { sleep } from '../../../io/wait.ts';
 import { describeMapping } from '../../../labs/api/recognise-api.ts';
 import type { Lab } from '../../../labs/lab.ts';
@@ -113,11 +114,11 @@ export class LabTestbed implements Testbed {
     try {
       if (this.#singleWrites === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= MIN_ROWS) {
         progress({ phase: 'acting', text: 'making single writes' });
-        this.#singleWrites = await writeSingly(this.#lab, quorum, signal);
+        this.#singleWrites = await repeatAfterStandstill(() => writeSingly(this.#lab, quorum, signal));
       }
       if (this.#differences.at(-1)?.row === step && this.#needsExperiment(quorum)) {
         progress({ phase: 'acting', text: 'looking for the cause of the differences' });
-        this.#experiments.push(await findCause(this.#lab, quorum, signal));
+        this.#experiments.push(await repeatAfterStandstill(() => findCause(this.#lab, quorum, signal)));
       }
     } catch (error) {
       if (!signal.aborted) throw error;

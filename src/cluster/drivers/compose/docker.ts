@@ -12,6 +12,7 @@ import { basename, isAbsolute } from 'node:path';
 import { execa } from 'execa';
 import { findInPath } from '../../../io/find-in-path.ts';
 import { host } from '../../../io/host/host.ts';
+import { afterAwake } from '../../../io/standstill.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { containerProgram } from './program.ts';
 
@@ -235,7 +236,6 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     ...(input === undefined ? {} : { input, cwd: '/' }),
     all: true,
     reject: false,
-    timeout: timeoutMs,
     // Otherwise the command gets the Ctrl-C of the terminal, too.
     detached: host.sharesCtrlC && (signal === undefined || hasGrace),
     buffer: timeoutMs > 0,
@@ -243,6 +243,13 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     extendEnv: false,
     ...(signal === undefined ? {} : { cancelSignal: hasGrace ? late.signal : signal }),
   });
+  let timedOut = false;
+  const expire = (): void => {
+    timedOut = true;
+    child.kill();
+  };
+  // The timeout of execa would expire while the machine sleeps.
+  if (timeoutMs > 0) void child.then(afterAwake(timeoutMs, expire));
   if (hasGrace) {
     const endLater = (): void => void setTimeout(() => late.abort(), graceMs).unref();
     const end = (): void => void child.kill();
@@ -255,7 +262,7 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     });
   }
   if (onLine !== undefined) for await (const line of child.iterable({ from: 'all' })) onLine(`${line}`);
-  const { exitCode, code, isCanceled, timedOut, stdout, all } = await child;
+  const { exitCode, code, isCanceled, stdout, all } = await child;
   return {
     exitCode: exitCode ?? null,
     // On Windows, execa passes an unknown program to cmd, which ends with an exit code.

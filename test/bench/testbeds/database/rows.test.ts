@@ -16,5 +16,7 @@ test.for([
   const observed = [{ sample: { ...(await timed(async () => ({}))), ...write }, lags: new Map([['n2', 200]]) }];
   const { steps } = planDatabase({ found: database.found, rows: [{ quorum, method: 'single' }], levels: [], load: LAB_LOAD, seed: 1 });
   const data = forecastRow(database.found, observed, quorum);
-  expect(summarize(steps[0] as DatabaseStep, data, { database, observed, beganMs: 0, othersBusy }).caveats).toEqual(caveats);
+  expect(summarize(steps[0] as DatabaseStep, data, { database, observed, beganMs: 0, longestStallMs: 0, othersBusy }).caveats).toEqual(
+    caveats,
+  );
 });
