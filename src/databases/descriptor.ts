@@ -31,6 +31,10 @@ export interface StoreTraits {
   readonly withoutQuorum: 'fails' | 'waits' | 'waits for a time' | 'is kept';
   /** True if the leader and the followers acknowledge what is on their disks. */
   readonly isDurable: boolean;
+  /** Where a commit waits until the drive has emptied its cache. On macOS, that needs another system call than `fsync`. */
+  readonly waitsForDrive: 'everywhere' | 'except on macOS' | 'nowhere';
+  /** The limit of connections with which kvctl starts a server; null if it sets none. */
+  readonly maxConnections: number | null;
   /** True if its settings choose the replicas that count, so that a write can wait for those in other zones only. */
   readonly namesReplicas: boolean;
   /** True if the next write to a key waits until the one before has its quorum. */

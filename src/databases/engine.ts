@@ -10,8 +10,8 @@ import { parseJson } from '../lib/text.ts';
 import type { Ms } from '../lib/units.ts';
 import { formatVersion, type Version } from '../store/core/version.ts';
 
-/** The server takes no writes because it does not lead, or no requests because it starts or ends. */
-export type Refusal = 'not_leader' | 'unreachable';
+/** The server takes no writes because it does not lead, no requests because it starts or ends, or no more connections or requests. */
+export type Refusal = 'not_leader' | 'unreachable' | 'overloaded';
 
 /** A sign-in that is valid for any number of connections. */
 export interface Session {
@@ -350,7 +350,7 @@ export interface Engine {
   commitNothing?(primary: number): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */
   isServerError(error: unknown): boolean;
-  /** Returns what an error of the server says about its role or its state; null if it is about the request or the storage. */
+  /** Returns what an error of the server says about its role, its state or its load; null for any other error. */
   refusalIn?(error: unknown): Refusal | null;
   /** Makes a request that needs a sign-in, and signs in if necessary. Absent if a connection signs in when it is opened. */
   signIn?(node: number): Promise<void>;

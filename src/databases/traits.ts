@@ -24,6 +24,8 @@ const KVCTL: StoreTraits = {
   canSkipQuorum: true,
   withoutQuorum: 'fails',
   isDurable: true,
+  waitsForDrive: 'everywhere',
+  maxConnections: null,
   namesReplicas: false,
   locksRows: false,
   writesInPlace: false,
@@ -40,7 +42,7 @@ const ofDatabases = Object.fromEntries(entries) as Record<DatabaseName, StoreTra
 
 const TRAITS: Readonly<Record<MeasuredStore, StoreTraits>> = {
   sqlite: KVCTL,
-  memory: { ...KVCTL, isDurable: false },
+  memory: { ...KVCTL, isDurable: false, waitsForDrive: 'nowhere' },
   ...ofDatabases,
   // Its rules are not known, so reports give no advice that rests on them.
   lab: { ...KVCTL, title: 'the program', hasKnownRules: false, isDurable: false, successor: 'any' },
@@ -66,6 +68,19 @@ export function quorumLimit(store: MeasuredStore, followers: number): { readonly
   const { title, mostQuorum } = traitsOf(store);
   if (mostQuorum === null || mostQuorum >= followers) return { most: followers, why: '(the number of followers)' };
   return { most: mostQuorum, why: `(${title} waits for no more followers)` };
+}
+
+/** @param system the operating system of a run, as `environmentOf` records it */
+export function waitsForDriveOn(store: MeasuredStore, system = ''): boolean {
+  const { waitsForDrive } = traitsOf(store);
+  return waitsForDrive === 'everywhere' || (waitsForDrive === 'except on macOS' && !system.startsWith('Darwin'));
+}
+
+/** Returns why the latencies of these stores are not comparable on this system, as a clause; null if their syncs are as everywhere. */
+export function driveCacheCaveat(stores: readonly MeasuredStore[], system: string | undefined): string | null {
+  const skipping = stores.find((store) => traitsOf(store).waitsForDrive === 'except on macOS' && !waitsForDriveOn(store, system));
+  if (skipping === undefined || stores.every((store) => store === skipping)) return null;
+  return `on macOS, a commit of ${traitsOf(skipping).title} does not wait for the drive's cache, unlike a sync of kvctl's store or etcd`;
 }
 
 /** Returns which writes of applications do not wait for this quorum, as a clause; null if all do. */

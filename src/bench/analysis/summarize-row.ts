@@ -103,6 +103,10 @@ export function summarizeRow(run: RowInput): RowFigures {
   const reordering = run.hasOwnTrace ? reorderingOf(run.samples, run.trace) : undefined;
   const failures = writes.filter((sample) => !sample.ok);
   const failuresByCode = Map.groupBy(failures, ({ error }) => error ?? 'unknown');
+  const messages = [...failuresByCode].flatMap(([code, failed]) => {
+    const message = failed.find(({ serverMessage }) => serverMessage !== undefined)?.serverMessage;
+    return message === undefined ? [] : [[code, message] as const];
+  });
   const cutOff = run.cutOff ? { cut_off: run.cutOff } : {};
   const figures = {
     quorum: run.quorum,
@@ -116,6 +120,7 @@ export function summarizeRow(run: RowInput): RowFigures {
     others_busy: run.othersBusy,
     still_ms: run.longestStallMs,
     errors: Object.fromEntries([...failuresByCode].map(([code, failed]) => [code, failed.length])),
+    ...(messages.length > 0 && { server_messages: Object.fromEntries(messages) }),
   };
   const inFlight = run.offeredMs === null ? latencies.reduce((sum, ms) => sum + ms, 0) / run.elapsedMs : null;
   const reliability = judgeRow({ ...figures, inFlight, plansOnlyReads: run.readShare === 1 }, run.changes, run.slowDisk);

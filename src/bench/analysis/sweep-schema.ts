@@ -165,6 +165,8 @@ const row = requests.extend({
   still_ms: number.optional(),
   /** How many writes failed, by the code of their error. */
   errors: z.record(z.string(), count).optional(),
+  /** The first `serverMessage` of these writes, by the same codes; absent if none has one. */
+  server_messages: z.record(z.string(), z.string()).optional(),
   /** How many of them a database has committed without their copies; absent in runs of older versions. */
   unreplicated: count.optional(),
   /** Pairs of a write and a follower with an acknowledgement, and those without one when the trace was read. */

@@ -128,7 +128,7 @@ export class MovingTarget {
   }
 }
 
-type ConnectionOutcome = Pick<LoadResponse, 'error' | 'isUnreplicated' | 'version' | 'acks' | 'floorMs'>;
+type ConnectionOutcome = Pick<LoadResponse, 'error' | 'serverMessage' | 'isUnreplicated' | 'version' | 'acks' | 'floorMs'>;
 
 const NOTHING = { version: null, acks: null, floorMs: null };
 
@@ -194,8 +194,13 @@ class DatabaseConnection implements LoadClient {
     return quorum > delays.length ? null : expectedKth(delays, quorum);
   }
 
-  /** Returns the code that a node of kvctl would give in the same case. */
-  #codeOf(error: unknown): string {
+  /** Returns the code that a node of kvctl would give in the same case, with the words of the server if the code does not tell the cause. */
+  #failureOf(error: Error): Pick<LoadResponse, 'error' | 'serverMessage'> {
+    const code = this.#codeOf(error);
+    return code === 'storage_failed' || code === 'overloaded' ? { error: code, serverMessage: error.message } : { error: code };
+  }
+
+  #codeOf(error: Error): string {
     if (error instanceof KvctlError) return error.code;
     if (!this.#engine.isServerError(error)) return 'unreachable';
     return this.#engine.refusalIn?.(error) ?? 'storage_failed';
@@ -211,7 +216,7 @@ class DatabaseConnection implements LoadClient {
       };
       this.#cutOff = () => settle({ error: 'unreachable', ...NOTHING });
       const stopTimer = afterAwake(this.#settings.onlyReads ? READ_TIMEOUT_MS : GIVE_UP_MS, this.#cutOff);
-      ask().then(settle, (error) => settle({ error: this.#codeOf(error), ...NOTHING }));
+      ask().then(settle, (error) => settle({ ...this.#failureOf(error), ...NOTHING }));
     });
   }
 }

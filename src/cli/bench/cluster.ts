@@ -1,4 +1,5 @@
 import { describePlan, planExperiment, planSizes } from '../../bench/plan/command-plans.ts';
+import { connectionLimitWarnings } from '../../bench/plan/connection-limit.ts';
 import { sharedClientWarnings } from '../../bench/plan/load.ts';
 import {
   type ClusterChoice,
@@ -68,7 +69,8 @@ async function run(context: Context, { runs, isForecast, ...experiment }: Cluste
   const { plan } = experiment;
   if (plan.testbed.kind === 'temporary') warnOfIgnoredVariables(context.out, 'bench');
   const ofLoad = new Set(rowsOf(plan).flatMap(({ load }) => sharedClientWarnings(load, '--rate')));
-  for (const warning of [...ofLoad, ...unreachableWarnings(plan), ...requestLimitWarnings(plan)]) context.out.warn(warning);
+  const ofLimits = [...requestLimitWarnings(plan), ...connectionLimitWarnings(plan)];
+  for (const warning of [...ofLoad, ...unreachableWarnings(plan), ...ofLimits]) context.out.warn(warning);
   if (isForecast) {
     context.out.result(showForecast(context.out, plan, [...experiment.description, ...afterwards(experiment)], runs));
     return EXIT.ok;

@@ -1,5 +1,6 @@
 /** `kvctl run SCENARIO`: runs a scenario file and judges its expectations. */
 import { type Command, Option } from 'commander';
+import { connectionLimitWarnings } from '../../bench/plan/connection-limit.ts';
 import type { ClusterExperiment } from '../../bench/plan/plan.ts';
 import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { inFile, readScenario, type ScenarioFile } from '../../bench/scenario/files.ts';
@@ -71,7 +72,7 @@ export async function run(context: Context, options: RunOptions, nameOrPath: str
   const file = await readScenario(nameOrPath, options.set, context.signal);
   const plan = withInitialWarmUp(markChanged(planOf(file, options), options.set), options.initialWarmup);
   for (const warning of [...file.warnings, ...(plan.warnings ?? [])]) out.warn(inFile(file.file, warning));
-  for (const warning of requestLimitWarnings(plan)) out.warn(warning);
+  for (const warning of [...requestLimitWarnings(plan), ...connectionLimitWarnings(plan)]) out.warn(warning);
   const { waitTimeout, out: folder, report, open } = options;
   if (open && report === false) out.warn('--open is ignored, because --no-report makes no report');
   const openReport = open && report !== false;

@@ -14,6 +14,8 @@ export const etcd: DatabaseDescriptor = {
     canSkipQuorum: false,
     withoutQuorum: 'fails',
     isDurable: true,
+    waitsForDrive: 'everywhere',
+    maxConnections: null,
     namesReplicas: false,
     locksRows: false,
     writesInPlace: false,

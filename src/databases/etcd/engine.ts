@@ -22,6 +22,7 @@ import {
   formatSeq,
   isRefused,
   type ReadOptions,
+  type Refusal,
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
@@ -305,6 +306,10 @@ export class EtcdEngine implements Engine {
     if (await client.staySignedIn()) return status;
     if (status.isStreaming) void client.trySignIn();
     return { ...status, isStreaming: false };
+  }
+
+  refusalIn(error: unknown): Refusal | null {
+    return error instanceof EtcdError && error.message.includes('too many requests') ? 'overloaded' : null;
   }
 
   isServerError(error: unknown): boolean {

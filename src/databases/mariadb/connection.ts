@@ -32,6 +32,8 @@ export class ServerError extends Error {
 
 /** Errors by which the server ends a connection or a statement, which may have committed: shutdown, interrupted, killed. */
 const ENDED = [1053, 1317, 1927];
+/** Of the server, of this user, and of this user's account. */
+export const TOO_MANY_CONNECTIONS = [1040, 1203, 1226];
 
 /** True if the server has answered that it did not execute the statement. */
 export function isRejected(error: unknown): error is ServerError {

@@ -15,6 +15,8 @@ export const mariadb: DatabaseDescriptor = {
     withoutQuorum: 'waits for a time',
     // A replica acknowledges what it has written to its relay log, which it does not sync.
     isDurable: false,
+    waitsForDrive: 'everywhere',
+    maxConnections: 300,
     namesReplicas: true,
     // With AFTER_COMMIT, the default, a commit releases its locks before it waits.
     locksRows: false,

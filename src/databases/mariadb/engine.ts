@@ -44,7 +44,7 @@ import { Connections } from '../gateway/connections.ts';
 import { ReplacedData } from '../replaced-data.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { Applier } from './applier.ts';
-import { Connection, hasErrno, isRejected, ServerError } from './connection.ts';
+import { Connection, hasErrno, isRejected, ServerError, TOO_MANY_CONNECTIONS } from './connection.ts';
 import { readFilters, SettingsReader } from './drift.ts';
 import { Gaps } from './gaps.ts';
 import { blockingSessions } from './locks.ts';
@@ -291,6 +291,7 @@ export class MariadbEngine implements Engine {
 
   refusalIn(error: unknown): Refusal | null {
     if (hasErrno(error, READ_ONLY_SERVER)) return 'not_leader';
+    if (hasErrno(error, ...TOO_MANY_CONNECTIONS)) return 'overloaded';
     return isRejected(error) ? null : 'unreachable';
   }
 

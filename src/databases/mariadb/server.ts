@@ -11,6 +11,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
+import { mariadb } from './descriptor.ts';
 import { startStatements } from './schema.ts';
 
 const INSTALLER = 'mariadb-install-db';
@@ -28,7 +29,7 @@ const SETTINGS = [
   '--socket=',
   '--skip-name-resolve',
   '--local-infile=0',
-  '--max-connections=300',
+  `--max-connections=${mariadb.traits.maxConnections}`,
   '--read-only',
   '--skip-slave-start',
   '--log-bin=binlog',

@@ -18,6 +18,8 @@ export const mysql: MeasuredDescriptor = {
     canSkipQuorum: false,
     withoutQuorum: 'waits for a time',
     isDurable: false,
+    waitsForDrive: 'everywhere',
+    maxConnections: null,
     namesReplicas: true,
     locksRows: true,
     writesInPlace: true,

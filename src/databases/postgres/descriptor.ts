@@ -14,6 +14,8 @@ export const postgres: DatabaseDescriptor = {
     canSkipQuorum: true,
     withoutQuorum: 'waits',
     isDurable: true,
+    waitsForDrive: 'except on macOS',
+    maxConnections: 300,
     namesReplicas: true,
     locksRows: true,
     writesInPlace: true,

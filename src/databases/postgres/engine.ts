@@ -158,6 +158,7 @@ where backend_type = 'client backend' and pid <> pg_backend_pid() and backend_st
 const POSITIONS_PER_EPOCH = 2 ** 40;
 
 const READ_ONLY_TRANSACTION = '25006';
+const TOO_MANY_CONNECTIONS = '53300';
 /** The codes of a server that starts or shuts down, or that ends a session, begin so. */
 const STARTS_OR_ENDS = '57P';
 
@@ -388,6 +389,7 @@ export class PostgresEngine implements Engine {
   refusalIn(error: unknown): Refusal | null {
     const code = error instanceof DatabaseError ? (error.code ?? '') : '';
     if (code === READ_ONLY_TRANSACTION) return 'not_leader';
+    if (code === TOO_MANY_CONNECTIONS) return 'overloaded';
     return code.startsWith(STARTS_OR_ENDS) ? 'unreachable' : null;
   }
 

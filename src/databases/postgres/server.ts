@@ -27,6 +27,7 @@ import { findProgram, serverUserOf } from '../programs.ts';
 import { moveAside, notKeptMessage } from '../replaced-data.ts';
 import type { PrepareOptions, Server, ServerNode } from '../server.ts';
 import { isControlFileWhole, isShutDown } from './control-file.ts';
+import { postgres } from './descriptor.ts';
 import { fenceNextStart } from './fence.ts';
 import { raiseLimits } from './limits.ts';
 import { removeSegment } from './shared-memory.ts';
@@ -144,7 +145,7 @@ export const postgresServer: Server = {
 
 const POSTGRES_SETTINGS = {
   listen_addresses: '127.0.0.1',
-  max_connections: '300',
+  max_connections: `${postgres.traits.maxConnections}`,
   max_wal_senders: '40',
   shared_buffers: '16MB',
   wal_keep_size: '256MB',

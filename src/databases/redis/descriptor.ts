@@ -14,6 +14,8 @@ export const redis: DatabaseDescriptor = {
     canSkipQuorum: true,
     withoutQuorum: 'is kept',
     isDurable: false,
+    waitsForDrive: 'nowhere',
+    maxConnections: null,
     namesReplicas: false,
     locksRows: false,
     writesInPlace: true,

@@ -145,7 +145,12 @@ return rows`;
 const NO_TIMEOUT = ['CONFIG', 'SET', 'repl-timeout', '31536000'];
 
 /** By the first word of an error. */
-const REFUSALS: Readonly<Record<string, Refusal>> = { READONLY: 'not_leader', LOADING: 'unreachable' };
+/** By the beginning of the error. */
+const REFUSALS: Readonly<Record<string, Refusal>> = {
+  'READONLY ': 'not_leader',
+  'LOADING ': 'unreachable',
+  'ERR max number of clients': 'overloaded',
+};
 
 export class RedisEngine implements Engine {
   readonly hidesPending = false;
@@ -490,8 +495,8 @@ export class RedisEngine implements Engine {
   }
 
   refusalIn(error: unknown): Refusal | null {
-    const [code = ''] = error instanceof ErrorReply ? error.message.split(' ', 1) : [];
-    return REFUSALS[code] ?? null;
+    const message = error instanceof ErrorReply ? error.message : '';
+    return Object.entries(REFUSALS).find(([beginning]) => message.startsWith(beginning))?.[1] ?? null;
   }
 
   isServerError(error: unknown): boolean {

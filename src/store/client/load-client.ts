@@ -129,6 +129,7 @@ export class LoadConnection implements LoadClient {
       ok: error === null,
       status: this.#status,
       error,
+      ...(error === 'storage_failed' && { serverMessage: `${body?.['message']}` }),
       ...(isUnreplicated(body) && { isUnreplicated: true }),
       version: typeof body?.['version'] === 'string' ? body['version'] : null,
       acks: typeof body?.['follower_acks'] === 'number' ? body['follower_acks'] : null,

@@ -21,6 +21,10 @@ export const sampleSchema = z.object({
   ok: z.boolean().describe('whether the request succeeded'),
   status: z.number().describe('the HTTP status, or 0 without a response; 200 or 0 for a database without HTTP'),
   error: z.string().nullable().describe('the error code, or `unreachable`'),
+  serverMessage: z
+    .string()
+    .optional()
+    .describe('what the server responded, if the code is `storage_failed`, or `overloaded` of a database'),
   isUnreplicated: z.literal(true).optional().describe('present if a database committed this failed write without its copies'),
   version: z.string().nullable().describe('the version that was written or read'),
   acks: z.number().nullable().describe('how many followers had confirmed the write at its response'),

@@ -1,5 +1,5 @@
 /** Sentences about the load: why writes failed, and which rows cannot be trusted. */
-import { capitalised, count, list } from '../../../lib/text.ts';
+import { capitalised, count, list, oneLine } from '../../../lib/text.ts';
 import { shownReasons } from '../../analysis/caveats.ts';
 import { isDisturbed, totalOf } from '../../analysis/loads.ts';
 import type { QuorumResult } from '../../analysis/result-schema.ts';
@@ -7,13 +7,13 @@ import { followersOf } from '../../analysis/row-figures.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 
+/** `storage_failed` has no entry, because a database gets this code for every error that kvctl cannot classify. */
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
   quorum_not_met: 'too few nodes stored them in time',
   unreachable: 'the leader did not respond',
   not_leader: 'the node was no longer the leader',
   not_open: 'the leader did not take writes yet',
   deposed: 'a newer leader replaced it while they waited',
-  storage_failed: 'the leader could not store them',
   overloaded: 'too many writes were already waiting',
   draining: 'the leader was shutting down',
   too_many_open_files: 'kvctl may not open more connections; `ulimit -n 4096` allows more in this terminal',
@@ -30,7 +30,7 @@ export function explainFailures({ rows }: Pick<Facts, 'rows'>): string | null {
   if (counts.size === 0) return null;
   const commonestFirst = [...counts].sort(([, a], [, b]) => b - a);
   const causes = commonestFirst.map(([code, failed]) => {
-    const observed = code === 'quorum_not_met' ? missingFollowers(rows) : null;
+    const observed = code === 'quorum_not_met' ? missingFollowers(rows) : quoteServer(rows, code);
     const why = observed ?? WHY_WRITES_FAIL[code];
     const what = `${count(failed, 'write')} failed with ${code}`;
     return why === undefined ? what : `${what}: ${why}`;
@@ -42,6 +42,11 @@ export function explainUnreplicated(rows: readonly QuorumResult[]): string[] {
   const writes = totalOf(rows, 'unreplicated');
   if (writes === 1) return ['1 failed write is unreplicated: committed without its copies.'];
   return writes === 0 ? [] : [`${writes} failed writes are unreplicated: committed without their copies.`];
+}
+
+function quoteServer(rows: Facts['rows'], code: string): string | null {
+  const [message] = rows.flatMap(({ server_messages: messages }) => messages?.[code] ?? []);
+  return message === undefined ? null : `the first response was "${oneLine(message)}"`;
 }
 
 /** Returns null unless the same number of unreachable followers explains all rows that missed their quorum. */

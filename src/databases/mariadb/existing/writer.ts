@@ -3,7 +3,7 @@ import type { Ms } from '../../../lib/units.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 import { type ConnectFailure, timed } from '../../existing.ts';
 import { LateError, ReconnectingClient } from '../../reconnecting-client.ts';
-import { type Connection, hasErrno, isRejected } from '../connection.ts';
+import { type Connection, hasErrno, isRejected, TOO_MANY_CONNECTIONS } from '../connection.ts';
 import type { CommitPosition, SqlDialect } from './dialect.ts';
 import type { Login } from './login.ts';
 import type { ScratchTable } from './scratch-table.ts';
@@ -28,8 +28,6 @@ export interface WriterOptions {
   readonly onUnreplicated: (evidence: string) => void;
 }
 
-/** Of the server, of this user, and of this user's account. */
-const TOO_MANY_CONNECTIONS = [1040, 1203, 1226];
 /** The table was dropped because a connection broke, or the statement met a deadlock. The next write can succeed. */
 const PASSING = [1146, 1213];
 
