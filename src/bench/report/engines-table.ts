@@ -1,4 +1,6 @@
 /** The table of `bench` with several engines: the mean latency of each store, with one row per quorum. */
+import { driveCacheCaveat } from '../../databases/traits.ts';
+import { capitalised } from '../../lib/text.ts';
 import type { BenchResult } from '../analysis/result-schema.ts';
 import { mayHaveStaleReads } from '../analysis/row-figures.ts';
 import { explainRowLocks } from './explain/engine.ts';
@@ -7,7 +9,8 @@ import { latencyCell, staleShare } from './format.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
-export function enginesTable(sweeps: readonly BenchResult[]): TitledTable {
+/** @param system the operating system on which they were measured */
+export function enginesTable(sweeps: readonly BenchResult[], system?: string): TitledTable {
   const all = sweeps.map(factsOf);
   const rows = all.flatMap((facts) => facts.rows);
   const quorums = [...new Set(rows.map(({ quorum }) => quorum))].sort((a, b) => a - b);
@@ -34,6 +37,9 @@ export function enginesTable(sweeps: readonly BenchResult[]): TitledTable {
     const [locks, failures] = [explainRowLocks(facts), explainFailures(facts)];
     return [...(locks === null ? [] : [locks]), ...(failures === null ? [] : [`${facts.result.name}: ${failures}`])];
   });
+  const stores = sweeps.map(({ cluster }) => cluster.store);
+  const caveat = driveCacheCaveat(stores, system);
+  if (caveat !== null) notes.push(`${capitalised(caveat)}.`);
   return { title: 'Latency in ms: mean of each store', table: tableOf(columns, quorums, [...explainCaveats(all), ...notes]) };
 }
 

@@ -33,6 +33,7 @@ import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { programsText } from '../../bench/report/program.ts';
 import { findRun, type SavedRun } from '../../bench/run-folder/reader.ts';
 import { isComplete, readResult, type SavedResult } from '../../bench/run-folder/result.ts';
+import { driveCacheCaveat } from '../../databases/traits.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count, list, markdownText } from '../../lib/text.ts';
@@ -102,7 +103,9 @@ export async function run(context: Context, { minChange, failOn }: Options, name
 
   if (seriesA.dir === seriesB.dir) out.warn(`a and b are the same folder, so no change can be found: ${seriesA.dir}`);
   const remarks = [...comparabilityWarnings('a', seriesA, rowsA, rowsB), ...comparabilityWarnings('b', seriesB, rowsB, rowsA)];
-  const ofBoth = [reliabilityWarnings, methodWarnings, environmentWarnings].flatMap((warningsOf) => warningsOf(seriesA, seriesB));
+  const ofBoth = [reliabilityWarnings, methodWarnings, environmentWarnings, syncWarnings].flatMap((warningsOf) =>
+    warningsOf(seriesA, seriesB),
+  );
   for (const warning of [...remarks, ...ofBoth]) out.warn(warning);
   for (const note of membershipNotes(seriesA, seriesB)) out.note(note);
   const settings = compareConditions(resultsOf(seriesA), resultsOf(seriesB), [...new Set(changes.map(({ row }) => row))]);
@@ -293,6 +296,13 @@ function environmentWarnings(a: SavedResult, b: SavedResult): string[] {
     const difference = describeDifference(valuesIn(a), valuesIn(b));
     return difference === null ? [] : `the runs differ in ${name}: ${difference}`;
   });
+}
+
+function syncWarnings(a: SavedResult, b: SavedResult): string[] {
+  const runs = [...a.runs, ...b.runs];
+  const stores = [a, b].flatMap(resultsOf).flatMap(({ sweeps }) => sweeps.map(({ cluster }) => cluster.store));
+  const caveat = driveCacheCaveat(stores, runs[0]?.environment['system']);
+  return caveat === null ? [] : [caveat];
 }
 
 /** Parses `5`, `5%` or `0.5%` as a share. */

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { enginesChart } from '../../../src/bench/report/charts/engines.ts';
 import { enginesTable } from '../../../src/bench/report/engines-table.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
+import { waitsForDriveOn } from '../../../src/databases/traits.ts';
 import { titleText } from './chart-checks.ts';
 import { makeRun, quorumSweep, type Story } from './run-fixture.ts';
 
@@ -26,5 +27,15 @@ describe('a comparison of databases', () => {
     expect(table.notes[0]).toMatch(/^\? Redis at quorums 1 to 5: the load generator was busy/);
     for (const text of [titleOf(storyOf(doubted)), headlineOf(makeRun(storyOf(doubted)).result).text])
       expect(text).toMatch(/^Unreliable: a write with quorum 5 takes/);
+  });
+
+  test.for([
+    { system: 'Darwin 24.1.0 arm64', stores: ['kvctl', 'PostgreSQL'], isSaid: true },
+    { system: 'Darwin 24.1.0 arm64', stores: ['kvctl', 'Redis'], isSaid: false },
+    { system: 'Linux 6.1.0 x64', stores: ['kvctl', 'PostgreSQL'], isSaid: false },
+  ])("says that PostgreSQL does not wait for the drive's cache only on macOS: $stores on $system", ({ system, stores, isSaid }) => {
+    const sweeps = makeRun(storyOf({})).result.sweeps.filter(({ name }) => stores.includes(name));
+    expect(enginesTable(sweeps, system).table.notes.some((note) => /^On macOS, .*PostgreSQL.*drive's cache/.test(note))).toBe(isSaid);
+    expect(waitsForDriveOn('postgres', system)).toBe(system.startsWith('Linux'));
   });
 });

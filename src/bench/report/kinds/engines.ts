@@ -28,7 +28,10 @@ export function enginesReport(result: Run, names: readonly string[]): ReportKind
 function bodyOf(input: RunInput, names: readonly string[]): ReportBody {
   const { result } = input;
   const [measured, compared] = [measuredSweeps(result), comparedEngines(result)];
-  const latencies = compared.length > 0 ? [enginesTable(compared)] : measured.map((sweep) => latencyTable(sweep, { isNamed: true }));
+  const latencies =
+    compared.length > 0
+      ? [enginesTable(compared, input.environment['system'])]
+      : measured.map((sweep) => latencyTable(sweep, { isNamed: true }));
   const isOnlyReads = measured.every(({ results }) => results.every(hasOnlyReads));
   return {
     title: `What a write quorum costs on ${list(names)}`,
