@@ -42,8 +42,9 @@ type JudgedRow = Pick<
 
 /** `changes` are caveats from outside the row. `slowDisk` is set if the disk is slow, and then explains a high overhead. */
 export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDisk: Caveat | null = null): Reliability {
-  // That every write fails is a clear result. Whether it should be so is a question of the scenario (run-verdict.ts).
-  if (row.requests > 0 && row.successes === 0) return reliabilityOf(changes);
+  const isStill = (row.still_ms ?? 0) > STANDSTILL_MS;
+  // That every write fails is a clear result, unless kvctl stood still. Whether it should be so is a question of the scenario (run-verdict.ts).
+  if (row.requests > 0 && row.successes === 0) return reliabilityOf(isStill ? [...changes, { code: 'generator_stalled' }] : changes);
   const { quorum, requests, successes, fails, dropped, model_ms, overhead_ms, row_locks_ms = 0, generator_busy, leader_busy } = row;
   // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.
   const costMs = overhead_ms === null || quorum === 0 ? 0 : overhead_ms.mean - row_locks_ms;
@@ -53,7 +54,6 @@ export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDi
   // A single client also keeps the leader busy, but does not wait for another client.
   const isQueued = (isGeneratorBusy || isLeaderBusy) && (row.inFlight ?? 0) > 1;
   const shortDelays: Caveat = isQueued ? { code: 'short_delays', is_queued: true } : { code: 'short_delays' };
-  const isStill = (row.still_ms ?? 0) > STANDSTILL_MS;
   // What slows everything explains the rest, and is what can be changed.
   const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
   const isOwn = !isStill && !isDisturbed;

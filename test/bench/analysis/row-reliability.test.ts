@@ -39,6 +39,7 @@ test.each<[string, Partial<typeof HEALTHY>, readonly RegExp[]]>([
   ['a request that was not sent', { dropped: 1 }, [/^the cluster does not keep up with the rate/]],
   ['no write', { requests: 0, successes: 0 }, [/^no write was made, so write latency was not measured$/]],
   ['a machine that slept', { ...SLOW, others_busy: 0.4, still_ms: 15_000 }, [/^the load generator did not run for more than a second/]],
+  ['writes that all failed during a sleep', { successes: 0, fails: 100, still_ms: 15_000 }, [/^the load generator did not run/]],
   ['one failed write in a hundred', { successes: 99, fails: 1 }, []],
   [
     'two of them',

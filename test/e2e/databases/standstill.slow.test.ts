@@ -10,12 +10,16 @@ import { expect, type TestContext, test } from 'vitest';
 import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { listNames, loadState } from '../../../src/cluster/state/state-file.ts';
 import type { GradeReport } from '../../../src/grader/report/document.ts';
+import { StoredResults } from '../../../src/grader/report/stored-results.ts';
 import { readText } from '../../../src/io/read-text.ts';
-import { awakeNow, measureStalls } from '../../../src/io/standstill.ts';
+import { awakeNow, measureStalls, watchStandstills } from '../../../src/io/standstill.ts';
+import { failedStart } from '../../../src/labs/grading-error.ts';
 import type { Ms } from '../../../src/lib/units.ts';
 import { finished, type Ran } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { directoryWith } from '../../labs/directory.ts';
 import { type Answer, member, startStore, usual } from '../../labs/small-store.ts';
+import { needs } from '../../support/capabilities.ts';
 import { whileFrozen } from '../../support/gate.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
@@ -45,12 +49,15 @@ class Command {
     await until(`kvctl prints ${pattern}`, () => pattern.test(this.#output));
   }
 
-  /** `meanwhile` runs first, while kvctl is stopped. */
-  stopFor(ms: Ms, meanwhile: () => unknown = () => undefined): Promise<void> {
-    return whileFrozen({ pid: this.#child.pid as number }, async () => {
-      await meanwhile();
-      await delay(ms);
-    });
+  /** Returns when it has computed for another half second. */
+  async computes(): Promise<void> {
+    const ticks = (): number => Number(readText(`/proc/${this.#child.pid}/stat`).split(') ')[1]?.split(' ')[11]);
+    const before = ticks();
+    await until('kvctl computes', () => ticks() >= before + 50);
+  }
+
+  stopFor(ms: Ms): Promise<void> {
+    return whileFrozen({ pid: this.#child.pid as number }, () => delay(ms));
   }
 }
 
@@ -190,11 +197,25 @@ const CASES: Readonly<Record<string, (context: TestContext) => Promise<void>>> =
     expect(stdout).not.toContain('--for');
   },
 
+  'check-history goes on judging': async (context) => {
+    needs(context, '/proc');
+    const events = Array.from({ length: 120_000 }, (_, index) => {
+      const [type, f, value] = [index % 2 === 0 ? 'invoke' : 'ok', index % 4 < 2 ? 'write' : 'read', Math.floor(index / 4)];
+      return JSON.stringify({ process: 0, type, f, key: `k${value % 1_000}`, value: index % 4 === 2 ? null : value });
+    });
+    writeFileSync(join(home.path, 'history.ndjson'), events.join('\n'));
+    const command = new Command(...words('check-history history.ndjson --only linearizability --timeout 20s'));
+    await command.prints(/checking/);
+    await command.computes();
+    await command.stopFor(21_000);
+    await expectSuccess(command);
+  },
+
   'check repeats what has failed': async () => {
     expect(await checkRoundTrip(1, [500, 'timeout'])).toMatchObject({ verdict: 'pass' });
   },
 
-  'check does not judge or store a timeout that it cannot repeat': async () => {
+  'check calls a timeout unknown if it cannot repeat it': async () => {
     expect(await checkRoundTrip(2, [500, 'timeout'])).toMatchObject({ verdict: 'unknown', is_prevented: true });
   },
 
@@ -205,6 +226,17 @@ const CASES: Readonly<Record<string, (context: TestContext) => Promise<void>>> =
 };
 
 test.for(Object.entries(CASES))('after a standstill, %s', ([, runCase], context) => runCase(context));
+
+test('a submission that could not be graded during a standstill is graded again', () => {
+  watchStandstills();
+  const root = directoryWith({ 'app.py': '' });
+  const results = (): StoredResults => new StoredResults(root, { checks: [], timeout: 1_000 }, home.path);
+  const disturbed = results();
+  // Like a stopped process, this thread neither works nor waits for a processor.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, SHORT_STOP_MS);
+  disturbed.add({ trouble: failedStart('program', 'it ended') });
+  expect(results().same).toBeNull();
+});
 
 test('work of its own is a stall, but no standstill', () => {
   const endStallMeasurement = measureStalls();
