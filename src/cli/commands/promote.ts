@@ -105,9 +105,11 @@ function adviceOnCopies(
 ): string[] {
   const { title, copiesOldLeader } = traitsOf(storeOf(cluster));
   if (!copiesOldLeader || isDryRun || stale.length === 0) return [];
+  // The promotion has stopped the old primary. Any other node that does not follow yet may run.
+  const isAlone = responders.length === 1 && missing.length === 1;
   return [
     `${title}'s old primary follows only with a new copy of the data: ${suggest(`restart ${stale.join(',')}`)} makes one`,
-    ...(responders.length === 1 ? ['while no follower runs, REPLICA_DATABASE_URL leads to the leader'] : []),
+    ...(isAlone ? ['while no follower runs, REPLICA_DATABASE_URL leads to the leader'] : []),
   ];
 }
 

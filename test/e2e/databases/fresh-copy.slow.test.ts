@@ -107,6 +107,15 @@ test('postgres: the copy of an old primary shows a waiting write when restart re
   expect(Number(await sendTo('postgres', 'n2', 'select pg_current_xact_id()::text'))).toBeLessThanOrEqual(waitingXid + 2);
 });
 
+test('postgres: promote says "not yet" of a standby that runs but is cut off', async (context) => {
+  requireEngine(context, 'postgres');
+  await start('postgres', '--quorum', '0');
+  await cutOff('n3');
+  const output = await run('promote', 'n2');
+  expect(output).toMatch(/not yet: .*n3/);
+  expect(output).not.toMatch(/no\s+follower\s+runs/);
+});
+
 test('postgres: a far standby follows when the promotion returns', async (context) => {
   requireEngine(context, 'postgres');
   await start('postgres', '--quorum', '0', '--delay', 'n2=0,n3=20000');
