@@ -13,6 +13,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { Inexact } from '../../lib/exact.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
 import { usage } from '../options/parsers.ts';
+import { CommaNumbers } from './comma-numbers.ts';
 import {
   type CsvHeader,
   columnName,
@@ -54,8 +55,6 @@ export interface ReadOptions extends FieldOptions {
 
 /** Limits the memory for finding a repeated key. Only a hash of each key is kept. */
 const MAX_REMEMBERED_KEYS = 100_000;
-/** Such as 31,95, or 1.031,95 with separators of thousands. */
-const WITH_DECIMAL_COMMA = /^-?\d[\d.]{0,30},\d{1,30}$/;
 const MAX_NAMED_LINES = 5;
 const MAX_NAMED_KEYS = 5;
 const BASE64 = /^[\w+/-]*={0,2}$/;
@@ -88,8 +87,7 @@ export class EntryReader {
   #emptyCells = 0;
   /** The first CSV cell that is a number in JSON, and was stored as a string to keep its spelling. */
   #numberAsText: string | null = null;
-  /** The first CSV cell that looks like a number with a decimal comma. */
-  #decimalComma: string | null = null;
+  readonly #commaNumbers = new CommaNumbers();
   /** The lines above the header of a CSV file that are not blank. */
   #skippedLines: readonly string[] = [];
 
@@ -128,10 +126,7 @@ export class EntryReader {
         this.#numberAsText !== null,
         `numbers such as ${jsonStart(this.#numberAsText, 40)} were kept as text, because their spelling would change`,
       ],
-      [
-        this.#decimalComma !== null,
-        `numbers such as ${jsonStart(this.#decimalComma, 40)} were kept as text, because they have a comma: write a decimal point to store numbers`,
-      ],
+      ...this.#commaNumbers.warnings.map((warning): [boolean, string] => [true, warning]),
       [this.#emptyCells > 0, `CSV has no null: ${count(this.#emptyCells, 'empty value')} became ""`],
     ];
     return candidates.filter(([holds]) => holds).map(([, text]) => text);
@@ -337,7 +332,7 @@ export class EntryReader {
   #parseCell(cell: string): unknown {
     if (this.#keepsCellsAsStrings) return cell;
     if (cell === '') this.#emptyCells += 1;
-    if (WITH_DECIMAL_COMMA.test(cell)) this.#decimalComma ??= cell;
+    this.#commaNumbers.add(cell);
     if (/^\s*[[{]/.test(cell)) requireRoomForJson(cell);
     const value = parseJson(cell);
     if (value === undefined || value === null || typeof value === 'string') return cell;

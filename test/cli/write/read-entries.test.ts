@@ -85,7 +85,11 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   [`{"count":2,"digest":"0"}\n${LINES}`, ['x', 'é'], []],
   ['{"key":"t","value":1,"items":[{"key":"u","value":2}]}', [1], ['ignored field: "items"']],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
-  ['key;value\na;31,95\nb;x,y', ['31,95', 'x,y'], [/"31,95" were kept as text, because they have a comma/]],
+  ['key;value\na;31,95\nb;x,y', ['31,95', 'x,y'], [/"31,95" were kept as text, because they have a comma: write a decimal point to/]],
+  ['key;value\na;1,480', ['1,480'], [/write 1480 if it separates thousands, or 1\.48 if it is a decimal comma$/]],
+  ['key;value\na;1,234,567', ['1,234,567'], [/"1,234,567" .* leave out the separators of thousands/]],
+  ['key;value\na;1,480.50\nb;0,480', ['1,480.50', '0,480'], [/"1,480.50" .* leave out the separators/, /"0,480" .* write a decimal point/]],
+  ['key;value\na;1.031,95\nb;1,2,3', ['1.031,95', '1,2,3'], [/write a decimal point, and no separators of thousands,/]],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
   [
