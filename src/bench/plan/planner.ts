@@ -340,6 +340,15 @@ export class Planner {
     if (!this.#isLeaderKnown) return;
     const why = whyInapplicable(this.condition, action, 'nodes' in action ? this.#idsOf(action.nodes) : []);
     if (why !== null) this.#warnings.push(`"${describeAction(action)}"${when} cannot apply, because ${why} at that time`);
+    if (action.kind === 'partition' && action.groups.length > 1) this.#warnIfLeaderIsLeftOut(action, when);
+  }
+
+  /** `kill: [n2, n3]` means both nodes, but the same list separates only n2 from n3. */
+  #warnIfLeaderIsLeftOut(action: Extract<Action, { readonly groups: unknown }>, when: string): void {
+    const named = action.groups.flatMap((group) => this.#idsOf(group));
+    if (named.includes(this.#leader)) return;
+    const advice = `to cut these nodes off, write them as one group: \`partition: [[${named.join(', ')}]]\``;
+    this.#warnings.push(`"${describeAction(action)}"${when} cuts no follower off from the leader; ${advice}`);
   }
 
   /** What ends a fault may come after the load. */

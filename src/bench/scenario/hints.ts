@@ -75,3 +75,9 @@ export function exampleAt(path: readonly (string | number)[]): string {
   const example = EXAMPLES.get(pattern.replace('during.*.', ''));
   return example === undefined ? '' : `; for example \`${path.at(-1)}: ${example}\``;
 }
+
+/** Shows the places of an action that was written beside or within a load. */
+export function duringHint(action: string): string {
+  const entry = `{ at: 1s, ${action}: ${EXAMPLES.get(`steps.*.${action}`)} }`;
+  return `to do this while the load runs, write \`during: [${entry}]\` beside \`load\`; otherwise, make it a step of its own`;
+}

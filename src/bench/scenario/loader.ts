@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { list } from '../../lib/text.ts';
-import { exampleAt, meantField } from './hints.ts';
+import { duringHint, exampleAt, meantField } from './hints.ts';
 import { findUnindented, type UnindentedFields } from './indentation.ts';
 import { withoutEmptySections, withUsualSpelling } from './normalize.ts';
 import { readSource } from './overrides.ts';
@@ -130,6 +130,10 @@ function unknownField(path: Path, key: string, holder: unknown, allowed: readonl
     message: `unknown field ${JSON.stringify(key)}: ${hint}`,
     insteadOf: insteadOf.map((field) => [...path, field]),
   });
+  const isInLoad = path.at(-1) === 'load' && isStep(path.slice(0, -1));
+  if (isInLoad && (key === 'during' || key === 'quorum')) return mistake('it belongs beside `load`, with the same indentation');
+  const action = isInLoad || allowed.includes('during') ? meantField(key, ACTION_KINDS) : null;
+  if (action !== null && !allowed.includes(action) && meantField(key, allowed) === null) return mistake(duringHint(action));
   const meant = meantField(key, allowed);
   if (meant !== null) return mistake(`kvctl calls it ${meant}${exampleAt([...path, meant])}`, [meant]);
   // YAML ends a text at a comma within { }, as in `{ delay: 0-1000,n2=5 }`.
@@ -165,6 +169,9 @@ function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: un
     const found = typeof got === 'object' && got !== null ? members.filter((member) => Object.hasOwn(got, member)) : [];
     // A sweep has the member `load`, too.
     const meant = found.length === 2 && found.includes('sweep') && found.includes('load') ? 'sweep' : found[0];
+    const action = found.includes('load') ? ACTION_KINDS.find((kind) => kind !== 'quorum' && found.includes(kind)) : undefined;
+    if (action !== undefined)
+      return [{ path: [...path, action], message: `${action} cannot be in the same step as load: ${duringHint(action)}` }];
     const renamed = meant === undefined ? renamedMember(path, got, members) : null;
     if (renamed !== null) return [renamed];
     if (meant === undefined || (found.length > 1 && meant !== 'sweep')) {

@@ -10,7 +10,7 @@ import { parseDelays } from '../../lib/delay-plan.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { listItems, plainTyped } from '../../lib/text.ts';
+import { list, listItems, plainTyped } from '../../lib/text.ts';
 import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
@@ -22,6 +22,7 @@ import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts'
 import { isExemptFromAll } from './appended-sweep.ts';
 import type { LoadedScenario } from './loader.ts';
 import { storeNamed } from './normalize.ts';
+import { stepNames } from './overrides.ts';
 import type { ScenarioPromotion } from './schema.ts';
 import {
   ACTION_KINDS,
@@ -280,12 +281,7 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
   const warnings = new Set<string>();
   for (const [selector, thresholds] of Object.entries(file.scenario.expect ?? {})) {
     const matching = targets.filter((subject) => matches(selector.trim(), subject));
-    if (matching.length === 0) {
-      const all = targets.some(({ kind }) => kind === 'row') ? [ALL_ROWS] : [];
-      const names = targets.flatMap(({ step, valueSelectors }) => [step, ...valueSelectors]);
-      const selectors = names.length === 0 ? ['no expectation of steps that find no figures'] : new Set([...all, ...names]);
-      return { ok: false, path: ['expect', selector], message: `expected ${[...selectors].join(', ')}, got ${JSON.stringify(selector)}` };
-    }
+    if (matching.length === 0) return { ok: false, path: ['expect', selector], message: whyUnmatched(selector.trim(), targets, file) };
     for (const [index, text] of thresholds.entries()) {
       const isSetForAll = selector.trim() === ALL_ROWS && !file.isInFile(['expect', selector, index]);
       for (const { subject, step, kind } of matching) {
@@ -309,6 +305,32 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
 
 function matches(selector: string, { subject, step, kind, valueSelectors }: ExpectationTarget): boolean {
   if (selector === subject || (selector === ALL_ROWS && kind === 'row')) return true;
-  // A value may contain spaces, but no space before `name=`.
-  return selector.split(/ (?=[a-z_]+=)/).every((word) => word === step || valueSelectors.includes(word));
+  return wordsOf(selector).every((word) => word === step || valueSelectors.includes(word));
+}
+
+/** A value may contain spaces, but no space before `name=`. */
+function wordsOf(selector: string): string[] {
+  return selector.split(/ (?=[a-z_]+=)/);
+}
+
+/** Returns why a selector matches no result, and what can be selected instead. */
+function whyUnmatched(selector: string, targets: readonly ExpectationTarget[], { scenario }: LoadedScenario): string {
+  const steps = new Set(targets.map(({ step }) => step));
+  if (selector === ALL_ROWS) {
+    const other = steps.size === 0 ? 'remove this expectation' : `select ${[...steps].join(' or ')}`;
+    return `"${ALL_ROWS}" selects the loads and sweeps, but no step is one: add a step such as \`load: { writes: 100 }\`, or ${other}`;
+  }
+  const values = new Set(targets.flatMap(({ valueSelectors }) => valueSelectors));
+  const unknown = wordsOf(selector).find((word) => !steps.has(word) && !values.has(word));
+  if (unknown === undefined) return `no result has ${list(wordsOf(selector))} together`;
+  const all = targets.some(({ kind }) => kind === 'row') ? [ALL_ROWS] : [];
+  const choice = steps.size === 0 ? 'add a load, a sweep or a parity step' : `select ${[...all, ...steps].join(' or ')}`;
+  const [, parameter] = /^([a-z_]+)=/.exec(unknown) ?? [];
+  if (parameter !== undefined) {
+    const known = [...values].filter((value) => value.startsWith(`${parameter}=`));
+    if (known.length > 0) return `no result has ${unknown}: select ${known.join(' or ')}`;
+    return `${parameter in SWEPT_VALUES ? `no step sweeps ${parameter}` : `no result has ${unknown}`}: ${choice}`;
+  }
+  const isStep = stepNames(scenario.steps).includes(unknown);
+  return `${isStep ? `the step ${JSON.stringify(unknown)} has no figures` : `no step is named ${JSON.stringify(unknown)}`}: ${choice}`;
 }
