@@ -79,7 +79,7 @@ export class Marks {
       const nodes = [...(merged.get(key)?.nodes ?? []), node];
       merged.set(key, { kind, text, nodes, ...operands, at_ms: atMs, until_ms: untilMs ?? nowMs });
     }
-    return [...merged.values(), ...this.#instantMarks].sort((a, b) => a.at_ms - b.at_ms);
+    return [...this.#instantMarks, ...merged.values()].sort((a, b) => a.at_ms - b.at_ms);
   }
 }
 

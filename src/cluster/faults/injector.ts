@@ -23,6 +23,7 @@ import { type Action, describeAction } from '../model/action.ts';
 import { cutChangeOf, type Pair, pairsOf } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
+import { idsIn } from '../state/observe.ts';
 import { loadState } from '../state/state-file.ts';
 import { DroppedMessages } from './dropped-messages.ts';
 import { heal } from './partitions.ts';
@@ -43,6 +44,8 @@ export interface ActionResult {
   readonly pairs: readonly Pair[];
   /** True if an effect was observed. For a partition, that is the count of dropped messages when it is healed. */
   readonly isObserved: boolean;
+  /** The old primary of a database, if a promotion has stopped it. */
+  readonly stoppedPrimary?: string;
 }
 
 interface InjectorParts {
@@ -139,8 +142,11 @@ export class FaultInjector {
       }
       case 'promote': {
         const [node] = this.#addresses(nodes);
+        const previous = this.#cluster.leader.id;
         const sentence = node === undefined ? null : await this.#promote(node, action);
-        return result(sentence ?? `${action.nodes} was refused, or led already`, sentence !== null);
+        if (sentence === null) return result(`${action.nodes} was refused, or led already`, false);
+        if (!(await this.#wasStoppedByPromotion(previous))) return result(sentence, true);
+        return { ...result(`${sentence}; ${previous} was stopped`, true), stoppedPrimary: previous };
       }
       case 'disk': {
         const reports = await Promise.all(this.#addresses(nodes).map((node) => this.#failDisk(node, action.failure)));
@@ -306,6 +312,11 @@ export class FaultInjector {
     } finally {
       this.#diverged.delete(this.#cluster.leader.id);
     }
+  }
+
+  async #wasStoppedByPromotion(oldLeader: string): Promise<boolean> {
+    if (!this.#diverged.has(oldLeader) || this.#unresponsive.get(oldLeader) === 'killed') return false;
+    return idsIn(await observeNodes(loadState(this.#cluster.name)), 'stopped').includes(oldLeader);
   }
 
   /** Returns false if one of the nodes is stopped, or does not receive the leader's stream in time. */

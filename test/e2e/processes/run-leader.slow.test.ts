@@ -104,3 +104,10 @@ test('a node that takes over without asking what the others have loses writes, a
   expect(result).toMatchObject({ verdict: 'violation', reason: expect.stringMatching(/^dies: \d+ acknowledged writes are lost/) });
   expect(exitCode).toBe(3);
 });
+
+test('a forced promotion without a majority is advised to bring nodes back, and not to use force', async () => {
+  const { exitCode, stderr } = await run('steps: [{ kill: [n1, n3] }, { promote: { node: n2, force: true } }]');
+  expect(exitCode).toBe(4);
+  expect(stderr).toContain('it needs a majority, 3 of 4 nodes, and 2 are up. Use `restart`');
+  expect(stderr).not.toContain('force: true');
+});

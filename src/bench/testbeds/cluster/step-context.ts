@@ -45,8 +45,11 @@ export function whyRefused(nodes: number, store: StoreName, down: number, quorum
 export async function perform(context: StepContext, action: Action, beganMs: Ms = context.nowMs()): Promise<string> {
   const detail = await attempt(context, action, PROMOTE_MS, beganMs);
   if (detail !== null) return detail;
-  const advice = 'Use `promote: { node: …, force: true }` to promote it anyway. Outside of `during`, `expect: refused` there expects this';
-  throw new KvctlError('not_ready', `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${refusalOf(context)}. ${advice}`);
+  const finding = `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${refusalOf(context, action)}`;
+  const remedy = mayNeedForce(context, action)
+    ? 'Use `promote: { node: …, force: true }` to promote it anyway'
+    : 'Use `restart`, `resume` or `heal` before it, or more followers';
+  throw new KvctlError('not_ready', `${finding}. ${remedy}. Outside of \`during\`, \`expect: refused\` within \`promote\` expects this`);
 }
 
 /** Carries out the action of a step. The outcome of a promotion is an expectation if the step has one. */
@@ -55,7 +58,7 @@ export async function runActStep(context: StepContext, { step, action, expected 
   const detail = await attempt(context, action, expected === 'refused' ? 0 : PROMOTE_MS, context.nowMs());
   const got = detail === null ? 'refused' : 'ok';
   context.recorder.recordExpectation(step, `promotion==${expected}`, got, got === expected);
-  return { isMet: got === expected, detail: detail ?? `refused: ${refusalOf(context)}` };
+  return { isMet: got === expected, detail: detail ?? `refused: ${refusalOf(context, action)}` };
 }
 
 /** Returns null if a promotion is still refused after `withinMs`. A node that has just come back may be refused at first. */
@@ -67,10 +70,19 @@ async function attempt(context: StepContext, planned: Action, withinMs: Ms, bega
   const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
   const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs, everyMs: POLL_MS });
   if (!hasWorked(performed)) return null;
-  const { detail, nodes, pairs } = performed;
+  const { detail, nodes, pairs, stoppedPrimary } = performed;
   const text = action.kind === 'quorum' ? detail : describeAction(action);
-  recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs }, nowMs());
+  const doneMs = nowMs();
+  recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs }, doneMs);
+  if (stoppedPrimary !== undefined) recordStoppedPrimary(context, stoppedPrimary, beganMs, doneMs);
   return detail;
+}
+
+/** The node is down until a restart, as after a kill. */
+function recordStoppedPrimary({ plan, recorder, warn }: StepContext, id: string, beganMs: Ms, doneMs: Ms): void {
+  recorder.marks.add({ kind: 'kill', text: `${id} stopped`, nodes: [id], beganMs }, doneMs);
+  const actions = plan.steps.flatMap((step) => (step.kind === 'measure' ? step.during.map(({ action }) => action.kind) : step.kind));
+  if (!actions.includes('restart')) warn(`the promotion has stopped the old primary, which follows again only after \`restart: ${id}\``);
 }
 
 /** The models have one network delay for each follower, and know neither lost messages nor slow disks. */
@@ -102,6 +114,17 @@ export function forcesQuorum(context: StepContext, quorum: number): boolean {
   return true;
 }
 
-function refusalOf({ cluster, control }: StepContext): string {
+/** Force accepts lost writes, but does not replace a majority. */
+function mayNeedForce(context: StepContext, action: Action): boolean {
+  return action.kind === 'promote' && !action.isForced && !lacksMajority(context);
+}
+
+function lacksMajority({ cluster: { nodes, store }, control }: StepContext): boolean {
+  return traitsOf(store).successor !== 'any' && nodes.length - control.faults.unavailable.size < majorityOf(nodes.length);
+}
+
+function refusalOf(context: StepContext, action: Action): string {
+  const { cluster, control } = context;
+  if (action.kind === 'promote' && action.isForced && !lacksMajority(context)) return 'it did not become the leader, even with force';
   return whyRefused(cluster.nodes.length, cluster.store, control.faults.unavailable.size, control.settings.quorum);
 }
