@@ -118,7 +118,7 @@ export function mustTakeReport(directory: string): void {
     if (found === undefined) continue;
     throw new KvctlError(
       'io',
-      `expected a directory for the report, got ${directory}, whose ${join(part, found)} it would replace: choose another with --out DIR`,
+      `expected a directory for the report, got ${directory || '.'}, whose ${join(part, found)} it would replace: choose another with --out DIR`,
     );
   }
 }

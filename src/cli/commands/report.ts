@@ -14,6 +14,7 @@ import { readLastMeasured, type SavedResult } from '../../bench/run-folder/resul
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
+import { warnOfEmptyOut } from '../experiment/out-folder.ts';
 import { reportSeries } from '../experiment/series-report.ts';
 import { openPage } from '../open-page.ts';
 import { examples, path, usage } from '../options/parsers.ts';
@@ -47,6 +48,7 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: ReportOptions, named: string | undefined): Promise<void> {
   const { out } = context;
   if (options.list) return printRuns(context, options, named);
+  warnOfEmptyOut(out, options.out);
   if (options.out !== undefined) mustTakeReport(options.out);
   const dir = await findRun(named);
   const kept = await readLastMeasured(dir);
