@@ -1,9 +1,13 @@
 /** The panel of a lesson. It asks for a prediction first, then runs the step's actions on the cluster and explains the result. */
 import type { VNode } from 'preact';
+import { count } from '../../lib/text.ts';
 import { button, el } from './element.ts';
 import { changeOf } from './lesson-change.ts';
 import type { Controls, Shown } from './shown.ts';
 import type { LessonProgress, State } from './state.ts';
+
+/** The space below a node to which the page has scrolled. */
+const MARGIN_PX = 8;
 
 export function lessonPanel(shown: Shown, controls: Controls): VNode | null {
   const { state, source } = shown;
@@ -19,7 +23,7 @@ export function lessonPanel(shown: Shown, controls: Controls): VNode | null {
   };
   const verdict = guess === step.right ? 'Correct.' : `The correct answer is: ${step.answers[step.right - 1]}.`;
   const result = at + 1 === lesson.steps.length ? el('strong', {}, ` ${resultOf(progress)}`) : null;
-  const status = isDone ? [el('strong', {}, verdict), ` ${step.look}`, result] : [waitingText(progress, state)];
+  const status = isDone ? [el('strong', { ref: showNamedNodes }, verdict), ` ${step.look}`, result] : [waitingText(progress, state)];
   // What is new is read from its beginning, by a screen reader, too.
   const title = { key: `${lesson.name} ${at}`, tabIndex: -1, ref: focus };
   const change = changeOf(state);
@@ -67,14 +71,29 @@ function ways({ state: { lessons }, source }: Shown, { lesson, at, isDone }: Les
   );
 }
 
-function resultOf({ results, lesson }: LessonProgress): string {
-  return `You predicted ${Object.values(results).filter(Boolean).length} of ${lesson.steps.length} results correctly.`;
+/** A link can begin at a later step, so only the answered questions count. */
+function resultOf({ results }: LessonProgress): string {
+  const answered = Object.values(results);
+  return `You predicted ${answered.filter(Boolean).length} of ${count(answered.length, 'result')} correctly.`;
 }
 
 export function lessonLinks({ lessons, progress }: State): VNode | null {
   if (lessons.length === 0 || progress !== null) return null;
   const links = lessons.map(({ name, title }) => el('a', { href: `#lesson=${name}` }, title));
   return el('nav', { 'aria-label': 'Lessons' }, el('strong', {}, 'Lessons'), ...links);
+}
+
+/**
+ * Scrolls a small screen down to the nodes that the question and its explanation name, as far as the explanation stays visible.
+ * `scrollIntoView` would also move the page around a frame.
+ */
+function showNamedNodes(verdict: HTMLElement | null): void {
+  const text = verdict?.closest('.lesson')?.textContent ?? '';
+  const rows = (text.match(/\bn\d+\b/g) ?? []).flatMap((id) => document.querySelector(`[data-node="${id}"]`) ?? []);
+  if (verdict === null || rows.length === 0) return;
+  const hiddenPx = Math.max(...rows.map((row) => row.getBoundingClientRect().bottom)) - window.innerHeight;
+  const distancePx = Math.min(hiddenPx + MARGIN_PX, verdict.getBoundingClientRect().top);
+  if (distancePx > MARGIN_PX) window.scrollBy(0, distancePx);
 }
 
 /** A frame that has just loaded must not take the focus from the page around it. */

@@ -115,6 +115,16 @@ test('in the projector view, each press of → after “write once” fills a sq
   expect(await page.evaluate('document.documentElement.scrollHeight')).toBe(768);
 });
 
+test('on a phone, a lesson shows its explanation with the node that it names, and counts only the questions that it asked', async () => {
+  const page = await open('#lesson=stale-read+step=4', { viewport: { width: 390, height: 664 } });
+  await page.locator('.answers button').first().click();
+  const explanation = page.locator('.lesson [role="status"]', { hasText: /n6.*You predicted \d of 1 result correctly/ });
+  await explanation.waitFor();
+  const [text, row] = await Promise.all([explanation.boundingBox(), page.locator('[data-node="n6"]').boundingBox()]);
+  expect(text?.y).toBeGreaterThanOrEqual(0);
+  expect(Number(row?.y) + Number(row?.height)).toBeLessThanOrEqual(664);
+});
+
 test('a link says what was done, without a clipboard and after an hour, and works where it is pasted', async () => {
   const page = await open('#followers=1+rate=1+until=3700000;3699000+quorum+0');
   await page.evaluate("Object.defineProperty(navigator, 'clipboard', { value: undefined })");
