@@ -53,7 +53,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
       exitCode = await attempt().catch(async (error: unknown) => {
         if (!(error instanceof KvctlError)) throw error;
         if (error.code === 'port_taken') throw await (await import('./taken-port.ts')).explainTakenPort(error);
-        if (error.code !== 'no_cluster') return afterUpgrade(error, context as Context, attempt);
+        if (error.code !== 'no_cluster' && !error.detail.is_stopped) return afterUpgrade(error, context as Context, attempt);
         throw await (await import('./no-cluster.ts')).explainNoCluster(error, context as Context, chosen, entry.isLocal ?? false);
       });
     });

@@ -1,4 +1,4 @@
-/** Says what to type if kvctl has not started the cluster: the command of Compose for its containers, or else --leader. */
+/** Says what to type if the cluster is unknown or stopped: the command of Compose for its containers, or else --leader. */
 import type { Command } from 'commander';
 import { findComposeCluster } from '../cluster/inspect/compose-cluster.ts';
 import { explainFailure } from '../cluster/inspect/compose-trouble.ts';
@@ -15,9 +15,12 @@ interface LocalOptions {
 
 /** @param isLocal true if the command needs the processes of the nodes */
 export async function explainNoCluster(error: KvctlError, context: Context, command: Command, isLocal: boolean): Promise<KvctlError> {
-  const advice = await composeAdvice(context, command.name(), command.opts<LocalOptions>(), command.args);
-  const message = advice ?? (isLocal ? error.message : `${error.message}, or connect to a running one with --leader URL`);
-  return new KvctlError(error.code, message, error.detail, error);
+  const isUnknown = error.code === 'no_cluster';
+  const advice = isUnknown ? await composeAdvice(context, command.name(), command.opts<LocalOptions>(), command.args) : null;
+  if (advice !== null) return new KvctlError(error.code, advice, error.detail, error);
+  if (isLocal) return error;
+  const message = `${error.message}${isUnknown ? ', or' : '; or'} connect to a running one with --leader URL`;
+  return new KvctlError(error.code, isUnknown ? message : { message, finding: error.finding, next: error.next }, error.detail, error);
 }
 
 /** Returns null unless the Compose file of the current directory has containers. */

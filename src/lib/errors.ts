@@ -169,6 +169,8 @@ type DecisiveDetail = {
   readonly status?: number | undefined;
   /** `not_ready`: the nodes run, but none of them leads. */
   readonly is_leaderless?: boolean | undefined;
+  /** `node_failed`, `not_ready`: no node of the cluster runs. */
+  readonly is_stopped?: boolean | undefined;
   /** `usage`: the option of a cluster, and the setting of `--set`, whose value is wrong. */
   readonly option?: string | undefined;
   readonly setting?: string | undefined;

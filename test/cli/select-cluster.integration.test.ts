@@ -192,7 +192,8 @@ test('the containers say which of their settings are in force', async () => {
   const { kvctl } = await prepare({ default: 'unknown', containers: 'on its ports' });
   expect((await kvctl('status')).marked).not.toContain('WRITE_QUORUM');
   expect(await kvctl('put a 1')).toMatchObject({ exitCode: 0 });
-  for (const line of ['quorum 0', 'quorum', 'status'])
+  expect((await kvctl('quorum 0')).marked).not.toContain('WRITE_QUORUM');
+  for (const line of ['quorum', 'status'])
     expect((await kvctl(line)).marked, line).toContain('WRITE_QUORUM is 1, but quorum 0 is in force');
   expect((await kvctl('quorum 1')).marked).not.toContain('WRITE_QUORUM');
   expect((await kvctl('network --delay 5')).stderr).toContain('this setting ends when the leader, n1, restarts');

@@ -13,7 +13,7 @@ import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { quorums as quorumsText } from '../../bench/report/format.ts';
 import { composeFileOfKvctl } from '../../cluster/inspect/compose-cluster.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
-import { describeTooFewFollowers } from '../../cluster/model/quorum-limit.ts';
+import { canRestoreQuorum, describeTooFewFollowers } from '../../cluster/model/quorum-limit.ts';
 import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { workingDirectory } from '../../io/working-directory.ts';
@@ -68,6 +68,12 @@ async function prepare(context: Context, given: BenchOptions): Promise<ClusterRe
 async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
   const { plan } = experiment;
   if (plan.testbed.kind === 'temporary') warnOfIgnoredVariables(context.out, 'bench');
+  if (willBeRefused(plan)) {
+    // The run itself refuses, so that its directory and its JSON record the error.
+    const refused = { ...experiment, description: [], isRefused: true };
+    if (!isForecast) return runs === 1 ? runAndPrint(context, refused) : runRepeatedly(context, refused, runs);
+    context.out.warn('without --dry-run, the command fails, because too few nodes are up to restore the quorum afterwards');
+  }
   const ofLoad = new Set(rowsOf(plan).flatMap(({ load }) => sharedClientWarnings(load, '--rate')));
   const ofLimits = [...requestLimitWarnings(plan), ...connectionLimitWarnings(plan)];
   for (const warning of [...ofLoad, ...unreachableWarnings(plan), ...ofLimits]) context.out.warn(warning);
@@ -76,6 +82,12 @@ async function run(context: Context, { runs, isForecast, ...experiment }: Cluste
     return EXIT.ok;
   }
   return runs === 1 ? runAndPrint(context, experiment) : runRepeatedly(context, experiment, runs);
+}
+
+function willBeRefused(plan: ClusterExperiment): boolean {
+  if (plan.testbed.kind !== 'running') return false;
+  const { store, nodes, unreachable, settings } = plan.testbed.view;
+  return !canRestoreQuorum(store, nodes.length, unreachable.length) && rowsOf(plan).some(({ quorum }) => quorum !== settings.quorum);
 }
 
 function unreachableWarnings(plan: ClusterExperiment): string[] {

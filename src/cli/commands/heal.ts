@@ -4,16 +4,17 @@
  */
 import type { Command } from 'commander';
 import { endHold } from '../../cluster/admin/end-hold.ts';
-import { areConnected, heal } from '../../cluster/faults/partitions.ts';
+import { heal, readCuts } from '../../cluster/faults/partitions.ts';
 import { adviceFor, optionOf } from '../../cluster/inspect/cluster-ref.ts';
-import { describeStopped, isClusterStopped } from '../../cluster/inspect/liveness.ts';
+import { describeStopped, isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
+import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
-import { healResult, nothingToHealResult } from '../views/faults.ts';
+import { hasHealedAny, healResult } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command
@@ -28,7 +29,7 @@ export async function run(context: Context, options: { readonly hold?: boolean }
   const cluster = await clusterOf(context, { needs: 'all' });
   const explainIfStopped = async (error: unknown): Promise<never> => {
     if (!(error instanceof KvctlError) || !(await isClusterStopped(cluster))) throw error;
-    throw new KvctlError(error.code, describeStopped(cluster.name), error.detail, error);
+    throw stoppedError(cluster, error.code, error.detail);
   };
   const wasHeld = await context.out.change('ending the hold', () => endHold(cluster).catch(explainIfStopped), Boolean);
   const result = { name: cluster.name, was_held: wasHeld };
@@ -40,11 +41,11 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
   const cluster = await clusterOf(context, { needs: 'all' });
   const groups = await resolveGroups(cluster, selectors);
   const isStopped = await isClusterStopped(cluster);
-  const wasConnected = await areConnected(cluster, groups);
+  const cuts = await readCuts(cluster);
   const outcome = await context.out.change(
     'healing partitions',
     () => heal(cluster, groups),
-    () => !isStopped && !wasConnected,
+    (healed) => !isStopped && hasHealedAny(healed, cuts),
   );
   if (outcome.unreached.length > 0) {
     const ids = outcome.unreached.join(',');
@@ -56,7 +57,8 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
       outcome.unreached.length === 1 ? `${ids} may still drop messages, because it is` : `${ids} may still drop messages, because they are`;
     context.out.warn(`${who} ${why}; then heal again`);
   }
-  const result = (wasConnected ? nothingToHealResult : healResult)(cluster.name, outcome, selectors.length === 0);
+  const result = healResult(cluster.name, outcome, cuts);
   context.out.result(isStopped ? { ...result, table: () => describeStopped(cluster.name) } : result);
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
+  if (!isStopped) await noteFailingWrites(context, cluster);
 }

@@ -9,6 +9,7 @@ import { nameOption } from '../../cluster/spec/names.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
+import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, parsedBy } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { faultResult, hasChangedAny } from '../views/faults.ts';
@@ -34,6 +35,7 @@ export async function run(context: Context, options: KillOptions, selectors: rea
   const fallback = await fallbackNotice(state, ids);
   const undo = isStopped ? describeStopped(name) : `start again: ${suggest(`restart ${ids.join(',')}`, nameOption(name))}`;
   context.out.result(faultResult(name, outcomes, next, fallback, undo));
+  if (!isStopped) await noteFailingWrites(context, state);
 }
 
 /** Accepts `TERM`, `term` and `SIGTERM`. */

@@ -5,6 +5,7 @@ import { optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
+import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
@@ -41,7 +42,8 @@ export async function run(context: Context, options: PartitionOptions, selectors
     const { state } = await selectLocalCluster(context);
     const ids = await resolveNodes(state, selectors.join(','));
     const outcomes = await context.out.change(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids), hasChangedAny);
-    return context.out.result(faultResult(name, outcomes, `undo: ${suggest('heal', optionOf(state))}`));
+    context.out.result(faultResult(name, outcomes, `undo: ${suggest('heal', optionOf(state))}`));
+    return noteFailingWrites(context, state);
   }
   const cluster = await clusterOf(context, { needs: 'all' });
   const groups = await resolveGroups(cluster, selectors);
@@ -50,6 +52,7 @@ export async function run(context: Context, options: PartitionOptions, selectors
   if (cluster.target === 'remote' && outcome.unreached.length > 0)
     context.out.note(`${outcome.unreached.join(', ')}: out of reach, so only the other side is cut`);
   context.out.result(partitionResult(cluster.name, outcome, change, `undo: ${suggest('heal', optionOf(cluster))}`));
+  await noteFailingWrites(context, cluster);
 }
 
 /** Throws `usage` if --one-way does not fit the other options and arguments. */

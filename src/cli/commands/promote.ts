@@ -6,7 +6,6 @@
 import { type Command, Option } from 'commander';
 import { type Promoted, promote } from '../../cluster/admin/change-settings.ts';
 import { forcedQuorumWarning } from '../../cluster/admin/promotion-checks.ts';
-import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
 import { type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
@@ -16,6 +15,7 @@ import { count, list } from '../../lib/text.ts';
 import type { PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
+import { noteFailingWrites } from '../failing-writes.ts';
 import { durationOption, examples, integer, usage } from '../options/parsers.ts';
 import { targetNodeOf, withClusterOfQuorum } from '../target.ts';
 
@@ -84,19 +84,14 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   if (!dryRun) context.setInterruptMessage(`interrupted after the promotion: ${outcome((_, text) => text)}`);
   // This waits for the followers. An epoch is open with a majority, and until the others have responded, they are connecting.
   const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context.signal);
-  const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
   const { needs_copy: _, ...row } = answer;
   context.out.result({
-    table: () =>
-      [
-        outcome(paint),
-        ...(wasLeader ? [] : adviceOnCopies(answer, cluster)),
-        ...(trouble === null ? [] : [paint('red', trouble.finding), trouble.advice]),
-      ].join('\n'),
+    table: () => [outcome(paint), ...(wasLeader ? [] : adviceOnCopies(answer, cluster))].join('\n'),
     json: answer,
     rows: [{ ...row, responders: answer.responders.join(' '), missing: answer.missing.join(' ') }],
   });
   for (const rollback of rollbacks) context.out.warn(rollback);
+  if (!dryRun) await noteFailingWrites(context, cluster);
 }
 
 function adviceOnCopies(
@@ -175,13 +170,13 @@ function describeGathered({ store, dry_run: isDryRun, lossless_for_quorum: quoru
 }
 
 /** Promises only the log, because a replica can be made to skip a write and still report its position. */
-function describeLog({ node, store, log, dry_run: isDryRun, lossless_for_quorum: quorum }: Outcome): string[] {
+function describeLog({ node, store, log, dry_run: isDryRun, lossless_for_quorum: quorum, write_quorum: inForce }: Outcome): string[] {
   if (log === undefined) return ["only kvctl's own writes were compared, because the cluster was started by an earlier version of kvctl"];
   const has = isDryRun ? 'would get' : 'has';
   if (quorum === 0 && log.source === node) return [];
   if (quorum === 0) return [`${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`];
   const compared = log.compared.length === 1 ? 'the only complete log' : `the longest log of ${list(log.compared)}`;
-  const caveat = quorumCaveat(store, quorum);
+  const caveat = quorumCaveat(store, inForce);
   const kept = `${node} ${has} ${compared}; it contains every write that waited for ${count(quorum, 'follower')}`;
   return caveat === null ? [kept] : [kept, caveat];
 }

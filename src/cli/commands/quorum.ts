@@ -12,6 +12,7 @@ import { promotionOf } from '../../lib/majority.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { quorumCurl } from '../../store/api/curl.ts';
 import type { Context } from '../context.ts';
+import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, integer } from '../options/parsers.ts';
 import { targetNodeOf, withClusterOfQuorum } from '../target.ts';
 import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settings.ts';
@@ -59,7 +60,7 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   const useless = k === undefined || failoverMsOf(cluster) === 0 ? null : failoverWarning(write_quorum, followers);
   if (useless !== null) context.out.warn(useless);
   noteRunningBenchmark(context, target.cluster);
-  const unusedVariable = describeUnusedQuorumVariable(cluster, write_quorum);
+  const unusedVariable = k === undefined ? describeUnusedQuorumVariable(cluster, write_quorum) : null;
   if (unusedVariable !== null) context.out.note(unusedVariable);
   if (k === undefined) await warnOfKilledRun(context, cluster);
   const status = await client.status(node.url).catch((error: unknown) => {
@@ -96,6 +97,8 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
       lossless_promotion_needs_now: promotionAt(kMin).lossless_promotion_needs,
     },
   });
+  // If a database commits without copies, the result and the warnings have said so.
+  if (k !== undefined && !(status?.is_unreplicated && effective !== write_quorum)) await noteFailingWrites(context, cluster);
 }
 
 /** A lower quorum counts until every follower has its writes. Returns null if they have, which the leader records only later. */

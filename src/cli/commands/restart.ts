@@ -18,6 +18,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
+import { noteFailingWrites } from '../failing-writes.ts';
 import { duration, examples } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 
@@ -75,6 +76,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   const restarted = nodes.map(({ id }) => id);
   for (const warning of ownWritesWarnings(drifts, restarted)) context.out.warn(warning);
   for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
+  await noteFailingWrites(context, state);
 }
 
 /** The state file has the leader of the last promotion, but not that of a failover. */

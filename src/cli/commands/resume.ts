@@ -7,6 +7,7 @@ import { nameOption } from '../../cluster/spec/names.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
+import { noteFailingWrites } from '../failing-writes.ts';
 import { examples } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { faultResult, hasChangedAny } from '../views/faults.ts';
@@ -27,4 +28,5 @@ export async function run(context: Context, _options: object, selectors: readonl
   const advice = stopped.length === 0 ? null : `start again: ${suggest(`restart ${stopped.join(',')}`, nameOption(name))}`;
   context.out.result(faultResult(name, outcomes, advice));
   for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
+  await noteFailingWrites(context, state);
 }

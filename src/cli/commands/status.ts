@@ -152,6 +152,7 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
         is_behind,
         is_blocked,
         is_connecting,
+        is_disconnected,
         connecting_ms,
         silent_ms,
         is_empty,

@@ -11,6 +11,8 @@ import { adopt } from '../../cluster/lifecycle/adopt.ts';
 import { makeWritable, type WritableOutcome } from '../../cluster/lifecycle/make-writable.ts';
 import { planUp, resolveSpec } from '../../cluster/lifecycle/prepare.ts';
 import { type UpOutcome, up } from '../../cluster/lifecycle/up.ts';
+import { bringBack } from '../../cluster/model/diagnosis.ts';
+import { canRestoreQuorum } from '../../cluster/model/quorum-limit.ts';
 import { delayInForce, describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
@@ -20,6 +22,7 @@ import { hasState, isStateLost, readState } from '../../cluster/state/state-file
 import { quorumCaveat, quorumLimit, traitsOf } from '../../databases/traits.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { encodePlans } from '../../lib/next-step.ts';
+import { commandsOf } from '../../lib/next-step-text.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
@@ -127,7 +130,7 @@ async function prepare({ out, signal }: Context, spec: ClusterSpec): Promise<voi
 function describeOutcome(
   context: Context,
   spec: ClusterSpec,
-  { state, isAlreadyRunning, stopped, paused, restarted, trouble, settings }: WritableOutcome,
+  { state, isAlreadyRunning, stopped, paused, restarted, trouble, unavailable, settings }: WritableOutcome,
   tookMs: number,
 ): string {
   const { paint } = context.out;
@@ -139,11 +142,13 @@ function describeOutcome(
     ...(stopped.length === 0 ? [] : [`but ${stopped.join(', ')} stopped: start with ${suggest(`restart ${stopped.join(',')}`, name)}`]),
     ...(paused.length === 0 ? [] : [`but ${paused.join(', ')} paused: resume with ${suggest(`resume ${paused.join(',')}`, name)}`]),
   ];
+  const basics = ['put greeting hello', 'status'];
+  const commands = canRestoreQuorum(state.spec.store, state.nodes.length, unavailable.length)
+    ? [...basics, `bench --quorums ${suggestedQuorums(spec)}`]
+    : [...bringBack(unavailable).flatMap(commandsOf), ...basics];
   const firstSteps = [
     'next:',
-    `  ${commandLine('put greeting hello', name)}`,
-    `  ${commandLine('status', name)}`,
-    `  ${commandLine(`bench --quorums ${suggestedQuorums(spec)}`, name)}`,
+    ...commands.map((words) => `  ${commandLine(words, name)}`),
     ...(client === undefined ? [] : [`  eval "$(${commandLine('env', name)})" && ${client}`]),
   ];
   return [

@@ -30,7 +30,7 @@ import { reportSeries } from './series-report.ts';
 export async function runRepeatedly(context: Context, options: ExperimentOptions, times: number): Promise<number> {
   const { out, signal } = context;
   await checkOutFolder(out, options.out, times);
-  out.note(options.description.join('\n'));
+  if (options.description.length > 0) out.note(options.description.join('\n'));
   const runs: FinishedRun[] = [];
   let failure: KvctlError | null = null;
   for (let run = 1; run <= times && !signal.aborted; run++) {

@@ -1,6 +1,6 @@
 /** Runs a plan for `bench`, `run` and `chaos`, shows its progress, and prints the result. */
 
-import { type Experiment, runExperiment } from '../../bench/run-experiment.ts';
+import { type Experiment, type RunObserver, runExperiment } from '../../bench/run-experiment.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
@@ -12,13 +12,22 @@ export interface ExperimentOptions extends Experiment {
   readonly openReport?: boolean | undefined;
   /** The words after `kvctl` that repeat this run alone; by default those of this process. */
   readonly args?: readonly string[];
+  /** True if the cluster is known to refuse the plan, so that its steps and its empty result are not worth showing. */
+  readonly isRefused?: boolean;
 }
+
+const SILENT: RunObserver = { onStart: () => {}, onEvent: () => {}, onEnd: async () => {}, whileReporting: (write) => write() };
 
 /** Returns the exit code. Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
 export async function runAndPrint(context: Context, options: ExperimentOptions): Promise<number> {
   const { out } = context;
   await checkOutFolder(out, options.out, 1);
-  const { error, exitCode, ...view } = await runExperiment(options, createRunContext(context, options.plan, options.args));
+  const runContext = createRunContext(context, options.plan, options.args);
+  const { error, exitCode, ...view } = await runExperiment(options, options.isRefused ? { ...runContext, observer: SILENT } : runContext);
+  if (options.isRefused && error !== null && out.format === 'table') {
+    out.failure(error);
+    return exitCode;
+  }
   // An empty line separates the result from the list of steps.
   if (out.format === 'table') out.note('');
   out.result(showRun(out, view));

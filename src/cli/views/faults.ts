@@ -2,7 +2,8 @@
 
 import type { PartitionOutcome } from '../../cluster/faults/partitions.ts';
 import type { FaultOutcome } from '../../cluster/faults/process-faults.ts';
-import type { CutChange } from '../../cluster/spec/runtime-settings.ts';
+import type { CutChange, Pair } from '../../cluster/spec/runtime-settings.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import type { CommandResult } from '../output/output.ts';
 
 export function hasChangedAny(outcomes: readonly FaultOutcome<string>[]): boolean {
@@ -25,29 +26,49 @@ const ARROWS = { cut: '⇹', 'one-way': '↛', open: '↔' } as const satisfies 
 
 /** @param undo the command that heals the links again */
 export function partitionResult(name: string, outcome: PartitionOutcome, change: Exclude<CutChange, 'open'>, undo: string): CommandResult {
-  return linksResult(name, outcome, change, (links) => [`cut: ${links}`, undo]);
+  return linksResult(name, outcome, change, [`cut: ${formatLinks(outcome.pairs, change) || 'nothing'}`, undo]);
 }
 
-/** @param isAll true if no links were selected */
-export function healResult(name: string, outcome: PartitionOutcome, isAll: boolean): CommandResult {
-  const back = outcome.reconnected.length === 0 ? [] : [`back on the network: ${outcome.reconnected.join(', ')}`];
-  const except = outcome.unreached.length === 0 ? '' : `, except at ${outcome.unreached.join(', ')}`;
-  return linksResult(name, outcome, 'open', (links) => [...back, `healed: ${isAll ? 'all connections' : links}${except}`]);
+/**
+ * The text names the links that were cut and those that still are. The other formats have every requested pair.
+ * @param cuts the directions that were cut before, like `n1 n2`
+ */
+export function healResult(name: string, outcome: PartitionOutcome, cuts: ReadonlySet<string>): CommandResult {
+  const { pairs, unreached, reconnected } = outcome;
+  const isRequested = (link: Pair): boolean => pairs.some((pair) => pair.every((id) => link.includes(id)));
+  const links = cutLinksOf(cuts);
+  const healed = links.filter(({ pair }) => isRequested(pair)).map(({ pair }) => pair);
+  const left = links.filter(({ pair }) => !isRequested(pair)).map(({ pair, change }) => formatLinks([pair], change));
+  const except = unreached.length === 0 ? '' : `, except at ${unreached.join(', ')}`;
+  const lines: string[] = [];
+  if (reconnected.length > 0) lines.push(`back on the network: ${reconnected.join(', ')}`);
+  if (healed.length > 0) lines.push(`healed: ${formatLinks(healed, 'open')}${except}`);
+  if (lines.length === 0) lines.push(left.length === 0 ? 'no partition was found' : `not cut: ${formatLinks(pairs, 'open')}`);
+  if (left.length > 0) lines.push(`still cut: ${left.join(', ')}`);
+  return linksResult(name, outcome, 'open', lines);
 }
 
-/** Like `healResult`, for links that were not cut. */
-export function nothingToHealResult(name: string, outcome: PartitionOutcome, isAll: boolean): CommandResult {
-  return linksResult(name, outcome, 'open', (links) => [isAll ? 'there was no partition' : `not cut: ${links}`]);
+/** Returns true if `heal` has opened a link that was cut, or has put a node back on the network. */
+export function hasHealedAny({ pairs, reconnected }: PartitionOutcome, cuts: ReadonlySet<string>): boolean {
+  return reconnected.length > 0 || pairs.some(([a, b]) => cuts.has(`${a} ${b}`) || cuts.has(`${b} ${a}`));
 }
 
-function linksResult(
-  name: string,
-  { pairs, unreached, reconnected }: PartitionOutcome,
-  change: CutChange,
-  textOf: (links: string) => readonly string[],
-): CommandResult {
+/** Joins the two directions of a link, and sorts the links by their nodes. */
+function cutLinksOf(cuts: ReadonlySet<string>): { readonly pair: Pair; readonly change: CutChange }[] {
+  const ids = [...new Set([...cuts].flatMap((direction) => direction.split(' ')))].sort(compareNodeIds);
+  const directions = ids.flatMap((from) => ids.map((to): Pair => [from, to])).filter((pair) => cuts.has(pair.join(' ')));
+  return directions
+    .map((pair) => ({ pair, change: cuts.has(pair.toReversed().join(' ')) ? ('cut' as const) : ('one-way' as const) }))
+    .filter(({ pair, change }) => change === 'one-way' || compareNodeIds(...pair) < 0);
+}
+
+function formatLinks(pairs: readonly Pair[], change: CutChange): string {
+  return pairs.map(([a, b]) => `${a} ${ARROWS[change]} ${b}`).join(', ');
+}
+
+function linksResult(name: string, outcome: PartitionOutcome, change: CutChange, lines: readonly string[]): CommandResult {
+  const { pairs, unreached, reconnected } = outcome;
   const rows = pairs.map(([a, b]) => ({ a, b, is_partitioned: change === 'cut', is_one_way: change === 'one-way' }));
-  const lines = rows.map(({ a, b }) => `${a} ${ARROWS[change]} ${b}`);
-  const table = () => textOf(lines.join(', ') || 'nothing').join('\n');
-  return { table, json: { name, pairs: rows, unreached, reconnected }, rows, columns: ['a', 'b', 'is_partitioned', 'is_one_way'] };
+  const columns = ['a', 'b', 'is_partitioned', 'is_one_way'];
+  return { table: () => lines.join('\n'), json: { name, pairs: rows, unreached, reconnected }, rows, columns };
 }

@@ -85,7 +85,7 @@ export async function timedWrite(
     if (error.definite || isRefusedConnection(error)) throw withClusterOfQuorum(error, cluster, quorum);
     // The node's own message says this already.
     const isSaid = error.code === 'quorum_not_met';
-    const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).diagnoseWrite(cluster, quorum) : null;
+    const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum) : null;
     const advice = trouble === null ? look : `${trouble.finding}: ${trouble.advice}\n\`${read}\` shows what the key holds`;
     const message = `${error.message}\n${isSaid ? '' : caveat}${advice}`;
     throw new KvctlError(error.code, { message, finding: error.finding, next: trouble?.next ?? [] }, error.detail, error);
@@ -94,7 +94,7 @@ export async function timedWrite(
 
 /** Replaces the advice of a node, because only the diagnosis of the whole cluster shows whether a promotion needs --force. */
 async function withAdviceOfCluster(error: KvctlError, cluster: Cluster, quorum: number | undefined): Promise<KvctlError> {
-  const trouble = await (await import('../../cluster/inspect/advice.ts')).diagnoseWrite(cluster, quorum);
+  const trouble = await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum);
   return trouble?.advice ? error.shownAt(commandsFor(cluster), trouble.next) : error;
 }
 

@@ -5,7 +5,7 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../inspect/leader.ts';
 import { type Leadership, waitForOpenLeader } from '../inspect/leader-rules.ts';
-import { isRunning } from '../inspect/liveness.ts';
+import { isRunning, stoppedError } from '../inspect/liveness.ts';
 import { retryUntilLeading } from '../inspect/retry-until-leading.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 import { clusterPaths } from '../state/paths.ts';
@@ -60,7 +60,7 @@ export async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): 
   if (cluster.target === 'remote') await requireLeader(cluster, found);
   if (found.timedOut !== undefined) throw noResponseError(cluster, 'not_ready', found.timedOut);
   const what = leader === null ? 'there is no leader' : `${leader.node} does not accept writes yet`;
-  if (cluster.target !== 'remote' && !(await isRunning(cluster))) throw new KvctlError('not_ready', `cluster "${cluster.name}" is stopped`);
+  if (cluster.target !== 'remote' && !(await isRunning(cluster))) throw stoppedError(cluster, 'not_ready');
   const status = `${suggest('status', optionOf(cluster))} shows why`;
   const advice =
     cluster.target === 'remote' ? status : `${status}, ${suggest('down', optionOf(cluster))} lets bench use a temporary cluster`;

@@ -15,7 +15,7 @@ import { accessTo, adviceFor, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS, type Rem
 import { requireRunning } from '../inspect/liveness.ts';
 import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { nameOption } from '../spec/names.ts';
-import { type CutChange, cutsAt, cutsIn, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
+import { type CutChange, cutsAt, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { lacksGateway, type ObservedNode } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
@@ -81,20 +81,23 @@ export async function heal(
   return { ...(await setLinks(cluster, groups, 'open', options)), reconnected };
 }
 
-/** Returns true if all nodes concerned report that no link between these groups is cut. The groups are those of `heal`. */
-export async function areConnected(cluster: Cluster, groups: readonly (readonly string[])[]): Promise<boolean> {
-  const observed = cluster.target === 'remote' ? [] : await observeNodes(cluster);
-  const away = observed.filter(isAway).map(({ node }) => node.id);
-  const client = new KvClient({ ...accessTo(cluster), timeoutMs: cluster.target === 'remote' ? REMOTE_RESPONSE_TIMEOUT_MS : CALL_MS });
-  const ids = cluster.nodes.map(({ id }) => id);
-  const links = withCuts({ cut: new Map() }, 'open', pairsOf(ids, groups));
-  const reports = cluster.nodes.map(async ({ id, url }): Promise<boolean> => {
-    const others = Object.keys(cutsAt(links, id));
-    if (others.length === 0) return true;
-    const cut = away.includes(id) ? null : await client.network(url).then(cutsIn, () => null);
-    return cut !== null && !others.some((other) => cut.includes(other));
+/**
+ * Returns the directions in which messages are dropped, like `n1 n2`. The nodes report them, and the state file has those of the nodes
+ * that cannot be asked.
+ */
+export async function readCuts(cluster: Cluster): Promise<ReadonlySet<string>> {
+  const isRemote = cluster.target === 'remote';
+  const away = isRemote ? [] : (await observeNodes(cluster)).filter(isAway).map(({ node }) => node.id);
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: isRemote ? REMOTE_RESPONSE_TIMEOUT_MS : CALL_MS });
+  const reports = cluster.nodes.map(async ({ id, url }): Promise<string[]> => {
+    const network = away.includes(id) ? null : await client.network(url).catch(() => null);
+    if (network === null) return isRemote ? [] : (cluster.cut ?? []).filter((direction) => direction.split(' ').includes(id));
+    return Object.entries(network.nodes).flatMap(([other, { is_partitioned: isCut, one_way: oneWay }]) => [
+      ...(isCut || oneWay === 'out' ? [`${id} ${other}`] : []),
+      ...(isCut || oneWay === 'in' ? [`${other} ${id}`] : []),
+    ]);
   });
-  return !(await Promise.all(reports)).includes(false);
+  return new Set((await Promise.all(reports)).flat());
 }
 
 /** Puts nodes back on their network. Returns those that were off it. */

@@ -4,19 +4,23 @@
 
 import { adviceWhenFull, FULL } from '../../databases/full.ts';
 import { traitsOf } from '../../databases/traits.ts';
-import { sleep } from '../../io/wait.ts';
+import { pollFor } from '../../io/wait.ts';
 import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.ts';
-import { decodePlans, type Plans } from '../../lib/next-step.ts';
+import { majorityOf } from '../../lib/majority.ts';
+import { decodePlans, type Plans, type Recovery } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { parseVersion } from '../../store/core/version.ts';
 import {
   type Availability,
+  bringBack,
+  canElect,
   type DiagnosisText,
   diagnose,
   diagnoseConnecting,
   formatDiagnosis,
   formatForOwnQuorum,
+  isAvailable,
   isOverdue,
   refinePlans,
   type SeenCluster,
@@ -39,30 +43,56 @@ const SHORT_LOOK_MS = 700;
 const GRACE_MS = 1_000;
 /** Longer than the pause between two attempts to connect a follower. */
 const RETRY_MS = 2_000;
+const POLL_MS = 100;
 /** For this long after `docker compose up`, a silent container counts as slow and not as hung. */
 const SLOW_START_MS = 5 * 60_000;
 
-/** Returns why no write can succeed now, and what helps; null if writes can. `quorum` is that of the write, by default the cluster's. */
-export async function diagnoseNodes(cluster: Cluster, quorum?: number): Promise<DiagnosisText | null> {
-  return diagnoseStatus(cluster, await clusterStatus(cluster), quorum);
-}
-
-/** The same for one write. `ownQuorum` is the value of its option `--quorum`. */
-export async function diagnoseWrite(cluster: Cluster, ownQuorum: number | undefined): Promise<DiagnosisText | null> {
-  if (ownQuorum === undefined) return diagnoseNodes(cluster);
-  return diagnoseStatus(cluster, await clusterStatus(cluster), ownQuorum, formatForOwnQuorum);
+/** Returns why no write can succeed now, and what helps; null if writes can. `ownQuorum` is the option `--quorum` of a write. */
+export async function diagnoseNodes(cluster: Cluster, ownQuorum?: number): Promise<DiagnosisText | null> {
+  return diagnoseStatus(cluster, await clusterStatus(cluster), ownQuorum);
 }
 
 /** The same for a status that was just asked for. */
-export async function diagnoseStatus(
+export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, ownQuorum?: number): Promise<DiagnosisText | null> {
+  // Only `kvctl up` helps here.
+  if (status.nodes.every(({ state }) => state === 'stopped')) return null;
+  return diagnoseSeen(cluster, status, () => seenCluster(cluster, status), ownQuorum);
+}
+
+/**
+ * The same directly after a command has changed the cluster. Returns null, too, if followers only have to connect, or nodes to elect a
+ * leader. It waits for a paused node only if no advice is possible without a dry run of a promotion.
+ */
+export async function diagnoseChange(cluster: Cluster): Promise<DiagnosisText | null> {
+  const look = (): Promise<ClusterStatus> => clusterStatus(cluster, { isBrief: true });
+  const status = await pollFor(look, (each) => !isOpening(cluster, each), { withinMs: RETRY_MS, everyMs: POLL_MS });
+  const diagnoseWith = (skipsDryRuns: boolean): Promise<DiagnosisText | null> =>
+    diagnoseSeen(cluster, status, async () => {
+      const seen = await seenCluster(cluster, status, { skipsDryRuns });
+      // The reasons that the nodes report for a missing failover are older than the change.
+      return seen.leader === null ? { ...seen, hasSuccessor: status.failover !== null && canElect(seen) } : seen;
+    });
+  const quick = await diagnoseWith(status.nodes.some(mayStaySilent));
+  const trouble = quick?.next[0]?.some(({ kind }) => kind === 'ask') ? await diagnoseWith(false) : quick;
+  const step = trouble?.next[0]?.[0]?.kind;
+  return step === 'wait' || step === 'status' ? null : trouble;
+}
+
+/** Returns true if a node tries to lead, and reaches the majority that it needs. */
+function isOpening(cluster: Cluster, status: ClusterStatus): boolean {
+  const isCandidate = status.nodes.some(({ node, phase }) => node === status.leader && phase !== 'open');
+  return isCandidate && conditionsOf(cluster, status).filter(isAvailable).length >= majorityOf(status.nodes.length);
+}
+
+async function diagnoseSeen(
   cluster: Cluster,
   status: ClusterStatus,
-  quorum?: number,
-  format: typeof formatDiagnosis = formatDiagnosis,
+  see: () => Promise<SeenCluster>,
+  ownQuorum?: number,
 ): Promise<DiagnosisText | null> {
   const { nodes } = status;
-  // `kvctl up`, or kvctl on another machine, helps here, and nothing else.
-  if (nodes.some(({ state }) => state === 'elsewhere') || nodes.every(({ state }) => state === 'stopped')) return null;
+  // Only kvctl on another machine helps here.
+  if (nodes.some(({ state }) => state === 'elsewhere')) return null;
   if (cluster.target !== 'remote' && lacksGateway(cluster)) {
     const next: Plans = [[{ kind: 'restart', nodes: [] }]];
     const finding = "every write fails: the gateway, kvctl's own process in front of the database, has ended";
@@ -70,9 +100,10 @@ export async function diagnoseStatus(
   }
   // Only the leader could report whether enough followers respond.
   if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
-  const seen = await seenCluster(cluster, status);
-  const asked = await confirmOverdue(cluster, { ...seen, quorum: quorum ?? seen.quorum });
+  const seen = await see();
+  const asked = await confirmOverdue(cluster, { ...seen, quorum: ownQuorum ?? seen.quorum });
   const trouble = diagnose(asked) ?? diagnoseConnecting(asked);
+  const format = ownQuorum === undefined ? formatDiagnosis : formatForOwnQuorum;
   if (trouble !== null) return format(asked, trouble, commandsFor(cluster));
   if (status.is_unreplicated && status.effective_quorum !== undefined) {
     const finding = `${unreplicatedFinding(seen.store)}: the quorum in force is ${status.effective_quorum}, and not ${seen.quorum}`;
@@ -84,9 +115,11 @@ export async function diagnoseStatus(
 /** A follower also seems overdue between the end of a long partition and the next attempt to connect it, so this looks again. */
 async function confirmOverdue(cluster: Cluster, seen: SeenCluster): Promise<SeenCluster> {
   if (!seen.nodes.some(isOverdue) || diagnose(seen) === null) return seen;
-  await sleep(RETRY_MS);
-  const later = await clusterStatus(cluster);
-  return { ...seen, nodes: seen.nodes.map((node, index) => ({ ...node, connectingMs: later.nodes[index]?.connecting_ms })) };
+  const lookAgain = async (): Promise<SeenCluster> => {
+    const later = await clusterStatus(cluster);
+    return { ...seen, nodes: seen.nodes.map((node, index) => ({ ...node, connectingMs: later.nodes[index]?.connecting_ms })) };
+  };
+  return pollFor(lookAgain, ({ nodes }) => !nodes.some(isOverdue), { withinMs: RETRY_MS, everyMs: POLL_MS });
 }
 
 /** Returns what helps if no node leads. */
@@ -105,7 +138,7 @@ export async function noLeaderError(cluster: Cluster, code: ErrorCode, finding: 
  * write.
  */
 export async function adviceOnDamage(cluster: Cluster, changed: readonly string[]): Promise<string | null> {
-  const seen = await seenCluster(cluster, await clusterStatus(cluster), changed);
+  const seen = await seenCluster(cluster, await clusterStatus(cluster), { changed });
   const purge = { kind: 'purge', nodes: changed, isForced: false } as const;
   const ways = seen.leader === null ? (diagnose(seen)?.plans ?? []) : [[purge]];
   return ways.flat().some(({ kind }) => kind === 'accept') ? null : formatPlans(ways, commandsFor(cluster));
@@ -132,22 +165,34 @@ export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next
   return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, status)));
 }
 
+/** Returns the steps that make all nodes available. */
+export function recoveryOf(cluster: Cluster, status: ClusterStatus): Recovery[] {
+  return bringBack(conditionsOf(cluster, status).filter((node) => !isAvailable(node)));
+}
+
 /** Returns the condition of each node, with the partitions that nodes report, and for the others the state file. */
 export function conditionsOf(cluster: Cluster, { leader, nodes }: ClusterStatus): Availability[] {
   const reported = nodes.flatMap(({ node, cut_from: others }) => others?.map((other) => `${node} ${other}`) ?? []);
   const isSilent = (id: string): boolean => nodes.some(({ node, cut_from: others }) => node === id && others === null);
   const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []).filter((link) => link.split(' ').some(isSilent));
   const seen = nodes.map((row) => ({ id: row.node, condition: conditionOfRow(row), isBlank: row.is_blank ?? false }));
-  const cuts = new Set([...reported, ...recorded]);
+  const disconnected = nodes.filter((row) => row.is_disconnected && row.state !== 'stopped');
+  const unplugged = disconnected.flatMap(({ node }) => seen.flatMap(({ id }) => (id === node ? [] : `${node} ${id}`)));
+  const cuts = new Set([...reported, ...recorded, ...unplugged]);
   return withPartitions(seen, leader, cuts).map((node, index) => ({ ...node, needsCopy: nodes[index]?.needs_copy ?? false }));
 }
 
-/** @param changed stopped nodes whose rows are known to be changed */
-async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: readonly string[] = []): Promise<SeenCluster> {
+interface SeeOptions {
+  /** Stopped nodes whose rows are known to be changed. */
+  readonly changed?: readonly string[];
+  readonly skipsDryRuns?: boolean;
+}
+
+async function seenCluster(cluster: Cluster, status: ClusterStatus, { changed = [], skipsDryRuns }: SeeOptions = {}): Promise<SeenCluster> {
   const { leader, last_leader, epoch, write_quorum: quorum, k_min: kMin, failover, nodes } = status;
   const damages = await Promise.all(nodes.map((row) => damageOf(row, epoch ?? 0, changed.includes(row.node))));
   const leading = nodes.find(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open') ?? null;
-  const dryRuns = leading === null ? await askCandidates(cluster, nodes) : new Map<string, DryRun>();
+  const dryRuns = leading === null && !skipsDryRuns ? await askCandidates(cluster, nodes) : new Map<string, DryRun>();
   const responders = cluster.target === 'remote' ? [...dryRuns.values()].flatMap((dryRun) => dryRun.responders) : [];
   const conditions = conditionsOf(cluster, status);
   return {

@@ -26,6 +26,8 @@ export interface StatusQuery {
    * ask all nodes does not rely on it, because the leader may have been cut off a moment ago.
    */
   readonly isRemote?: boolean | undefined;
+  /** How long `askNodes` still waits for further answers once it has enough. */
+  readonly lingerMs?: Ms;
   /** Called for each request that fails. */
   readonly onError?: (id: string, error: KvctlError) => void;
   /** Ends the requests, as if they had failed. */
@@ -68,7 +70,7 @@ export async function waitForOpenLeader(
 /** Returns the status of each node that answers, or as soon as they are enough, of those that have. */
 export async function askNodes(
   nodes: readonly NodeAddress[],
-  { timeoutMs, lineage = null, onError, signal }: StatusQuery,
+  { timeoutMs, lineage = null, lingerMs, onError, signal }: StatusQuery,
   areEnough: (answers: readonly NodeStatus[]) => boolean = () => false,
 ): Promise<NodeStatus[]> {
   const client = new KvClient({ timeoutMs });
@@ -79,7 +81,9 @@ export async function askNodes(
     // Another program may listen at that address, or a node of another cluster.
     if (answer === undefined || !isNodeOf(lineage, id, answer)) return;
     answers.push(answer);
-    if (areEnough(answers)) enough.resolve();
+    if (!areEnough(answers)) return;
+    if (lingerMs === undefined) enough.resolve();
+    else setTimeout(enough.resolve, lingerMs).unref();
   };
   const stop = (): void => enough.resolve();
   signal?.addEventListener('abort', stop);

@@ -34,6 +34,7 @@ import {
   reportedLeaderOf,
   waitForOpenLeader,
 } from './leader-rules.ts';
+import { isClusterStopped, stoppedError } from './liveness.ts';
 import { type InspectedNode, inspectNodes } from './node-reports.ts';
 
 /** Timeout of the first request for the status of a local node. Each further request may take as long as all before it. */
@@ -201,6 +202,7 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
   if (leader !== null) return leader.node;
   if (areProcessesKnown(cluster)) {
     if (timedOut !== undefined) throw noResponseError(cluster, 'node_failed', timedOut);
+    if (await isClusterStopped(cluster)) throw stoppedError(cluster, 'node_failed');
     const finding = `cluster "${cluster.name}" has no leader`;
     const why = cluster.target === 'remote' ? null : await whyNoNodeResponds(cluster);
     if (why !== null) throw new KvctlError('node_failed', `cluster "${cluster.name}" ${why}`);
@@ -250,7 +252,6 @@ async function whyNoNodeResponds(cluster: ClusterState): Promise<string | null> 
   const isElsewhere = observed.some(({ state }) => state === 'elsewhere');
   if (isElsewhere && isThisMachine(cluster.machine)) return ON_OTHER_ENGINE;
   if (isElsewhere) return `was started on ${cluster.machine.host}: run this command there`;
-  if (observed.every(({ state }) => state === 'stopped')) return `is stopped: ${suggest('up', nameOption(cluster.name))} starts it again`;
   if (lacksGateway(cluster))
     return `does not respond, because kvctl's own process in front of the database has ended: ${suggest('restart', nameOption(cluster.name))} starts it again`;
   return null;

@@ -1,7 +1,6 @@
 /** Tells whether the nodes of a cluster run, and what to type if they do not. */
-import { KvctlError } from '../../lib/errors.ts';
+import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.ts';
 import type { Recovery } from '../../lib/next-step.ts';
-import { formatPlans } from '../../lib/next-step-text.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { bringBack } from '../model/diagnosis.ts';
@@ -31,6 +30,13 @@ export function describeStopped(name: string): string {
   return `cluster "${name}" is stopped: ${suggest('up', nameOption(name))} starts it again`;
 }
 
+/** Returns the error of a command that needs a node of a stopped cluster. As data, its next step restarts all nodes. */
+export function stoppedError({ name, nodes }: Pick<Cluster, 'name' | 'nodes'>, code: ErrorCode, detail: ErrorDetail = {}): KvctlError {
+  const restart: Recovery = { kind: 'restart', nodes: nodes.map(({ id }) => id) };
+  const text = { message: describeStopped(name), finding: `cluster "${name}" is stopped`, next: [[restart]] };
+  return new KvctlError(code, text, { ...detail, is_stopped: true });
+}
+
 /**
  * Throws `node_failed`, with the command to type, unless all of the nodes run.
  * @param all the nodes of the whole cluster
@@ -39,15 +45,10 @@ export function requireRunning(name: string, nodes: readonly ObservedNode[], all
   const away = nodes.filter(({ state }) => state !== 'running');
   if (away.length === 0) return;
   const ids = away.map(({ node }) => node.id);
-  if (areAllStopped(all)) throw new KvctlError('node_failed', describeStopped(name), { nodes: ids });
+  if (areAllStopped(all)) throw stoppedError({ name, nodes: all.map(({ node }) => node) }, 'node_failed', { nodes: ids });
   const states = [...new Set(away.map(({ state }) => state))].join(' or ');
   const error = new KvctlError('node_failed', `expected ${ids.join(', ')} to run, but it is ${states}`, { nodes: ids });
   throw error.shownAt({ option: nameOption(name), hasProcesses: true }, [recoveryOf(away)]);
-}
-
-/** Returns the advice, with the commands to type, that gets paused and stopped nodes running again. */
-export function recoveryHints(name: string, observed: readonly ObservedNode[]): string[] {
-  return recoveryOf(observed).map((step) => formatPlans([[step]], { option: nameOption(name), hasProcesses: true }));
 }
 
 function recoveryOf(observed: readonly ObservedNode[]): Recovery[] {

@@ -23,6 +23,7 @@ import { listNames, readableStates, readCopy } from '../state/state-file.ts';
 import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import {
   askNodes,
+  certainLeader,
   explainMissingFailover,
   isReplaced,
   isResponding,
@@ -91,6 +92,8 @@ export interface NodeRow
   readonly stuck?: NonNullable<NodeStatus['stuck']>;
   /** Present if the node runs, and its link is down although no partition separates it from the leader. */
   readonly is_connecting?: true;
+  /** Present if its container was taken off the network. */
+  readonly is_disconnected?: true;
   /** With `is_connecting`: for how long. */
   readonly connecting_ms?: number;
   /** These three are as in `NodeStatus`. */
@@ -124,14 +127,19 @@ export interface NodeRow
 const QUICK_TIMEOUT_MS = 800;
 /** How long every other local node may take, in ms. On a busy machine a healthy node needs seconds. */
 const SLOW_TIMEOUT_MS = 5_000;
+/** How much later than its leader a node may respond to a brief look, in ms. The leader reports on those that are slower. */
+const LINGER_MS = 250;
 const disconnectedMessage = (): string => `it was taken off the network (${suggest('heal')} puts it back)`;
 
-/** Returns the status of all nodes. Never throws because nodes are dead, paused or silent. */
-export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
+/**
+ * Returns the status of all nodes. Never throws because nodes are dead, paused or silent.
+ * @param isBrief true to wait only a moment for the other nodes of a remote cluster once its leader has responded
+ */
+export async function clusterStatus(cluster: Cluster, { isBrief = false } = {}): Promise<ClusterStatus> {
   const inspected = await inspectNodes(cluster);
   const running = inspected.filter(({ process }) => process === 'running');
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: SLOW_TIMEOUT_MS });
-  const [statuses, refusals] = await Promise.all([fetchStatuses(cluster, running), refusalsOf(inspected)]);
+  const [statuses, refusals] = await Promise.all([fetchStatuses(cluster, running, isBrief), refusalsOf(inspected)]);
   const statusOf = ({ id }: InspectedNode) => statuses.find(({ node }) => node === id) ?? null;
   const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
   const leader = leaderOf(statuses);
@@ -213,9 +221,12 @@ function reportedByOthers(id: string, leader: NodeStatus | null, reported: Repor
 }
 
 /** Returns the status of each node that responds. The others are retried with a longer timeout, unless they are known to be down. */
-async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]): Promise<NodeStatus[]> {
+async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[], isBrief: boolean): Promise<NodeStatus[]> {
   const lineage = cluster.target === 'remote' ? cluster.lineage : null;
-  if (!areProcessesKnown(cluster)) return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage });
+  if (!areProcessesKnown(cluster)) {
+    const hasLeader = (answers: readonly NodeStatus[]): boolean => isBrief && certainLeader(answers, true) !== null;
+    return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage, lingerMs: LINGER_MS }, hasLeader);
+  }
   const quick = await askNodes(running, { timeoutMs: QUICK_TIMEOUT_MS, lineage });
   const leader = leaderOf(quick);
   // A link that is cut on purpose says nothing about the node at its end.
@@ -357,6 +368,7 @@ function rowOf(
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     ...(lastKnown?.silent_ms != null && { silent_ms: lastKnown.silent_ms }),
     cut_from: cutFrom,
+    ...(isDisconnected && { is_disconnected: true }),
     ...(status?.changed_settings && { changed_settings: status.changed_settings }),
     ...(status?.disk_delay && { disk_delay: status.disk_delay }),
     waiting_for: isDisconnected ? disconnectedMessage() : (failure?.message ?? status?.waiting_for ?? null),
@@ -375,10 +387,16 @@ function stateOf(state: ProcessState, status: NodeStatus | null, failure: Failur
 }
 
 /** Returns the condition of a node by the same rules as the dashboard. */
-export function conditionOfRow({ state, link, stuck, is_connecting: isConnecting }: NodeRow): NodeCondition {
+export function conditionOfRow({
+  state,
+  link,
+  stuck,
+  is_connecting: isConnecting,
+  is_disconnected: isDisconnected,
+}: NodeRow): NodeCondition {
   return conditionOf({
     process: state === 'paused' || state === 'stopped' ? state : 'running',
-    isCut: state === 'running' && link === 'down' && !isConnecting,
+    isCut: isDisconnected === true || (state === 'running' && link === 'down' && !isConnecting),
     isConnecting: isConnecting === true,
     isAnswering: state === 'running' || (state === 'unreachable' && link === 'stream'),
     isStuck: stuck !== undefined,

@@ -9,7 +9,7 @@ import { conditionsOf, diagnoseStatus } from '../inspect/advice.ts';
 import { commandsFor } from '../inspect/cluster-ref.ts';
 import { readSettings } from '../inspect/read-settings.ts';
 import { type ClusterStatus, clusterStatus } from '../inspect/status.ts';
-import { type DiagnosisText, isAvailable } from '../model/diagnosis.ts';
+import { type Availability, type DiagnosisText, isAvailable } from '../model/diagnosis.ts';
 import type { SettingsInForce } from '../model/settings-in-force.ts';
 import { type ClusterState, withLeader } from '../state/cluster-state.ts';
 import { loadState } from '../state/state-file.ts';
@@ -22,6 +22,8 @@ export interface WritableOutcome extends UpOutcome {
   readonly settings: SettingsInForce;
   /** Null unless a pause, a partition, a full or reconfigured database or the loss of a leader's memory prevents writes. */
   readonly trouble: DiagnosisText | null;
+  /** The nodes that are down, paused or cut off. */
+  readonly unavailable: readonly Availability[];
 }
 
 interface Examination {
@@ -40,7 +42,7 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   const isFresh = !outcome.isAlreadyRunning && cut === undefined;
   const fresh = isFresh ? await clusterStatus(outcome.state) : null;
   if (fresh !== null && !fresh.is_full)
-    return { ...outcome, restarted: [], trouble: null, settings: await readSettings(outcome.state, fresh) };
+    return { ...outcome, restarted: [], trouble: null, unavailable: [], settings: await readSettings(outcome.state, fresh) };
   const before = await examine(name, options);
   const restarted = before.trouble === null ? [] : nodesToStart(before);
   if (restarted.length > 0) await restart(name, restarted, options);
@@ -49,7 +51,9 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
     throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
   const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
   const settings = await readSettings(state, status);
-  return { ...outcome, settings, state: status.leader === null ? state : withLeader(state, status.leader), stopped, restarted, trouble };
+  const unavailable = conditionsOf(state, status).filter((node) => !isAvailable(node));
+  const led = status.leader === null ? state : withLeader(state, status.leader);
+  return { ...outcome, settings, state: led, stopped, restarted, trouble, unavailable };
 }
 
 /** Waits while the cluster repairs itself: by a failover, because followers connect, or because all nodes run. */

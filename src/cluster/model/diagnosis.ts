@@ -123,6 +123,8 @@ export interface Diagnosis {
   readonly unresponsiveLeader: string | null;
   /** Present if a follower is stuck. It may still acknowledge writes that it cannot apply. */
   readonly hasStuckFollower?: true;
+  /** Present if the followers that are cut off from the leader are enough to elect another one, and to store its writes. */
+  readonly mayFailOver?: true;
   /** Alternative plans. Each is a sequence of steps that is enough by itself. */
   readonly plans: Plans;
 }
@@ -179,6 +181,14 @@ function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly N
   return nodes.filter((node) => isAvailable(node) && !node.isBlank && !node.isOutdated);
 }
 
+/** Returns true if the available nodes are enough to elect a leader that has every acknowledged write. */
+export function canElect({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): boolean {
+  const voters = intactNodes(nodes);
+  const hasAllWrites =
+    voters.some(({ id }) => id === lastLeader) || keepsAllWrites(losslessQuorum(nodes.length - voters.length, false), kMin);
+  return voters.length >= majorityOf(nodes.length) && hasAllWrites;
+}
+
 /** Returns null if the cluster needs no repair to take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, lastLeader, isStarting } = cluster;
@@ -220,7 +230,9 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const needsAll = (store === 'memory' || followers.some(({ isBlank }) => isBlank)) && !canRefillBlankNodes(nodes);
   // A leader that is cut off may not know that it was replaced. Its successor then needs a majority to lead again.
   const mayBeReplaced = unavailable.some(({ isNotedLeader, isCut }) => isNotedLeader && isCut);
-  const needed = needsAll || mayBeReplaced ? unavailable : unavailable.slice(0, quorum - available);
+  const cutOff = followers.filter(({ condition }) => condition === 'cut off').length;
+  const mayElect = (cluster.hasSuccessor || traitsOf(store).successor === 'elected') && cutOff >= majorityOf(nodes.length);
+  const needed = needsAll || mayBeReplaced || mayElect ? unavailable : unavailable.slice(0, quorum - available);
   const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !isDamaged(node) && !isStuck(node)));
   recoverySteps.push(...needed.filter(needsRepair).flatMap((node) => (node.repair ?? [bringBack([node])])[0] ?? []));
   if (needed.some(isDamaged)) recoverySteps.push(...purgeSteps(nodes, true));
@@ -231,7 +243,8 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
     : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
   const stuck = followers.some(isStuck) && { hasStuckFollower: true as const };
-  return { kind: 'too few', available, unresponsiveLeader: null, ...stuck, plans: plans.filter((plan) => plan.length > 0) };
+  const failover = mayElect && cutOff > quorum && { mayFailOver: true as const };
+  return { kind: 'too few', available, unresponsiveLeader: null, ...stuck, ...failover, plans: plans.filter((plan) => plan.length > 0) };
 }
 
 function isStuck({ condition }: Availability): boolean {
@@ -272,10 +285,14 @@ function markLastLeader(diagnosis: Diagnosis, lastLeader: string | null): Diagno
 function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   const { nodes, lastLeader, quorum, store, hasSuccessor = false } = cluster;
   const available = intactNodes(nodes).length;
-  if (hasSuccessor && available >= majorityOf(nodes.length))
-    return { kind: 'no leader', available, unresponsiveLeader: null, plans: [[{ kind: 'wait' }]] };
-  if (nodes.some(isDamaged)) return { kind: 'no leader', available, unresponsiveLeader: null, plans: plansForDamage(cluster) };
   const unavailable = nodes.filter((node) => !isAvailable(node));
+  if (hasSuccessor && available >= majorityOf(nodes.length)) {
+    // Waiting does not help if the next leader will lack followers.
+    const lacking = Math.max(0, quorum + 1 - nodes.filter(isAvailable).length);
+    const recovery = bringBack(unavailable.filter((node) => !isDamaged(node)).slice(0, lacking));
+    return { kind: 'no leader', available, unresponsiveLeader: null, plans: [recovery.length > 0 ? recovery : [{ kind: 'wait' }]] };
+  }
+  if (nodes.some(isDamaged)) return { kind: 'no leader', available, unresponsiveLeader: null, plans: plansForDamage(cluster) };
   const last = unavailable.find(({ id }) => id === lastLeader);
   const unresponsiveLeader = last?.condition === 'unreachable' ? last.id : null;
   const noLeader = (plans: Plans): Diagnosis => ({ kind: 'no leader', available, unresponsiveLeader, plans });
@@ -476,7 +493,7 @@ type DescribedCluster = Pick<SeenCluster, 'quorum' | 'store' | 'isUnreplicated'>
 /** Returns the diagnosis as text for a terminal. */
 export function formatDiagnosis(
   { quorum, store, isUnreplicated }: DescribedCluster,
-  { kind, available, unresponsiveLeader, hasStuckFollower, plans }: Diagnosis,
+  { kind, available, unresponsiveLeader, hasStuckFollower, mayFailOver, plans }: Diagnosis,
   target: CommandsFor,
 ): DiagnosisText {
   const followers = quorum === 1 ? '1 follower' : `${quorum} followers`;
@@ -488,7 +505,8 @@ export function formatDiagnosis(
   const why =
     kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
   if (unresponsiveLeader !== null) return { finding: `the last leader, ${unresponsiveLeader}, does not respond`, next: plans, advice };
-  const failure = hasStuckFollower ? 'writes may fail' : 'every write fails';
+  const certain = mayFailOver ? 'writes fail unless another node takes over' : 'every write fails';
+  const failure = hasStuckFollower ? 'writes may fail' : certain;
   const effect = isUnreplicated && kind === 'too few' ? unreplicatedFinding(store) : failure;
   return { finding: `${effect}: ${why}`, next: plans, advice };
 }

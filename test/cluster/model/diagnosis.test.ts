@@ -57,6 +57,14 @@ test('with enough followers there is no message, whichever node is down', () => 
   expect(adviceFor({ n2: ['stopped'], n3: ['catching up'] })).toMatchInlineSnapshot(`null`);
 });
 
+test('a failover is neither denied nor promised to help', () => {
+  const cutOff = { n2: ['cut off'], n3: ['cut off'], n4: ['cut off'], n5: ['cut off'], hasSuccessor: true } as const;
+  expect(adviceFor(cutOff)).toMatch(/^writes fail unless another node takes over: /);
+  expect(adviceFor({ ...cutOff, quorum: 4 })).toMatch(/^every write fails: /);
+  expect(adviceFor({ ...cutOff, n5: ['stopped'] })).toMatch(/^every write fails: /);
+  expect(adviceFor({ leader: null, n1: ['stopped'], hasSuccessor: true, quorum: 5 })).toMatch(/\nstart n1 again/);
+});
+
 test('too few followers: as many are brought back as the quorum needs, or it is lowered, if a majority can write that down', () => {
   expect(adviceFor({ quorum: 5, n6: ['stopped'] })).toMatchInlineSnapshot(`
     "every write fails: 5 followers must store it, and only 4 can

@@ -3,6 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { succeed } from '../../cli/here.ts';
+import { freePorts } from '../../cluster/sandbox.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
@@ -57,4 +59,23 @@ steps: [{ kill: n2 }, { load: { writes: 4, concurrency: 1, keys: 1000 } }]
   const row = sweeps[0]?.results[0];
   expect(row).toMatchObject({ fails: 4, errors: { quorum_not_met: 4 } });
   expect(row?.unreplicated !== 0).toBe(goesOn);
+});
+
+test('the old primary of PostgreSQL counts as down from its promotion to its restart', { timeout: 300_000 }, async (context) => {
+  requireEngine(context, 'postgres');
+  const { marks, steps, sweeps } = await run(`cluster: { store: postgres, followers: 2, quorum: 1, delay: 5 }
+steps: [{ promote: n2 }, { load: { writes: 5 } }, { restart: n1 }]
+`);
+  expect(steps[0]?.detail).toMatch(/; n1 was stopped$/);
+  const [promotion, stop, restart] = marks;
+  expect(stop).toMatchObject({ text: 'n1 stopped', nodes: ['n1'], at_ms: promotion?.at_ms, until_ms: restart?.at_ms });
+  expect(sweeps[0]?.results[0]?.conditions.down).toBe('n1');
+});
+
+test('after a promotion on Redis, WAIT has the quorum in force', { timeout: 300_000 }, async (context) => {
+  requireEngine(context, 'redis');
+  const home = homeOfTest();
+  await succeed(home, 'up', '--engine', 'redis', '--followers', '3', '--quorum', '2', '--port', `${await freePorts(20)}`);
+  await succeed(home, 'kill', 'leader');
+  expect(await succeed(home, 'promote', 'n2')).toMatch(/waited for 1 follower\n.* WAIT 2\n/);
 });

@@ -11,21 +11,21 @@ import type { ControlledCluster } from '../../../cluster/admin/controlled-cluste
 import { backupOfKilledRun } from '../../../cluster/admin/settings-backup.ts';
 import { SettingsLease, waitForOtherBenchmark } from '../../../cluster/admin/settings-lease.ts';
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
-import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
-import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
+import { recoveryOf } from '../../../cluster/inspect/advice.ts';
+import { accessTo, areProcessesKnown, type Cluster, commandsFor, failoverMsOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import type { LeaderQuery } from '../../../cluster/inspect/leader.ts';
-import { recoveryHints } from '../../../cluster/inspect/liveness.ts';
 import { settingsOf } from '../../../cluster/inspect/read-settings.ts';
 import { clusterStatus } from '../../../cluster/inspect/status.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
 import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
+import { canRestoreQuorum } from '../../../cluster/model/quorum-limit.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import type { Session } from '../../../databases/engine.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
+import { formatPlans } from '../../../lib/next-step-text.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
@@ -141,19 +141,17 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
   return [...failures, ...cleanupErrors];
 }
 
-/** A lower quorum takes effect only when a majority of the nodes has persisted it. Databases need no majority for that. */
 async function requireMajority({ cluster, client, leader }: ClusterWithLeader, quorum: number): Promise<void> {
-  if (traitsOf(storeOf(cluster)).hasGateway) return;
+  const { length } = cluster.nodes;
   const { replicas } = await client.replicaStatus(leader.url);
-  const responding = 1 + replicas.filter(({ is_up }) => is_up).length;
-  const majority = majorityOf(cluster.nodes.length);
-  if (responding >= majority) return;
-  const hints = cluster.target === 'remote' ? [] : recoveryHints(cluster.name, await observeNodes(cluster));
+  const unreached = replicas.filter(({ is_up: isUp }) => !isUp).length;
+  if (canRestoreQuorum(storeOf(cluster), length, unreached)) return;
+  const reached = length - unreached;
+  const recovery = formatPlans([recoveryOf(cluster, await clusterStatus(cluster))], commandsFor(cluster));
   // Suggest measuring the current quorum only if enough followers are up for it.
-  const remedies = [...hints, ...(quorum < responding ? [`measure only the quorum that it has, with \`--quorums ${quorum}\``] : [])];
-  const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${responding} answered`;
-  const reason = 'with fewer than that a quorum that was raised cannot be lowered again';
-  throw new KvctlError('node_failed', `${found}, and ${reason}: ${remedies.join(', or ')}`);
+  const remedies = [recovery, quorum < reached ? `measure only the quorum that it has, with \`--quorums ${quorum}\`` : ''];
+  const finding = `restoring the quorum after the benchmark needs ${majorityOf(length)} of ${length} nodes, and only ${reached} can take part`;
+  throw new KvctlError('node_failed', `${finding}: ${remedies.filter((text) => text !== '').join(', or ')}`);
 }
 
 function placeOf(cluster: Cluster): ExperimentCluster['place'] {
