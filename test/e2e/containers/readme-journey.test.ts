@@ -24,6 +24,29 @@ const SECTIONS = [
   { title: 'The lab assignment', cluster: PROJECT },
 ];
 
+/** The lines on stderr that show the plan of a run, or a step while it runs. */
+const PROGRESS: readonly RegExp[] = [
+  /^(?:cluster|warm-up|load|expected) {2}/,
+  /^(?:starting|stopping) (?:cluster "default"|\d nodes)$/,
+  /^(?:reading quorum and network|restoring its settings|removing the temporary cluster|writing the report|compare the replicas)/,
+  /^(?:warm-up: \d+ writes|quorum \d|(?:kill|restart) [n\d,]{2,5}|(?:crash, )?quorum \d: \d+ (?:writes|ms))(?:, about [\d.]+ m?s)?$/,
+  /^(?:wait up to [\d.]+ s for the replicas|waiting until all replicas are in sync|waiting for a response from [n\d, ]+)$/,
+];
+
+/** The notes that no transcript shows, each with the words in which README.md explains it. */
+const EXPLAINED: readonly (readonly [note: RegExp, explanation: string])[] = [
+  [/^using the containers of Compose project "[\w-]+"$/, 'Each command says that it uses the containers'],
+  [/^version \d+\.\d+$/, 'Every write gets a *version*'],
+  [/^waiting for the containers to start: /, 'waits for them if they are still starting'],
+];
+
+/** Returns the notes and warnings of a command that README.md neither shows in its transcript nor explains. */
+function surprisesIn(stderr: string, shown: readonly string[]): string[] {
+  const known = [...PROGRESS, ...EXPLAINED.filter(([, words]) => README.includes(words)).map(([note]) => note)];
+  const isShown = (line: string): boolean => firstMissing([line], shown.join('\n')) === undefined;
+  return stderr.split('\n').filter((line) => line !== '' && !known.some((pattern) => pattern.test(line)) && !isShown(line));
+}
+
 /** Returns the commands of the blocks, those of a table, and the run of a file that the reader is told to save. */
 function commandsIn(section: string): Exchange[] {
   const ofBlocks = [...section.matchAll(/^```sh\n(.*?)\n```/gms)].flatMap(([, block = '']) => block.split('\n'));
@@ -65,6 +88,7 @@ test('the commands of README.md work in their order, and all mean the same clust
   const [, scenario = ''] = /^```yaml\n(.*?)^```/ms.exec(README) ?? [];
   writeFileSync(join(home.path, 'down.yaml'), scenario);
 
+  const stderrFile = 'stderr.txt';
   const sections = README.split(/^## /m).slice(1, SECTIONS.length + 1);
   expect(sections.map((text) => text.split('\n')[0])).toEqual(SECTIONS.map(({ title }) => title));
   for (const [index, { title, cluster }] of SECTIONS.entries()) {
@@ -72,9 +96,12 @@ test('the commands of README.md work in their order, and all mean the same clust
     expect(commands.length, title).toBeGreaterThan(1);
     for (const { command, lines } of commands) {
       if (command === 'docker compose down') await expectOneCluster(home, PROJECT, 'containers');
-      const { exitCode, stdout } = await type(command);
-      expect(MEASURED, `$ ${command}\n${stdout}`).toContain(exitCode);
-      expect(firstMissing(lines, stdout), `$ ${command}\n${stdout}`).toBeUndefined();
+      const { exitCode, stdout } = await type(`${command} 2>${stderrFile}`);
+      const stderr = readFileSync(join(home.path, stderrFile), 'utf8');
+      const said = `$ ${command}\n${stderr}${stdout}`;
+      expect(MEASURED, said).toContain(exitCode);
+      expect(firstMissing(lines, stdout + stderr), said).toBeUndefined();
+      if (command.startsWith('kvctl ')) expect.soft(surprisesIn(stderr, lines), said).toEqual([]);
     }
     await expectOneCluster(home, cluster, `section-${index}`);
   }
