@@ -48,7 +48,12 @@ test('writes that later steps lose are the headline, even if a load overwrites t
 }, 60_000);
 
 test('a run that a failed step has ended still accounts for its writes', async () => {
-  const { warnings } = await run(['put: { key: a, value: 1 }', 'kill: n1', 'load: { writes: 1 }'], '', 1);
+  const { result, warnings } = await run(
+    ['put: { key: a, value: 1 }', 'kill: n1', 'load: { writes: 1 }'],
+    'expect: { all: [lost_total>=0] }',
+    1,
+  );
+  expect(result.expectations.at(-1)).toEqual({ step: 'all', threshold: 'lost_total>=0', got: null, is_met: false });
   expect(warnings).toContain('not checked: whether acknowledged writes were lost');
 }, 60_000);
 
@@ -79,19 +84,17 @@ test('without a leader at the end the writes are not checked, and an expected er
 }, 60_000);
 
 test('the account covers a cluster that a sweep replaces', async () => {
-  const { result } = await run([
-    'put: { key: a, value: 1 }',
-    'kill: all',
-    'restart: all',
-    '{ sweep: { followers: [1] }, load: { writes: 5 } }',
-  ]);
+  const { result } = await run(
+    ['put: { key: a, value: 1 }', 'kill: all', 'restart: all', '{ sweep: { followers: [1] }, load: { writes: 5 } }'],
+    'expect: { all: [lost_total==1] }',
+  );
   expect(result.lost_writes).toEqual({ acknowledged: 6, lost: 1, is_exact: true, after: ['kill all', 'restart all'] });
 }, 60_000);
 
 test('a file without expectations has none in its result, and its table marks an expected error', async () => {
   const plain = await run(['put: { key: a, value: 1 }', 'parity: { within: 20s }']);
   expect(plain.screen).toContain('ok: all writes were acknowledged and the replicas came into sync ');
-  expect(plain.result.lost_writes).toBeUndefined();
-  const { screen } = await run(['get: { key: a, expect: { error: key_not_found } }']);
+  expect(plain.result.lost_writes).toEqual({ acknowledged: 1, lost: 0, is_exact: true, after: [], is_undisturbed: true });
+  const { screen } = await run(['get: { key: a, expect: { error: key_not_found } }'], 'expect: { all: [lost_total==0] }');
   expect(screen).toContain('key_not_found, as expected');
 }, 60_000);

@@ -119,6 +119,6 @@ test('a paused and a partitioned follower are no spares, and do not come back; a
   expect.soft(sweeps[0]?.results[0]?.may_be_away).toBe(1);
   expect.soft(stdout).not.toContain('came back');
   expect.soft(stdout).toContain('not as expected: 1 of 2 expectations is not met');
-  expect.soft(stdout).toContain('Put faults into its `during`');
+  expect.soft(stdout).toContain('`all: [lost_total==0]` covers all steps');
   expect(exitCode).toBe(99);
 });

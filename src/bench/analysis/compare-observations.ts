@@ -6,10 +6,12 @@
 import type { Trials } from '../stats/confidence-intervals.ts';
 import type { Bound } from './bound.ts';
 import { greatestLag } from './lag.ts';
+import { lostIn } from './loads.ts';
 import { readMetric } from './metrics/row-metrics.ts';
 import { areOtherLags, areOtherShares } from './noise.ts';
 import { poolReads } from './pool-runs.ts';
-import type { QuorumResult } from './result-schema.ts';
+import type { LossCount, QuorumResult, RunResult } from './result-schema.ts';
+import { WHOLE_RUN } from './verdict/finding.ts';
 
 interface ObservedFigure {
   /** The name of its metric. */
@@ -20,12 +22,14 @@ interface ObservedFigure {
   readonly among?: 'requests' | 'successes';
 }
 
-export const OBSERVED_FIGURES: readonly ObservedFigure[] = [
+const LOST_TOTAL: ObservedFigure = { figure: 'lost_total', noun: 'lost writes', unit: 'count' };
+const ROW_FIGURES: readonly ObservedFigure[] = [
   { figure: 'lost', noun: 'lost writes', unit: 'count' },
   { figure: 'reads_failed', noun: 'failed reads', unit: 'share', among: 'requests' },
   { figure: 'reads_stale', noun: 'stale reads', unit: 'share', among: 'successes' },
   { figure: 'lag_max', noun: 'the greatest lag', unit: 'ms' },
 ];
+export const OBSERVED_FIGURES = [LOST_TOTAL, ...ROW_FIGURES];
 
 export interface Observed {
   readonly value: number;
@@ -42,7 +46,7 @@ export interface ObservedDifference extends Pick<ObservedFigure, 'figure' | 'uni
 /** Takes the rows of all runs of each side. A series has the share of all its reads, and the greatest loss and lag of one run. */
 export function compareObservations(a: readonly QuorumResult[], b: readonly QuorumResult[]): ObservedDifference[] {
   const rowsOfB = Map.groupBy(b, ({ row }) => row);
-  return OBSERVED_FIGURES.flatMap((observed) =>
+  return ROW_FIGURES.flatMap((observed) =>
     [...Map.groupBy(a, ({ row }) => row)].flatMap(([row, before]) => {
       const after = rowsOfB.get(row);
       if (after === undefined) return [];
@@ -50,6 +54,19 @@ export function compareObservations(a: readonly QuorumResult[], b: readonly Quor
       return isNotable(difference, observed, [before, after]) ? [difference] : [];
     }),
   );
+}
+
+/** Names the lost writes of all steps if either side has any. A run without an account is unknown. */
+export function compareAccounts(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
+  const greatestIn = (runs: readonly RunResult[]): Observed | null => greatestLoss(runs.map(({ lost_writes: account }) => account));
+  const difference = { row: WHOLE_RUN, figure: LOST_TOTAL.figure, unit: LOST_TOTAL.unit, a: greatestIn(a), b: greatestIn(b) };
+  return difference.a?.value || difference.b?.value ? [difference] : [];
+}
+
+function greatestLoss(counts: readonly (LossCount | undefined)[]): Observed | null {
+  const known = counts.filter((each) => each !== undefined);
+  if (known.length === 0) return null;
+  return { value: Math.max(...known.map(({ lost }) => lost)), bound: counts.every((each) => each?.is_exact) ? null : 'lower' };
 }
 
 /**
@@ -61,6 +78,7 @@ export function hasOlderStaleMethod({ reads }: QuorumResult): boolean {
 }
 
 function observe({ figure, among }: ObservedFigure, rows: readonly QuorumResult[]): Observed | null {
+  if (figure === 'lost') return greatestLoss(rows.map(lostIn));
   const readings = rows.flatMap((row) => readMetric(figure, row) ?? []);
   if (readings.length === 0) return null;
   const bound = readings.find((reading) => reading.bound !== null)?.bound?.side ?? null;

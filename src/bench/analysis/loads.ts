@@ -5,7 +5,16 @@
  * A load is one row of a sweep. A split load has a sweep to itself, with a row for each segment between two changes of its settings.
  */
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
-import { type BenchResult, INTERRUPTED, type LoadFacts, type QuorumResult, type RunResult, type Timeline } from './result-schema.ts';
+import {
+  type BenchResult,
+  INTERRUPTED,
+  type LoadFacts,
+  type LossCount,
+  type QuorumResult,
+  type RowFigures,
+  type RunResult,
+  type Timeline,
+} from './result-schema.ts';
 
 export interface Load extends LoadFacts {
   readonly sweep: BenchResult;
@@ -63,7 +72,15 @@ export function totalOf(rows: readonly QuorumResult[], member: Counted): number 
   return rows.reduce((sum, row) => sum + (row[member] ?? 0), 0);
 }
 
-/** Returns a lower bound of the acknowledged writes that were lost; undefined if they were not counted. */
-export function lostIn({ lastRow }: Load): number | undefined {
-  return lastRow.lost;
+/**
+ * Returns the writes that a load has lost itself, from its last row; undefined if they were not counted. Without an account, `lost`
+ * is all that is known, and a later write of a key may have hidden a loss from it.
+ */
+export function lostIn({ lost, lost_writes: losses }: RowFigures): LossCount | undefined {
+  if (losses !== undefined) return losses.own;
+  return lost === undefined ? undefined : { lost, is_exact: lost === 0 };
+}
+
+export function hasLost({ lastRow }: Load): boolean {
+  return (lostIn(lastRow)?.lost ?? 0) > 0;
 }

@@ -90,7 +90,7 @@ export const runSchema = z.object({
       contradiction: z.enum(['stale', 'deleted', 'lost', 'lost_delete', 'stale_or_lost']).optional(),
     }),
   ),
-  /** The account of the writes of all steps of a scenario. Absent unless the leader was killed, restarted or replaced after a write. */
+  /** The account of the writes of all steps of a scenario. Absent if it is unknown: the run ended early, or is of an older version. */
   lost_writes: z
     .object({
       acknowledged: z.int().min(0),
@@ -99,6 +99,8 @@ export const runSchema = z.object({
       is_exact: z.boolean(),
       /** The faults that preceded the losses, as in `marks`. */
       after: z.array(z.string()),
+      /** Present unless the leader was killed, restarted or replaced after a write. */
+      is_undisturbed: z.literal(true).optional(),
     })
     .optional(),
   marks: z.array(
@@ -172,6 +174,8 @@ export type StalePoint = StaleReads['points'][number];
 export type StepResult = RunResult['steps'][number];
 export type Contradiction = NonNullable<StepResult['contradiction']>;
 export type LossAccount = NonNullable<RunResult['lost_writes']>;
+export type LoadLosses = NonNullable<QuorumResult['lost_writes']>;
+export type LossCount = LoadLosses['own'];
 export type Mark = RunResult['marks'][number];
 export type ParityColumn = RunResult['parity'][number];
 export type ExpectationResult = RunResult['expectations'][number];

@@ -4,13 +4,13 @@ import { withBound } from './bound.ts';
 import { isDisturbed, type Run, withLoads } from './loads.ts';
 import type { Scope } from './metrics/metric.ts';
 import { ROW_METRICS } from './metrics/row-metrics.ts';
-import { PARITY_METRICS, STALE_METRICS, uncomparedAt } from './metrics/step-metrics.ts';
+import { ACCOUNT_METRICS, PARITY_METRICS, STALE_METRICS, uncomparedAt } from './metrics/step-metrics.ts';
 import type { ExpectationResult, RunResult } from './result-schema.ts';
 import { checkingStepOf, describeMet, statedExpectations } from './step-checks.ts';
 import { termsIn } from './threshold.ts';
 import { chaosFindings } from './verdict/chaos-findings.ts';
 import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './verdict/decide.ts';
-import { describeFinding, type Finding, findingAt, type Place, runFinding, wholeStep } from './verdict/finding.ts';
+import { describeFinding, type Finding, findingAt, type Place, runFinding, WHOLE_RUN, wholeStep } from './verdict/finding.ts';
 import { loadFindings } from './verdict/load-findings.ts';
 
 export interface Ending {
@@ -29,7 +29,7 @@ export interface Accepted {
 }
 
 export type Conclusion = Required<Pick<RunResult, 'verdict' | 'reason' | 'findings'>>;
-type Unconcluded = Omit<RunResult, keyof Conclusion>;
+export type Unconcluded = Omit<RunResult, keyof Conclusion>;
 type Measured = Run<Unconcluded>;
 
 /** @param recorded the findings of the steps that the other data of the run do not show */
@@ -77,8 +77,9 @@ function policyOf(run: Measured, accepted: Accepted): Policy {
   };
 }
 
-/** Finds the place and the metrics of an expectation. Its subject is a point of stale reads, a parity step, or else a load or its row. */
+/** Finds the place and the metrics of an expectation. Its subject is the run, a point of stale reads, a parity step, a load or a row. */
 export function resolveThreshold({ step: subject, threshold, is_met: isMet }: ExpectationResult, run: Measured): JudgedThreshold {
+  if (subject === WHOLE_RUN) return { ...wholeStep(subject), metrics: termsIn(threshold, ACCOUNT_METRICS), isMet };
   const reads = run.stale_reads.find(({ points }) => points.some(({ row }) => row === subject));
   if (reads !== undefined) return { step: reads.name, row: subject, metrics: termsIn(threshold, STALE_METRICS), isMet };
   const isParityStep = run.parity.some(({ step, moment }) => step === subject && moment === 'looked');

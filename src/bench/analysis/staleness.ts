@@ -2,10 +2,11 @@
  * A read is stale if a newer write of its key was acknowledged before the read was sent. A delete is a write, too. A failed write makes no
  * read stale, and neither does a write after it was lost. If a read missed only writes that may be lost, it stays unjudged.
  *
- * Loads and the step `stale-reads` apply this rule to their samples, afterwards. write-survival.ts finds the losses.
+ * Loads and the step `stale-reads` apply this rule to their samples, afterwards. writes/readable-writes.ts finds the losses.
  */
 
 import { isNewer, versionOf } from '../../cluster/model/key-verdict.ts';
+import { countBefore } from '../../lib/bisection.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { DumpedRow } from '../../store/api/api.ts';
 import type { Sample } from '../../store/client/sample.ts';
@@ -16,26 +17,17 @@ import type { RowFigures } from './result-schema.ts';
 export interface AcknowledgedWrite {
   readonly key: string;
   readonly version: DumpedRow['version'];
-  readonly quorum: number;
   readonly acknowledgedMs: Ms;
-  /** The leader that acknowledged it; absent for a write of an earlier step. */
-  readonly node?: string | undefined;
   /** True for a delete, and for a write that a failed delete followed. */
   readonly mayLeaveNoValue?: boolean;
   /** Absent if the write has survived. */
-  readonly loss?: { readonly fromMs: Ms; readonly isCertain: boolean };
+  readonly loss?: { readonly fromMs: Ms; readonly isCertain: boolean } | undefined;
 }
 
 type Read = Pick<Sample, 'key' | 'version' | 'startMs' | 'endMs'>;
 
 /** `sinceMs` is when the oldest write that the read missed was acknowledged. */
 export type Freshness = { readonly kind: 'fresh' | 'unjudged' } | { readonly kind: 'stale'; readonly sinceMs: Ms };
-
-/** Returns null for a read, and for a failed write. */
-export function acknowledgedWrite({ op, ok, key, version, quorum, endMs, node }: Sample): AcknowledgedWrite | null {
-  if (op !== 'put' || !ok || version === null) return null;
-  return { key, version: versionOf(version), quorum, acknowledgedMs: endMs, node };
-}
 
 export class ReadJudge {
   /** For each key, a chain for each kind and time of loss. In a chain, both the versions and their acknowledgements ascend. */
@@ -73,14 +65,7 @@ function firstNewer(chain: readonly AcknowledgedWrite[], read: Read): Acknowledg
   // A load does not delete, so only the first write of a chain can leave no value.
   if (read.version === null) return chain.find(({ mayLeaveNoValue }) => !mayLeaveNoValue);
   const returned = versionOf(read.version);
-  let low = 0;
-  let high = chain.length;
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    if (isNewer((chain[middle] as AcknowledgedWrite).version, returned)) high = middle;
-    else low = middle + 1;
-  }
-  return chain[low];
+  return chain[countBefore(chain, ({ version }) => isNewer(version, returned))];
 }
 
 /** Returns undefined if no read was judged: all failed, or the run is of an older version, an existing database or a user's program. */

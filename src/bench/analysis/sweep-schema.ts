@@ -13,6 +13,8 @@ export const AT_LEADER = 'leader';
 
 const number = z.number();
 const count = z.int().min(0);
+/** `is_exact` is false if more writes may be lost. */
+const lossCount = z.object({ lost: count, is_exact: z.boolean() });
 const numberOrNull = z.number().nullable();
 const interval = z.tuple([number, number]);
 
@@ -97,6 +99,11 @@ const row = requests.extend({
   lost: count.optional(),
   /** How many of them had quorum 0, or came before a forced promotion; absent if none. */
   lost_unprotected: count.optional(),
+  /**
+   * The part of the load in the account of its scenario, on every store: its writes that it has lost itself, those that later steps have
+   * lost, and the writes of earlier rows of its sweep that it has destroyed. Only the last row of a load has it.
+   */
+  lost_writes: z.object({ own: lossCount, later: lossCount, of_earlier_rows: lossCount }).optional(),
   /**
    * Mean of the k-th smallest delay of the followers that were up. Null if messages were lost, if fewer followers than the quorum
    * were up, and if quorum, network or followers changed during the load.

@@ -98,27 +98,6 @@ export function eventTimes(marks: readonly Mark[], originMs: Ms): Ms[] {
   return boundariesOf(marks, originMs, Number.POSITIVE_INFINITY).map(({ fromMs }) => fromMs);
 }
 
-export interface LeaderChange {
-  /** When the change began, on the clock of the requests. */
-  readonly atMs: Ms;
-  readonly leader: string;
-  /** Present for a restart of the leader: when it was done. */
-  readonly restartedMs?: Ms;
-}
-
-/** Returns the changes of the leader since a load began. A restart of the leader is one, too, because it can lose writes. */
-export function leaderChanges(marks: readonly Mark[], originMs: Ms, firstLeader: string): LeaderChange[] {
-  const changes: LeaderChange[] = [];
-  for (const { fromMs: atMs, doneMs, marks: own } of boundariesOf(marks, originMs, Number.POSITIVE_INFINITY)) {
-    const previous = changes.at(-1)?.leader ?? firstLeader;
-    const successor = own.findLast(changesLeader)?.nodes[0];
-    const isRestarted = own.some(({ kind, nodes }) => kind === 'restart' && nodes.includes(previous));
-    if (isRestarted) changes.push({ atMs, leader: successor ?? previous, restartedMs: doneMs });
-    else if (successor !== undefined) changes.push({ atMs, leader: successor });
-  }
-  return changes;
-}
-
 function changesLeader({ kind }: Mark): boolean {
   return kind === 'promote' || kind === 'takeover';
 }

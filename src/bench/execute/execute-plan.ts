@@ -17,6 +17,7 @@ import type { LagSample } from '../analysis/lag.ts';
 import { INTERRUPTED, type RunResult } from '../analysis/result-schema.ts';
 import type { StaleRead } from '../analysis/stale-reads.ts';
 import type { Finding } from '../analysis/verdict/finding.ts';
+import type { Audit } from '../analysis/writes/account.ts';
 import type { ExperimentPlan, Step } from '../plan/plan.ts';
 import { Recorder } from './recorder.ts';
 
@@ -34,6 +35,8 @@ export interface Testbed {
   isComputed?(step: Step): boolean;
   /** Returns findings that belong to no recorded row. */
   findings?(): readonly Finding[];
+  /** Returns what has become of the acknowledged writes so far. */
+  audit?(): Audit;
   /** Adds results that only this kind of testbed has. */
   complete?(result: RunResult): RunResult;
   /**
@@ -158,7 +161,7 @@ class Execution {
   /** Returns the results so far. */
   result(ending?: Pick<PlanOutcome, 'isInterrupted' | 'error'>): RunResult {
     const { recorder, nowMs } = this.#run;
-    const recorded = recorder.result(this.#endedMs ?? nowMs(), ending, this.#testbed.findings?.());
+    const recorded = recorder.result(this.#endedMs ?? nowMs(), ending, this.#testbed.findings?.(), this.#testbed.audit?.());
     return this.#testbed.complete?.(recorded) ?? recorded;
   }
 

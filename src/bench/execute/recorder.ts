@@ -46,19 +46,22 @@ import { overlappingQuorums } from '../analysis/row-reliability.ts';
 import { conclude, type Ending } from '../analysis/run-verdict.ts';
 import type { OlderValues } from '../analysis/sweep-schema.ts';
 import { judge, termsIn } from '../analysis/threshold.ts';
-import { type Finding, failedRequests, findingAt, wholeStep } from '../analysis/verdict/finding.ts';
+import { type Finding, failedRequests, findingAt, WHOLE_RUN, wholeStep } from '../analysis/verdict/finding.ts';
+import type { Audit } from '../analysis/writes/account.ts';
 import { describeStages, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import {
   type DurabilityStep,
   type Expectation,
   type ExperimentPlan,
   isOnCluster,
+  isScenario,
   type MeasureStep,
   rowsOf,
   type Step,
   type SweepPlan,
   type TestbedChoice,
 } from '../plan/plan.ts';
+import { withAudit } from './add-audit.ts';
 import { Marks } from './marks.ts';
 
 /** The cluster as it was when a row was measured. */
@@ -257,10 +260,10 @@ export class Recorder {
   }
 
   /** Returns the document of the run, as of `nowMs`. Expectations about something that was not measured count as not met. */
-  result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }, ofTestbed: readonly Finding[] = []): RunResult {
+  result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }, ofTestbed: readonly Finding[] = [], audit?: Audit): RunResult {
     const begun = new Set(this.#steps.map(({ step }) => step));
     const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
-    const unjudged = this.#plan.expectations.filter((expectation) => !this.#judged.has(expectation));
+    const unjudged = this.#plan.expectations.filter((each) => !this.#judged.has(each) && each.subject !== WHOLE_RUN);
     // `shows` is the conclusion to report if all expectations are met. `accepted` says which failures the verdict tolerates.
     const { kind, name, why, shows, testbed, seed, accepted } = this.#plan;
     const measured = {
@@ -294,7 +297,9 @@ export class Recorder {
         ...unjudged.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text, got: null, is_met: false })),
       ],
     } as const;
-    return { ...measured, ...conclude(measured, ending, accepted, [...this.#findings, ...ofTestbed]) };
+    const recorded = { result: measured, findings: [...this.#findings, ...ofTestbed] };
+    const { result, findings } = audit !== undefined && isScenario(this.#plan) ? withAudit(recorded, audit, this.#plan) : recorded;
+    return { ...result, ...conclude(result, ending, accepted, findings) };
   }
 
   #durabilityResult(): DurabilityResult | null {

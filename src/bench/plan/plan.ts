@@ -333,3 +333,8 @@ export function formatEstimate(ms: Ms): string {
   const seconds = Math.ceil(ms / 1000);
   return seconds < 60 ? `${seconds} s` : formatMs(seconds * 1000);
 }
+
+/** A comparison of engines has the kind of a scenario, too. */
+export function isScenario({ kind, comparesEngines }: ExperimentPlan): boolean {
+  return kind === 'run' && !comparesEngines;
+}

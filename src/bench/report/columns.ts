@@ -3,8 +3,8 @@
 import { percent } from '../../lib/units.ts';
 import { withBound } from '../analysis/bound.ts';
 import { greatestLag } from '../analysis/lag.ts';
-import { readMetric } from '../analysis/metrics/row-metrics.ts';
-import type { QuorumResult, QuorumTradeoffs, ReadResult } from '../analysis/result-schema.ts';
+import { lostIn } from '../analysis/loads.ts';
+import type { LossCount, QuorumTradeoffs, ReadResult } from '../analysis/result-schema.ts';
 import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
 import type { FigureName } from './charts/figures.ts';
 import { awayNotes } from './figure-notes.ts';
@@ -105,7 +105,14 @@ const COLUMNS: readonly Column[] = [
     ...COUNT,
     tables: ['latency'],
     isShown: hasNewLeader,
-    value: of(lostCell),
+    value: of((row) => lostCell(lostIn(row))),
+  },
+  {
+    heading: 'lost later',
+    ...COUNT,
+    tables: ['latency'],
+    isShown: ({ lines }) => lines.some(({ row }) => row?.lost_writes?.later.lost),
+    value: of((row) => lostCell(row.lost_writes?.later)),
   },
   {
     heading: 'mean',
@@ -329,9 +336,8 @@ function hasNewLeader({ lines }: TableFacts): boolean {
   return lines.some(({ row }) => row?.load.has_new_leader || (row?.lost ?? 0) > 0);
 }
 
-export function lostCell(row: QuorumResult): string | null {
-  const lost = readMetric('lost', row);
-  return lost === null ? null : withBound(`${lost.value}`, lost.bound);
+export function lostCell(losses: LossCount | undefined): string | null {
+  return losses === undefined ? null : withBound(`${losses.lost}`, losses.is_exact ? null : { side: 'lower' });
 }
 
 function outageOf({ gap = null }: SweptRow): number | string | null {

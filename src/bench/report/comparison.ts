@@ -5,6 +5,7 @@ import type { LimitResult } from '../analysis/compare-limits.ts';
 import { OBSERVED_FIGURES, type Observed, type ObservedDifference } from '../analysis/compare-observations.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare-parity.ts';
 import { type Change, SHARE_FIGURES } from '../analysis/compare-runs.ts';
+import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { shareText } from './charts/stale-reads.ts';
 import { decimalsFor, ms, msRange, signed } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
@@ -113,7 +114,8 @@ export function observationSentences(differences: readonly ObservedDifference[])
     const [largest, ...others] = differences.filter((each) => each.figure === figure).sort((x, y) => sizeOf(y) - sizeOf(x));
     if (largest === undefined) return [];
     const further = others.length === 0 ? '' : ` (the largest difference of ${others.length + 1} rows)`;
-    return `${capitalised(noun)} at ${largest.row}: ${observedText(largest.a, unit)} in a, ${observedText(largest.b, unit)} in b${further}.`;
+    const place = largest.row === WHOLE_RUN ? 'of all steps' : `at ${largest.row}`;
+    return `${capitalised(noun)} ${place}: ${observedText(largest.a, unit)} in a, ${observedText(largest.b, unit)} in b${further}.`;
   });
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Bound } from '../analysis/bound.ts';
 import { ROW_METRICS, type RowMetric, readMetric } from '../analysis/metrics/row-metrics.ts';
-import type { RowFigures } from '../analysis/result-schema.ts';
+import type { LossCount, RowFigures, RunResult } from '../analysis/result-schema.ts';
 import { toleratedOutagesIn } from '../analysis/row-figures.ts';
 import { termNamed } from '../analysis/threshold.ts';
 import { notBelowZero } from '../stats/statistics.ts';
@@ -61,7 +61,30 @@ const APPENDED_COLUMNS: readonly Column[] = [
 ];
 
 const PLACED_COLUMNS = new Set([...WRITE_COLUMNS, ...READ_COLUMNS, ...APPENDED_COLUMNS]);
-export const LAST_COLUMNS = [...APPENDED_COLUMNS, ...ROW_METRICS.filter((each) => each.column && !PLACED_COLUMNS.has(each))];
+const OTHER_METRICS = ROW_METRICS.filter((each) => each.column && !PLACED_COLUMNS.has(each));
+
+/** Returns the columns that follow all others. */
+export function lastColumns(result: RunResult): Column[] {
+  const hasAccount = result.kind === 'run' && !result.compares_engines;
+  return [...APPENDED_COLUMNS, ...(hasAccount ? lossColumns(result) : []), ...OTHER_METRICS];
+}
+
+function lossColumns(result: RunResult): Column[] {
+  const ofLoad = (['own', 'later', 'of_earlier_rows'] as const).flatMap((part): Column[] => [
+    { column: `lost_${part}`, value: ({ row }) => row.lost_writes?.[part].lost ?? null },
+    { column: `lost_${part}_is_exact`, value: ({ row }) => exactnessOf(row.lost_writes?.[part]) },
+  ]);
+  return [...ofLoad, ...Object.entries(accountCells(result)).map(([column, cell]) => ({ column, value: () => cell }))];
+}
+
+/** Each row of a scenario repeats the account of all its steps. */
+export function accountCells({ lost_writes: account }: RunResult): FlatRow {
+  return { lost_total: account?.lost ?? null, lost_total_is_exact: exactnessOf(account) };
+}
+
+function exactnessOf(losses: LossCount | undefined): number | null {
+  return losses === undefined ? null : Number(losses.is_exact);
+}
 
 function columnsWithBound(side: Bound['side'], row: RowFigures): string {
   const bounded = ROW_METRICS.filter(({ names, column }) => column && readMetric(names[0], row)?.bound?.side === side);

@@ -1,6 +1,6 @@
 import { columnsOf } from '../../lib/csv.ts';
 import type { BenchResult, Parameter, QuorumResult, RunResult } from '../analysis/result-schema.ts';
-import { cellsOf, type FlatRow, LAST_COLUMNS, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
+import { accountCells, cellsOf, type FlatRow, lastColumns, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
 import type { RawRequest } from './input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
 
@@ -11,23 +11,27 @@ import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
 export function runRows(result: RunResult): readonly FlatRow[] {
   const [only] = result.sweeps;
   if (result.kind === 'bench' && only !== undefined)
-    return rowsInRunOrder(only).map((row) => ({ ...writesOf(only, row), ...endOf(only, row) }));
+    return rowsInRunOrder(only).map((row) => ({ ...writesOf(only, row), ...endOf(result, only, row) }));
   const measured = [...sweepRows(result), ...staleRows(result), ...durabilityRows(result), ...faultRows(result)];
-  return measured.length > 0 ? withAllColumns(measured) : stepRows(result);
+  const rows = measured.length > 0 ? withAllColumns(measured, result) : stepRows(result);
+  return result.kind === 'run' && !result.compares_engines ? rows.map((row) => ({ ...row, ...accountCells(result) })) : rows;
 }
 
 function stepRows({ steps }: RunResult): FlatRow[] {
   return steps.map(({ contradiction, ...step }) => step);
 }
 
-/** Later rows can have further columns, such as those of stale reads. `LAST_COLUMNS` must follow these, too. */
-function withAllColumns(rows: readonly FlatRow[]): FlatRow[] {
-  const earlier = columnsOf(rows).filter((name) => !LAST_COLUMNS.some(({ column }) => column === name));
+/** Later rows can have further columns, such as those of stale reads. The last columns must follow these, too. */
+function withAllColumns(rows: readonly FlatRow[], result: RunResult): FlatRow[] {
+  const earlier = columnsOf(rows).filter((name) => !lastColumns(result).some(({ column }) => column === name));
   const blanks = Object.fromEntries(earlier.map((name) => [name, null]));
   return rows.map((row) => ({ ...blanks, ...row }));
 }
 
-/** Returns all that a run found, for `-o ndjson`. The member `kind` of each row is row, stale_reads, expectation, parity, mark or step. */
+/**
+ * Returns all that a run found, for `-o ndjson`. The member `kind` of each row is row, stale_reads, expectation, parity, mark or step,
+ * and after a change of the leader also account.
+ */
 export function runRecords(result: RunResult): readonly FlatRow[] {
   const expectations = result.expectations.map(({ step, threshold, got, is_met, bound }) => ({
     step,
@@ -37,6 +41,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     ...(bound && { bound }),
   }));
   const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') }));
+  const hasAccount = result.lost_writes !== undefined && !result.lost_writes.is_undisturbed;
   return [
     ...withKind('row', sweepRows(result)),
     ...withKind('stale_reads', staleRows(result)),
@@ -44,6 +49,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     ...withKind('parity', parityRows(result)),
     ...withKind('mark', marks),
     ...withKind('step', stepRows(result)),
+    ...withKind('account', hasAccount ? [accountCells(result)] : []),
   ];
 }
 
@@ -52,8 +58,8 @@ function withKind(kind: string, rows: readonly FlatRow[]): FlatRow[] {
   return rows.map(({ kind: own, ...row }) => (own === undefined ? { kind, ...row } : { kind, [`${kind}_kind`]: own, ...row }));
 }
 
-function sweepRows({ sweeps }: RunResult): FlatRow[] {
-  return sweeps.flatMap((sweep) => {
+function sweepRows(result: RunResult): FlatRow[] {
+  return result.sweeps.flatMap((sweep) => {
     return rowsInRunOrder(sweep).map((row) => ({
       sweep: sweep.name,
       row: row.row,
@@ -62,7 +68,7 @@ function sweepRows({ sweeps }: RunResult): FlatRow[] {
       ...writesOf(sweep, row),
       began_ms: row.began_ms,
       ended_ms: row.ended_ms,
-      ...endOf(sweep, row),
+      ...endOf(result, sweep, row),
     }));
   });
 }
@@ -152,9 +158,9 @@ function moreOf({ answer }: BenchResult, quorum: number): FlatRow {
 }
 
 /** Returns the figures of the reads, if any row of the sweep has some, and the last columns. */
-function endOf({ results }: BenchResult, row: QuorumResult): FlatRow {
+function endOf(result: RunResult, { results }: BenchResult, row: QuorumResult): FlatRow {
   const ofReads = results.some(({ reads }) => reads !== null) ? READ_COLUMNS : [];
-  return cellsOf([...ofReads, ...LAST_COLUMNS], row);
+  return cellsOf([...ofReads, ...lastColumns(result)], row);
 }
 
 interface RequestColumn {

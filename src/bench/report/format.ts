@@ -4,7 +4,7 @@ import { list } from '../../lib/text.ts';
 import { formatMs, percent } from '../../lib/units.ts';
 import { BOUND_MARKS, withBound } from '../analysis/bound.ts';
 import { lagBound, type PeakLag } from '../analysis/lag.ts';
-import type { ReadResult } from '../analysis/result-schema.ts';
+import type { LossCount, ReadResult } from '../analysis/result-schema.ts';
 import { staleBound } from '../analysis/staleness.ts';
 
 /** Formats a number with three significant digits and no unit. */
@@ -119,4 +119,15 @@ export function staleShare({ stale, unjudged, successes }: Pick<ReadResult, 'sta
 /** Formats a time in seconds with one decimal, and without its unit. */
 export function tenths(timeMs: number): string {
   return (timeMs / 1000).toFixed(1);
+}
+
+/** Returns what follows "All 30 writes succeeded" in the title of a chart; nothing without a loss. */
+export function lostClause(counts: readonly (LossCount | undefined)[]): string {
+  const known = counts.filter((each) => each !== undefined);
+  const lost = known.reduce((sum, each) => sum + each.lost, 0);
+  return lost === 0 ? '' : `; acknowledged but lost: ${lostText({ lost, is_exact: known.every((each) => each.is_exact) })}`;
+}
+
+export function lostText({ lost, is_exact: isExact }: LossCount): string {
+  return isExact ? `${lost}` : `at least ${lost}`;
 }

@@ -1,10 +1,12 @@
 /** Words the stored verdict and findings of a run. Nothing is decided here. */
 import { count } from '../../lib/text.ts';
+import { type Load, withLoads } from '../analysis/loads.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import type { RunResult } from '../analysis/result-schema.ts';
+import { resolveThreshold } from '../analysis/run-verdict.ts';
 import { describeMet, statedExpectations } from '../analysis/step-checks.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
-import { describeFinding, type Finding } from '../analysis/verdict/finding.ts';
+import { describeFinding, type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import type { Block, Headline, Line } from './document.ts';
 
 export const VERDICT_TONES = {
@@ -18,7 +20,7 @@ export const VERDICT_TONES = {
 
 export function verdictLine(result: RunResult): Line {
   const { verdict } = result;
-  const isDoubtfulSuccess = verdict === 'ok' && hasUnexpectedLoss(result);
+  const isDoubtfulSuccess = verdict === 'ok' && unexpectedLosses(result) > 0;
   return { text: withVerdict(verdict, wholeReason(result)), tone: isDoubtfulSuccess ? 'doubtful' : VERDICT_TONES[verdict] };
 }
 
@@ -29,24 +31,43 @@ export function withVerdict(verdict: RunResult['verdict'], reason: string): stri
 
 function wholeReason(result: RunResult): string {
   const reason = shownReason(result);
-  if (result.verdict === 'ok') return reason + lossClause(result);
-  return result.verdict === 'inconclusive' ? expectationsClause(result) + reason : reason;
+  if (result.verdict === 'ok') return `${reason}${lossClause(result)}`;
+  if (result.verdict !== 'inconclusive') return reason;
+  const omission = omittedByLost(result);
+  return expectationsClause(result) + (omission === null ? reason : `${reason}\n${omission}`);
 }
 
-/** A file expects a loss with a threshold on `lost`, or with a `get` step that expects a lost write to be gone. */
-function hasUnexpectedLoss(result: RunResult): boolean {
-  const readsOfLosses = result.steps.filter(({ contradiction }) => contradiction === 'lost' || contradiction === 'lost_delete');
-  const isExpected = statedExpectations(result).some(
-    ({ step, threshold }) => /\blost\b/.test(threshold) || readsOfLosses.some((read) => read.step === step),
-  );
-  return (result.lost_writes?.lost ?? 0) > 0 && !isExpected;
+/** Returns the loads that have a met threshold on `lost`. */
+function loadsWithThreshold(result: RunResult): Load[] {
+  const run = withLoads(result);
+  const met = run.expectations.map((each) => resolveThreshold(each, run)).filter(({ isMet }) => isMet);
+  const onLost = met.filter(({ metrics }) => metrics.some(({ covers }) => covers === 'lost_writes'));
+  return run.loads.filter(({ name }) => onLost.some(({ step }) => step === name));
+}
+
+/** A file expects a loss with `lost_total`, with `lost` for the load that has counted it, or with a `get` that expects it. */
+function unexpectedLosses(result: RunResult): number {
+  const isOfLostWrite = (name: string): boolean =>
+    result.steps.some(({ step, contradiction }) => step === name && (contradiction === 'lost' || contradiction === 'lost_delete'));
+  if (statedExpectations(result).some(({ step }) => step === WHOLE_RUN || isOfLostWrite(step))) return 0;
+  const covered = loadsWithThreshold(result).reduce((sum, { lastRow }) => sum + (lastRow.lost ?? 0), 0);
+  return Math.max(0, (result.lost_writes?.lost ?? 0) - covered);
+}
+
+/** Returns null unless a threshold on `lost` is met, although other writes were lost than it has counted. */
+function omittedByLost(result: RunResult): string | null {
+  const lost = unexpectedLosses(result);
+  if (lost === 0 || loadsWithThreshold(result).length === 0) return null;
+  return `\`lost\` leaves out ${count(lost, 'lost write')}; to check all steps, add\n  expect: { all: [lost_total==0] }`;
 }
 
 /** The headline has the count of a loss. */
 function lossClause(result: RunResult): string {
-  if (hasUnexpectedLoss(result)) return '; lost writes do not fail this run';
+  const omission = omittedByLost(result);
+  if (omission !== null) return `, but ${omission}`;
+  if (unexpectedLosses(result) > 0) return '; lost writes do not fail this run';
   const { lost_writes: account } = result;
-  return account?.is_exact && account.lost === 0 ? '; no acknowledged write was lost' : '';
+  return account?.is_exact && account.lost === 0 && !account.is_undisturbed ? '; no acknowledged write was lost' : '';
 }
 
 /** Says whether the expectations are met, before the reason why the run is inconclusive. */

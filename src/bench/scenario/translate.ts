@@ -14,9 +14,10 @@ import { list, listItems, plainTyped } from '../../lib/text.ts';
 import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
-import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
+import { ACCOUNT_METRICS, PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThreshold, type Vocabulary } from '../analysis/threshold.ts';
 import { scaleWarnings, withoutUnits } from '../analysis/threshold-units.ts';
+import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts';
 import { isExemptFromAll } from './appended-sweep.ts';
@@ -252,7 +253,7 @@ export interface ExpectationTarget {
   readonly subject: string;
   readonly step: string;
   /** `part` is the period between two changes of the settings during a load. */
-  readonly kind: 'row' | 'part' | 'stale' | 'parity';
+  readonly kind: 'row' | 'part' | 'stale' | 'parity' | 'account';
   /** The values that distinguish it within its step, for example `quorum=3` and `after=50ms`; none if the step has only one result. */
   readonly valueSelectors: readonly string[];
 }
@@ -268,7 +269,14 @@ const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
   part: ROW_METRICS,
   stale: STALE_METRICS,
   parity: PARITY_METRICS,
+  account: ACCOUNT_METRICS,
 };
+
+const ACCOUNT: ExpectationTarget = { subject: WHOLE_RUN, step: WHOLE_RUN, kind: 'account', valueSelectors: [] };
+
+function isOnAccount(threshold: string): boolean {
+  return /\blost_total\b/.test(threshold);
+}
 
 /**
  * Connects the thresholds of a scenario with the results that they are about. A selector is `all` (every row), the name of a step, a
@@ -281,10 +289,17 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
   const warnings = new Set<string>();
   for (const [selector, thresholds] of Object.entries(file.scenario.expect ?? {})) {
     const matching = targets.filter((subject) => matches(selector.trim(), subject));
-    if (matching.length === 0) return { ok: false, path: ['expect', selector], message: whyUnmatched(selector.trim(), targets, file) };
+    if (matching.length === 0 && !thresholds.every(isOnAccount))
+      return { ok: false, path: ['expect', selector], message: whyUnmatched(selector.trim(), targets, file) };
     for (const [index, text] of thresholds.entries()) {
       const isSetForAll = selector.trim() === ALL_ROWS && !file.isInFile(['expect', selector, index]);
-      for (const { subject, step, kind } of matching) {
+      if (isOnAccount(text) && selector.trim() !== ALL_ROWS)
+        return {
+          ok: false,
+          path: ['expect', selector, index],
+          message: `lost_total counts the writes of all steps: put it under "${ALL_ROWS}"`,
+        };
+      for (const { subject, step, kind } of isOnAccount(text) ? [ACCOUNT] : matching) {
         const threshold = parseThreshold(withoutUnits(text, VOCABULARIES[kind]), VOCABULARIES[kind]);
         if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
         const { value } = threshold;

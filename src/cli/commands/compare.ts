@@ -5,7 +5,7 @@ import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts'
 import { compareConditions, describeDifference } from '../../bench/analysis/compare-conditions.ts';
 import { LATENCY_FIGURES } from '../../bench/analysis/compare-latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare-limits.ts';
-import { compareObservations, hasOlderStaleMethod } from '../../bench/analysis/compare-observations.ts';
+import { compareAccounts, compareObservations, hasOlderStaleMethod } from '../../bench/analysis/compare-observations.ts';
 import { compareParity } from '../../bench/analysis/compare-parity.ts';
 import {
   type Change,
@@ -114,7 +114,10 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   const parity = compareParity(resultsOf(seriesA), resultsOf(seriesB));
   const tables = [comparisonTable(shown, settings), parityComparisonTable(parity)].filter((table) => table !== null);
   const conclusion = [comparisonSentence(changes), parityComparisonSentence(parity)].filter((text) => text !== null).join(' ');
-  const observations = compareObservations(measuredRows(seriesA), measuredRows(seriesB));
+  const observations = [
+    ...compareAccounts(resultsOf(seriesA), resultsOf(seriesB)),
+    ...compareObservations(measuredRows(seriesA), measuredRows(seriesB)),
+  ];
   const observed = observationSentences(observations).join(' ');
   const explanations = [observed, ...programsText(resultsOf(seriesA), resultsOf(seriesB))].filter((text) => text !== '');
   const runs = `a  ${describeFolder(seriesA)}\n   ${a.command}\nb  ${describeFolder(seriesB)}\n   ${b.command}`;

@@ -1,15 +1,10 @@
 import { expect, test } from 'vitest';
 import { type AcknowledgedWrite, ReadJudge } from '../../../src/bench/analysis/staleness.ts';
-import { leaderChanges } from '../../../src/bench/analysis/timeline.ts';
-import { type LeaderRows, type SurvivalEvidence, withLosses } from '../../../src/bench/analysis/write-survival.ts';
-import { WrittenKeys } from '../../../src/bench/testbeds/cluster/written-keys.ts';
 import { versionOf } from '../../../src/cluster/model/key-verdict.ts';
+import { Story } from './writes/story.ts';
 
-const WRITE: AcknowledgedWrite = { key: 'a', version: versionOf('1.5'), quorum: 1, acknowledgedMs: 10, node: 'n1' };
+const WRITE: AcknowledgedWrite = { key: 'a', version: versionOf('1.5'), acknowledgedMs: 10 };
 const READ = { key: 'a', version: '1.4', startMs: 20, endMs: 21 };
-
-const leaderWith = (version: string): LeaderRows => new Map([['a', { version: versionOf(version), isDeleted: false }]]);
-const promotionsAt = (...times: number[]) => times.map((atMs) => ({ atMs, leader: 'n2' }));
 
 test.each([
   { when: 'it returns an older version', kind: 'stale' },
@@ -33,46 +28,32 @@ test('a read is stale since the first acknowledgement that it missed, in whateve
   expect(new ReadJudge(writes).judge(READ)).toEqual({ kind: 'stale', sinceMs: 1 });
 });
 
-test.each<{ when: string; kind: string; write?: Partial<AcknowledgedWrite> } & Partial<SurvivalEvidence>>([
-  { when: 'the new leader has the write', rows: leaderWith('1.5'), doQuorumsProtect: false, kind: 'stale' },
-  { when: 'its quorum protected the write', kind: 'stale' },
-  { when: 'the write had quorum 0', write: { quorum: 0 }, kind: 'unjudged' },
-  { when: 'the promotion was forced', doQuorumsProtect: false, kind: 'unjudged' },
-  { when: 'the write is lost', rows: leaderWith('1.4'), kind: 'fresh' },
-  { when: 'the write was lost after the read', rows: leaderWith('1.4'), changes: promotionsAt(30), kind: 'stale' },
-  { when: 'the write was lost before or after the read', rows: leaderWith('1.4'), changes: promotionsAt(15, 30), kind: 'unjudged' },
-  { when: 'the old leader acknowledged a lost write meanwhile', rows: leaderWith('1.4'), changes: promotionsAt(5), kind: 'fresh' },
-  { when: 'the new leader acknowledged the write', write: { node: 'n2', quorum: 0 }, changes: promotionsAt(5), kind: 'stale' },
-])('with a promotion, a read that misses a write is $kind if $when', ({ write, kind, ...evidence }) => {
-  const overwritten: SurvivalEvidence = { changes: promotionsAt(15), rows: leaderWith('2.9'), replaced: new Set(), doQuorumsProtect: true };
-  const writes = withLosses([{ ...WRITE, ...write }], { ...overwritten, ...evidence });
-  expect(new ReadJudge(writes).judge(READ).kind).toBe(kind);
+// The read lasts from 25 to 26 ms of the last step, and returns version 1.3.
+test.each([
+  ['the new leader has the write', 'put a 1.5, force, read 2 a=1.5', 'stale'],
+  ['its quorum protected the write', 'safe a 1.5, promote, read 2 a=2.9', 'stale'],
+  ['a lower quorum protected it', 'low a 1.5, promote, read 2 a=2.9', 'stale'],
+  ['the write had quorum 0', 'put a 1.5, promote, read 2 a=2.9', 'unjudged'],
+  ['the promotion was forced', 'safe a 1.5, force, read 2 a=2.9', 'unjudged'],
+  ['another write with a quorum is lost', 'safe a 1.5, promote, safe b 1.6 n1, read 2 a=2.9', 'unjudged'],
+  ['the write is lost', 'safe a 1.5, promote, read 2 a=1.4', 'fresh'],
+  ['the write was lost after the read', 'safe a 1.5, quorum 1, kill, promote, read 2 a=1.4', 'stale'],
+  ['the write was lost before or after the read', 'safe a 1.5, promote, kill, promote, read 3 a=1.4', 'unjudged'],
+  ['the old leader acknowledged a lost write meanwhile', 'promote, safe a 1.5 n1, read 2 a=1.4', 'fresh'],
+  ['the new leader acknowledged the write', 'promote, put a 2.5, read 2 a=2.9', 'stale'],
+  ['the leader acknowledged it while it restarted', 'restart 15, put a 1.5, read 2 a=2.9', 'unjudged'],
+  ['the leader acknowledged it after its restart', 'restart 8, put a 1.5, read 2 a=2.9', 'stale'],
+  ['the write is of an earlier step', 'fill a 1.5, step l', 'stale'],
+  ['no leader was read since it changed', 'put a 1.5, promote, unread, step l', 'unjudged'],
+  ['a later reading has found the write', 'put a 1.5, promote, unread, peek 2 a=1.5, step l', 'stale'],
+  ['the leader has only a version that may never have been acknowledged', 'put a 1.5, force, read 2 a=1.4, step l', 'unjudged'],
+  ['an earlier step has lost the key', 'put a 1.5, force, read 2, step l', 'fresh'],
+])('if %s, as in "%s", a read that misses the write is %s', (_, story, kind) => {
+  const judge = new ReadJudge(new Story('sqlite', story).readable());
+  expect(judge.judge({ key: 'a', version: '1.3', startMs: 25, endMs: 26 }).kind).toBe(kind);
 });
 
 test('after a failed delete, a read without a value is fresh, and one with an old value is still stale', () => {
-  const keys = new WrittenKeys();
-  keys.addPut(WRITE);
-  keys.addFailedDelete('a');
-  const judge = new ReadJudge(keys.list());
+  const judge = new ReadJudge(new Story('sqlite', 'put a 1.5, failed-del a, step l').readable());
   expect([null, '1.4', '1.5'].map((version) => judge.judge({ ...READ, version }).kind)).toEqual(['fresh', 'stale', 'fresh']);
-});
-
-test.each([
-  { doneMs: 15, kind: 'unjudged' },
-  { doneMs: 8, kind: 'stale' },
-])('a read that misses a write of 10 ms is $kind if the leader restarted until $doneMs ms', ({ doneMs, kind }) => {
-  const changes = leaderChanges([{ kind: 'restart', text: '', nodes: ['n1'], began_ms: 5, at_ms: doneMs, until_ms: null }], 0, 'n1');
-  const writes = withLosses([{ ...WRITE, quorum: 0 }], { changes, rows: leaderWith('2.9'), replaced: new Set(), doQuorumsProtect: true });
-  expect(new ReadJudge(writes).judge(READ).kind).toBe(kind);
-});
-
-test.each([
-  { dumps: [null], kind: 'unjudged' },
-  { dumps: [null, '1.5'], kind: 'stale' },
-  { dumps: ['1.4', null, '1.4'], kind: 'unjudged' },
-])('after the dumps $dumps of the leader, a read of an old version is $kind', ({ dumps, kind }) => {
-  const keys = new WrittenKeys();
-  keys.addPut(WRITE);
-  for (const version of dumps) keys.keepSurvivors(version === null ? null : leaderWith(version));
-  expect(new ReadJudge(keys.list()).judge({ ...READ, version: '1.3' }).kind).toBe(kind);
 });

@@ -50,11 +50,19 @@ test.each([
 });
 
 test.each([
-  ['load failed==0', true],
-  ['load lost>0', false],
-])('beside the expectation "%s", the last line mentions lost writes: %s', (check, isMentioned) => {
-  const result = runWith([check], { lost_writes: { acknowledged: 3, lost: 1, is_exact: true, after: [] } });
-  expect(verdictLine(result).text.endsWith('lost writes do not fail this run')).toBe(isMentioned);
+  ['load', 'failed==0', 0, 'ok: the expectation is met; lost writes do not fail this run'],
+  ['load', 'lost==0', 0, 'ok: the expectation is met, but `lost` leaves out 2 lost writes; to check all steps, add'],
+  ['load', 'lost>0', 1, 'ok: the expectation is met, but `lost` leaves out 1 lost write; to check all steps, add'],
+  ['load', 'lost>0', 2, 'ok: the expectation is met'],
+  ['all', 'lost_total>0', 2, 'ok: the expectation is met'],
+])('of 2 lost writes, with `%s: [%s]` and a load that counted %d, the last line is "%s"', (subject, threshold, lost, line) => {
+  const sweeps = makeBenchRun({ quorums: [1] }).result.sweeps.map((sweep) => ({
+    ...sweep,
+    results: sweep.results.map((row) => ({ ...row, lost })),
+  }));
+  const expectations = [{ step: subject === 'all' ? subject : 'quorum=1', threshold, got: 0, is_met: true }];
+  const result = runWith([], { sweeps, expectations, lost_writes: { acknowledged: 3, lost: 2, is_exact: true, after: [] } });
+  expect(verdictLine(result).text.split('\n')[0]).toBe(line);
 });
 
 test('lost writes follow a failed step in the headline', () => {

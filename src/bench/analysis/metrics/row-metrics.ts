@@ -69,7 +69,7 @@ const STALE_READS = {
   whyPartial: ({ rows }) => (rows.some(foundFewValues) ? 'says little, because most reads found no value, and so count as fresh' : null),
 } satisfies Partial<RowMetric>;
 
-const MORE_LOST: Bound = { side: 'lower', doubt: 'whether more writes are lost: a later write of its key can hide a loss' };
+export const MORE_LOST: Bound = { side: 'lower', doubt: 'whether more writes are lost: a later write of its key can hide a loss' };
 const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
 const SETTLED_SOONER: Bound = { side: 'upper', doubt: 'whether the followers were in sync before kvctl read them' };
 
@@ -235,7 +235,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'lost',
     covers: 'lost_writes',
     needs:
-      "a leader at the end of the load. Put faults into its `during`, and not into later steps; with a fault, it also needs kvctl's own store",
+      "a leader at the end of the load, no fault in a later step, and after a fault kvctl's own store. `all: [lost_total==0]` covers all steps on every store",
     value: ({ row }) => row.lost ?? null,
     bound: ({ row }) => (row.lost ? MORE_LOST : null),
     whyPartial: ({ rowsOfLoad }) => (totalOf(rowsOfLoad, 'successes') === 0 ? 'says nothing, because no write was acknowledged' : null),

@@ -1,8 +1,9 @@
-/** The metrics of the steps `stale-reads`, `parity` and `wait`. metric.ts explains the members of an entry. */
+/** The metrics of the steps `stale-reads`, `parity` and `wait`, and of a whole scenario. metric.ts explains the members of an entry. */
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { list } from '../../../lib/text.ts';
-import type { ParityColumn, StalePoint, StaleReads } from '../result-schema.ts';
+import type { Bound } from '../bound.ts';
+import type { LossAccount, ParityColumn, StalePoint, StaleReads } from '../result-schema.ts';
 import { isCompared } from '../row-figures.ts';
 import type { Value } from '../threshold.ts';
 import type { Metric, Scope } from './metric.ts';
@@ -140,4 +141,17 @@ export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
   },
   { names: ['waiting_writes'], meaning: 'number of writes that wait for their quorum', value: (seen) => seen.waiting_writes },
   { names: ['leader'], meaning: 'the phase of the leader', words: LEADER_PHASES, value: (seen) => seen.leader },
+];
+
+const MORE_LOST_IN_TOTAL: Bound = { side: 'lower', doubt: 'whether more writes were lost' };
+
+export const ACCOUNT_METRICS: readonly Metric<LossAccount>[] = [
+  {
+    names: ['lost_total'],
+    meaning: 'number of acknowledged writes of all steps that [were lost](verdicts.md#lost-writes)',
+    covers: 'lost_writes',
+    needs: 'a leader at the end. It is only a lower bound if a key is written again during the load in which the leader changes',
+    value: ({ lost, is_exact: isExact }) => (isExact ? lost : { atLeast: lost }),
+    bound: ({ is_exact: isExact }) => (isExact ? null : MORE_LOST_IN_TOTAL),
+  },
 ];

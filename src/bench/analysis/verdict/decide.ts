@@ -1,7 +1,7 @@
 import type { Metric } from '../metrics/metric.ts';
 import type { RunResult } from '../result-schema.ts';
 import { MAX_FAILED_SHARE } from '../row-reliability.ts';
-import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, findingAt, type Place } from './finding.ts';
+import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, findingAt, type Place, WHOLE_RUN } from './finding.ts';
 
 export type Verdict = RunResult['verdict'];
 
@@ -104,8 +104,9 @@ export function worstFirst(a: Finding, b: Finding): number {
   return FINDING_KINDS.indexOf(a.kind) - FINDING_KINDS.indexOf(b.kind);
 }
 
-/** Returns true for the same row, and for a whole step and one of its rows. */
+/** Returns true for the same row, and for the whole run or a whole step and one of its rows. */
 function overlaps(a: Place, b: Place): boolean {
+  if (a.step === WHOLE_RUN) return true;
   return a.step === b.step && (a.row === b.row || a.row === a.step || b.row === b.step);
 }
 

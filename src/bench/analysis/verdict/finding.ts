@@ -53,6 +53,9 @@ export type FindingKind = Finding['kind'];
 export type Acceptance = NonNullable<Finding['accepted_by']>;
 export type Place = Pick<Finding, 'step' | 'row'>;
 
+/** The subject of a threshold on the account of a scenario. No step can have this name. */
+export const WHOLE_RUN = 'all';
+
 export function wholeStep(step: string): Place {
   return { step, row: step };
 }

@@ -1,6 +1,7 @@
 /** The figures by which charts compare whole loads. */
 
 import { greatestLag } from '../../analysis/lag.ts';
+import { lostIn } from '../../analysis/loads.ts';
 import { readMetric } from '../../analysis/metrics/row-metrics.ts';
 import { isUntimed, requestsPerSecond } from '../../analysis/row-figures.ts';
 import { figure, latencyText, ms } from '../format.ts';
@@ -35,9 +36,12 @@ export const FIGURES: Readonly<Record<FigureName, Figure>> = {
   lost: {
     title: 'Lost acknowledged writes',
     noun: 'lost writes',
-    axis: 'lost writes, at least',
+    axis: 'lost writes',
     format: String,
-    measure: ({ lost }) => (lost === undefined ? null : { value: lost }),
+    measure: (row) => {
+      const losses = lostIn(row);
+      return losses === undefined ? null : { value: losses.lost, isOpen: !losses.is_exact };
+    },
   },
   outage: {
     title: 'Longest time without a successful write',

@@ -6,7 +6,9 @@
 
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
-import { ms } from '../format.ts';
+import { lostIn } from '../../analysis/loads.ts';
+import type { LossCount } from '../../analysis/result-schema.ts';
+import { lostClause, ms } from '../format.ts';
 import type { RawRequest as TimePoint } from '../input.ts';
 import { roundUp, ticksTo } from './axes.ts';
 import { type Chart, type ChartSpec, COLOR, COLORS, onAxis, stackViews, TEXT, UPRIGHT_TITLE } from './chart.ts';
@@ -32,7 +34,7 @@ export function timeChart(result: Run, points: readonly TimePoint[]): Chart | nu
   if (points.length === 0) return null;
   const writes = points.filter((point) => point.op === 'put');
   const reads = points.filter((point) => point.op === 'get');
-  const title = writes.length === 0 ? outcomeText(reads, 'read') : outcomeText(writes, 'write');
+  const title = writes.length === 0 ? outcomeText(reads, 'read') : outcomeText(writes, 'write') + lostClause(lossesOfLoads(result));
   const alt = `${title}. ${altText(result, writes, reads)}`;
   const scale = scaleOf(result, points);
   const { strip, lines } = markStrip(result, scale);
@@ -47,6 +49,11 @@ export function timeChart(result: Run, points: readonly TimePoint[]): Chart | nu
     spec: { layer: [...lines, ...layer], encoding: { x: timeAxis(scale, i === panels.length - 1) } },
   }));
   return { name: 'time', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, strip === null ? views : [strip, ...views]) };
+}
+
+/** The chart has the writes of the loads, and not those of other steps. */
+function lossesOfLoads({ loads }: Run): (LossCount | undefined)[] {
+  return loads.flatMap(({ lastRow }) => [lostIn(lastRow), lastRow.lost_writes?.later, lastRow.lost_writes?.of_earlier_rows]);
 }
 
 function scaleOf(result: Run, points: readonly TimePoint[]): TimeScale {

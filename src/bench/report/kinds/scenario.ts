@@ -59,7 +59,7 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
   const ofLoads = [...steadyCharts(result, loads), ...fileCharts(result, loads)];
   const ofFiles = [...ofLoads, ...staleFileCharts(result), ...unprefixedCharts(input), firstLoadTimeline(input, loads)];
   // A violation displaces the headline, which would name the lost writes of all steps.
-  const losses = verdict === 'violation' ? textBlocks(...lossSentences(result)) : [];
+  const losses = verdict === 'violation' ? textBlocks(...lossSentences(result, loads)) : [];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts: layout.parts,

@@ -11,6 +11,7 @@ import { seriesChart } from '../charts/runs.ts';
 import { chartBlocks, type Headline, headlineFrom, type ReportDocument, type Terms, titledBlocks } from '../document.ts';
 import { engineFinding } from '../explain/engine.ts';
 import { explainConclusion } from '../explain/latency.ts';
+import { lostText } from '../format.ts';
 import type { ReportInput } from '../input.ts';
 import { repeatedParityTable } from '../parity-table.ts';
 import { referenceSections, startText } from '../reference.ts';
@@ -77,10 +78,20 @@ function captionOf({ pooled: { results, sweeps }, plannedRuns }: SeriesInput): s
 
 function findingsOf({ results, sweeps }: PooledRuns): Headline {
   const [sweep, otherSweep] = sweeps;
-  if (sweep === undefined) return headlineFrom([]);
+  if (sweep === undefined) return headlineFrom(lossesOfRuns(results));
   const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps }));
   const ofWrites = otherSweep === undefined ? explainTrend(sweep, results) : [`${engineFinding(sweeps)}.`];
-  return headlineFrom(explainOnlyReads(loads) ?? [...ofWrites, ...explainStaleReads(loads)]);
+  return headlineFrom([...lossesOfRuns(results), ...(explainOnlyReads(loads) ?? [...ofWrites, ...explainStaleReads(loads)])]);
+}
+
+/** Numbered folders can hold the runs of a scenario. */
+function lossesOfRuns(results: readonly RunResult[]): string[] {
+  const accounts = results.map(({ lost_writes: account }) => account);
+  const lost = accounts.reduce((sum, account) => sum + (account?.lost ?? 0), 0);
+  if (lost === 0) return [];
+  const runs = accounts.filter((account) => account?.lost).length;
+  const total = lostText({ lost, is_exact: accounts.every((account) => account?.is_exact) });
+  return [`Acknowledged writes were lost in ${runs} of ${count(results.length, 'run')}, ${total} in all.`];
 }
 
 /** The interval of two or three runs is very wide. A trend that each run shows by itself holds nevertheless. */

@@ -5,7 +5,7 @@
  */
 
 import { capitalised, count } from '../../../lib/text.ts';
-import { lostIn, type Run, totalOf } from '../../analysis/loads.ts';
+import { type Run, totalOf } from '../../analysis/loads.ts';
 import { poolReads } from '../../analysis/pool-runs.ts';
 import { hasOnlyReads } from '../../analysis/row-figures.ts';
 import { type Headline, headlineFrom } from '../document.ts';
@@ -17,7 +17,7 @@ import { isSwept } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { areSteady, comparedLoads, explainChanges, explainOtherChanges, isQuorumSweep } from './changes.ts';
-import { type LabelledLoad, lostText, type Reading, sweepsOf, whereOf } from './labels.ts';
+import { type LabelledLoad, type Reading, sweepsOf, whereOf } from './labels.ts';
 import { lossSentences } from './losses.ts';
 import { staleShares, staleStepFailures } from './stale-reads.ts';
 import { failureSentences, hasShownClaim } from './verdict.ts';
@@ -25,11 +25,10 @@ import { failureSentences, hasShownClaim } from './verdict.ts';
 export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): Headline {
   const { shows, steps, verdict } = result;
   const failures = failureSentences(result);
-  const losses = lossSentences(result);
+  const losses = lossSentences(result, loads);
   if (failures.length > 0) return { ...headlineFrom([...failures, ...losses]), isBad: verdict !== 'interrupted' };
   if (shows !== undefined && hasShownClaim(result)) return headlineFrom([...losses, shows]);
-  if (losses.length > 0)
-    return headlineFrom([...losses, ...compareLosses(loads), ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
+  if (losses.length > 0) return headlineFrom([...losses, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
   const compared = comparedLoads(loads);
   const harms = explainHarm(result, loads);
   if (harms.length > 0) return headlineFrom(isQuorumSweep(compared) ? harms : [...harms, ...explainOtherChanges(compared)]);
@@ -43,7 +42,6 @@ export function scenarioHeadline(result: Run, loads: readonly LabelledLoad[]): H
   return headlineFrom(candidates.find((sentences) => sentences.length > 0) ?? []);
 }
 
-const LOST_WRITES = 'the number of lost writes';
 const STALE_SHARE = 'the share of stale reads';
 
 /** Returns a sentence if a read of a load was stale. */
@@ -61,12 +59,6 @@ export function explainOnlyReads(loads: readonly LabelledLoad[]): string[] | nul
   ];
 }
 
-/** Says which loads have lost writes, if several have counted them. */
-function compareLosses(loads: readonly LabelledLoad[]): string[] {
-  const readings = loads.flatMap(lostWrites);
-  return readings.length > 1 ? describeHarm(LOST_WRITES, readings) : [];
-}
-
 function explainContradictions({ steps }: Run): string[] {
   const reads = steps.filter(({ kind, status }) => kind === 'get' && status !== 'skipped');
   const missing = reads.filter(({ contradiction }) => contradiction !== undefined);
@@ -78,7 +70,6 @@ function explainHarm(result: Run, loads: readonly LabelledLoad[]): string[] {
   // A load without events has no outage, even if all its writes failed.
   const doOutagesCoverFailures = loads.every(({ rows, timeline }) => totalOf(rows, 'fails') === 0 || timeline?.outages.length);
   const harms = [
-    ...describeHarm(LOST_WRITES, loads.flatMap(lostWrites)),
     ...describeHarm('the longest outage of writes', doOutagesCoverFailures ? loads.flatMap(longestOutage) : []),
     ...describeHarm('the number of failed writes', [...loads.flatMap(failedWrites), ...staleStepFailures(result, 'writes')]),
     ...describeHarm('the number of failed reads', [...loads.flatMap(failedReads), ...staleStepFailures(result, 'reads')]),
@@ -117,11 +108,6 @@ function greatestOf(readings: readonly Reading[]): Reading | undefined {
 
 function readingOf({ step, swept }: LabelledLoad, value: number, text: string): Reading[] {
   return [{ value, text, step, where: whereOf({ step: '', swept }) }];
-}
-
-function lostWrites(load: LabelledLoad): Reading[] {
-  const lost = lostIn(load);
-  return lost === undefined ? [] : readingOf(load, lost, lostText(lost));
 }
 
 function longestOutage(load: LabelledLoad): Reading[] {

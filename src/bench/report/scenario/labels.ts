@@ -125,11 +125,6 @@ export function startNote(loads: readonly LabelledLoad[]): string {
   return `At the start: ${parts.filter((part) => part !== '').join(', ')}.`;
 }
 
-/** A count of lost writes is a lower bound. */
-export function lostText(lost: number): string {
-  return lost === 0 ? '0' : `at least ${lost}`;
-}
-
 /** Returns the simultaneous events that begin a phase. */
 export function eventsText({ events }: Pick<Phase, 'events'>): string {
   return events.map(({ text }) => text).join(' + ');

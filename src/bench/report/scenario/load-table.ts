@@ -5,8 +5,8 @@
 
 import { withoutFailureCaveat } from '../../analysis/caveats.ts';
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
-import { lostIn } from '../../analysis/loads.ts';
-import type { Outage, QuorumResult, RowFigures } from '../../analysis/result-schema.ts';
+import { hasLost, lostIn } from '../../analysis/loads.ts';
+import type { LossCount, Outage, QuorumResult, RowFigures } from '../../analysis/result-schema.ts';
 import { mayHaveStaleReads, requestsPerSecond, throughputIn } from '../../analysis/row-figures.ts';
 import { isThinPercentile } from '../../analysis/row-reliability.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
@@ -69,13 +69,8 @@ const COLUMNS: readonly OptionalColumn[] = [
     isShown: inAnyLine(({ unreplicated }) => unreplicated),
     value: ({ unreplicated = 0 }) => `${unreplicated}`,
   },
-  {
-    heading: 'lost',
-    ...HARM,
-    isShown: inAnyLine(({ load }) => load.has_new_leader || lostIn(load)),
-    isBad: (line) => endsLoad(line) && Boolean(lostIn(line.load)),
-    value: (line) => (endsLoad(line) ? lostCell(line.load.lastRow) : ''),
-  },
+  { ...lossColumn('lost', lostIn), isShown: inAnyLine(({ load }) => load.has_new_leader || hasLost(load)) },
+  lossColumn('lost later', (row) => row.lost_writes?.later),
   { heading: 'write outage', ...HARM, isShown: inAnyLine(({ outages }) => outages.length), value: outagesCell },
   {
     heading: 'mean',
@@ -159,6 +154,18 @@ export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
 function shownColumns(lines: readonly LoadLine[]): OptionalColumn[] {
   const notable = notableFigures(lines);
   return COLUMNS.filter(({ isShown, figure: own }) => isShown?.(lines) || notable.some(({ name }) => name === own));
+}
+
+/** The count of a whole load stands in its last line. */
+function lossColumn(heading: string, countIn: (row: RowFigures) => LossCount | undefined): OptionalColumn {
+  const hasLoss = ({ load }: LoadLine): boolean => Boolean(countIn(load.lastRow)?.lost);
+  return {
+    heading,
+    ...HARM,
+    isShown: inAnyLine(hasLoss),
+    isBad: (line) => endsLoad(line) && hasLoss(line),
+    value: (line) => (endsLoad(line) ? lostCell(countIn(line.load.lastRow)) : ''),
+  };
 }
 
 /** A load with phases has no rate that describes one of them. */

@@ -1,23 +1,42 @@
 /** Words the account of a scenario's acknowledged writes. */
 import { capitalised, count, list } from '../../../lib/text.ts';
-import type { RunResult } from '../../analysis/result-schema.ts';
+import { lostIn } from '../../analysis/loads.ts';
+import type { LossCount, RowFigures, RunResult } from '../../analysis/result-schema.ts';
+import { lostText } from '../format.ts';
+import { type LabelledLoad, whereOf } from './labels.ts';
 
-/** The table of steps has all faults. */
-const MAX_FAULTS = 5;
+/** The tables have all faults, and all loads. */
+const MAX_LISTED = 5;
 
 /** Returns a clause like `40 of 40 acknowledged writes were lost, after "kill n1"`; null unless a write is known to be lost. */
 export function describeLosses({ lost_writes: account }: RunResult): string | null {
   if (account === undefined || account.lost === 0) return null;
   const { acknowledged, lost, is_exact: isExact, after } = account;
-  const bound = isExact || lost === acknowledged ? '' : 'at least ';
-  const loss = `${bound}${lost} of ${count(acknowledged, 'acknowledged write')} ${lost === 1 ? 'was' : 'were'} lost`;
-  const faults = after.slice(0, MAX_FAULTS).map((fault) => `"${fault}"`);
-  if (after.length > MAX_FAULTS) faults.push(count(after.length - MAX_FAULTS, 'more fault'));
-  return faults.length === 0 ? loss : `${loss}, after ${list(faults)}`;
+  const number = lostText({ lost, is_exact: isExact || lost === acknowledged });
+  const loss = `${number} of ${count(acknowledged, 'acknowledged write')} ${lost === 1 ? 'was' : 'were'} lost`;
+  const faults = after.map((fault) => `"${fault}"`);
+  return faults.length === 0 ? loss : `${loss}, after ${shortList(faults, 'more fault')}`;
 }
 
-/** Returns the same as a sentence, or nothing. */
-export function lossSentences(result: RunResult): string[] {
-  const losses = describeLosses(result);
-  return losses === null ? [] : [`${capitalised(losses)}.`];
+/** Returns the same as a sentence, then which loads have lost writes themselves, and what rows have destroyed of earlier rows. */
+export function lossSentences(result: RunResult, loads: readonly LabelledLoad[]): string[] {
+  const total = describeLosses(result);
+  const placed = (countIn: (row: RowFigures) => LossCount | undefined): string[] =>
+    loads.flatMap((load) => {
+      const losses = countIn(load.lastRow);
+      return losses?.lost ? lostText(losses) + whereOf(load) : [];
+    });
+  const own = placed(lostIn);
+  const destroyed = placed((row) => row.lost_writes?.of_earlier_rows);
+  const sentences = total === null ? [] : [`${capitalised(total)}.`];
+  // A run of an older version has only the counts of its loads.
+  if (own.length > 0 && (loads.length > 1 || total === null))
+    sentences.push(`Writes lost during their own load: ${shortList(own, 'more load')}.`);
+  if (destroyed.length > 0) sentences.push(`Writes of earlier rows that a row destroyed: ${shortList(destroyed, 'more row')}.`);
+  return sentences;
+}
+
+function shortList(items: readonly string[], more: string): string {
+  const others = items.length - MAX_LISTED;
+  return list(others > 0 ? [...items.slice(0, MAX_LISTED), count(others, more)] : items);
 }

@@ -1,15 +1,14 @@
 /** The outages of a scenario's loads, with their times and events. */
 
-import { lostIn, totalOf } from '../../analysis/loads.ts';
+import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
 import type { Outage } from '../../analysis/result-schema.ts';
-import { tenths } from '../format.ts';
+import { lostCell } from '../columns.ts';
+import { BOUND_NOTE, tenths } from '../format.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';
-import { inStep, type LabelledLoad, labelColumns, lostText } from './labels.ts';
+import { inStep, type LabelledLoad, labelColumns } from './labels.ts';
 
 const EVENTS_NOTE = 'An outage lists the events since the last acknowledged write was due.';
 const LONGEST_NOTE = 'Of several outages between the same two events, only the longest is shown.';
-const UNCOUNTED_NOTE =
-  "Lost writes are counted only on kvctl's own store. Without a leader at the end, kvctl can prove some losses, but cannot rule them out.";
 
 interface OutageLine {
   readonly load: LabelledLoad;
@@ -24,7 +23,7 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
     const [first, ...others] = load.timeline?.outages ?? [];
     return [{ load, outage: first, isFirst: true }, ...others.map((outage) => ({ load, outage, isFirst: false }))];
   });
-  if (lines.every(({ load, outage }) => outage === undefined && !lostIn(load))) return null;
+  if (lines.every(({ load, outage }) => outage === undefined && !hasLost(load))) return null;
   const counted = (heading: string, textOf: (load: LabelledLoad) => string | null): ColumnDefinition<OutageLine> => ({
     heading,
     isNumber: true,
@@ -38,20 +37,16 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
     { ...counted('writes', ({ rows }) => `${totalOf(rows, 'requests')}`), priority: 'low' },
     { ...counted('failed', ({ rows }) => `${totalOf(rows, 'fails')}`), isBrief: true },
     ...(hasUnreplicated ? [unreplicated] : []),
-    { ...counted('lost', lostCell), isBrief: true, isBad: ({ load, isFirst }) => isFirst && (lostIn(load) ?? 0) > 0 },
+    {
+      ...counted('lost', ({ lastRow }) => lostCell(lostIn(lastRow))),
+      isBrief: true,
+      isBad: ({ load, isFirst }) => isFirst && hasLost(load),
+    },
     { heading: 'no write acknowledged', wrapAt: 12, isBrief: true, value: outageTimes },
     ...(lines.some(alreadyDown) ? [down] : []),
     { heading: 'events', isWrapped: true, value: outageEvents },
   ];
-  const isUncounted = loads.some((load) => lostIn(load) === undefined);
-  const notes = [EVENTS_NOTE, LONGEST_NOTE];
-  if (isUncounted) notes.push(UNCOUNTED_NOTE);
-  return { title: `Outages of writes${inStep(loads)}`, table: tableOf(columns, lines, notes) };
-}
-
-function lostCell(load: LabelledLoad): string | null {
-  const lost = lostIn(load);
-  return lost === undefined ? null : lostText(lost);
+  return { title: `Outages of writes${inStep(loads)}`, table: tableOf(columns, lines, [EVENTS_NOTE, LONGEST_NOTE, BOUND_NOTE]) };
 }
 
 /** Returns the nodes that were down both in the first phase of the outage and before it. */

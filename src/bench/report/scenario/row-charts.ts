@@ -1,7 +1,7 @@
 /** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
 
 import { capitalised, list } from '../../../lib/text.ts';
-import { lostIn } from '../../analysis/loads.ts';
+import { hasLost } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
@@ -83,7 +83,7 @@ function situationsChart(loads: readonly LabelledLoad[]): Chart[] {
 function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
   const figures: FigureName[] = ['latency', 'throughput'];
   if (loads.some(({ timeline }) => timeline !== undefined)) figures.push('outage');
-  if (loads.some((load) => lostIn(load))) figures.push('lost');
+  if (loads.some(hasLost)) figures.push('lost');
   return figures;
 }
 

@@ -8,7 +8,7 @@ import { roundUp } from '../charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, fitted, lineColor, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
 import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } from '../charts/time.ts';
 import { lanesOf, type TimeScale } from '../charts/time-marks.ts';
-import { lagWithNode, short, staleText } from '../format.ts';
+import { lagWithNode, lostClause, short, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
 import { GAP_LEGEND, lagPlot, type Plot, readLanes } from './follower-panels.ts';
 import { eventsText, type LabelledLoad, labelOf, startNote } from './labels.ts';
@@ -127,7 +127,7 @@ function stripsOf({ load, writes, reads, lag }: Recording, axes: Axes): Strip[] 
   const colorOf = (node: string): string => lineColor(Math.max(0, nodes.indexOf(node)));
   const strips: Strip[] = [];
   if (writes.length > 0) {
-    const lost = lostIn(load) ? `; acknowledged but lost: at least ${lostIn(load)}` : '';
+    const lost = lostClause([lostIn(load.lastRow), load.lastRow.lost_writes?.later]);
     const heading = withScale(`${label}: ${outcomeText(writes, 'write')}${lost}`, axes.writes);
     strips.push({ heading, ...requestsPanel(writes, time, axes.writes, { most }) });
   }

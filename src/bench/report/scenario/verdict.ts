@@ -5,6 +5,7 @@ import type { QuorumResult, RunResult } from '../../analysis/result-schema.ts';
 import { explainGot } from '../../analysis/run-verdict.ts';
 import { checkingStepOf } from '../../analysis/step-checks.ts';
 import { openFindings } from '../../analysis/verdict/decide.ts';
+import { WHOLE_RUN } from '../../analysis/verdict/finding.ts';
 import type { Line } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
 import { missedExpectations } from '../kinds/kind.ts';
@@ -16,7 +17,8 @@ export function failureSentences(result: Run): readonly string[] {
   // An error leaves the expectations of later steps without values. Otherwise a step fails only by its own expectation.
   const missed = result.verdict === 'failed' ? undefined : missedExpectations(result).find((each) => !each.is_inconclusive);
   if (missed === undefined || checkingStepOf(missed, result) !== null) return explainSteps(result);
-  return [`Expectation not met: ${missed.threshold} at ${missed.step}, which got ${explainGot(missed, result)}.`];
+  const place = missed.step === WHOLE_RUN ? '' : ` at ${missed.step}`;
+  return [`Expectation not met: ${missed.threshold}${place}, which got ${explainGot(missed, result)}.`];
 }
 
 /** Returns null if the headline has the error that ended a step. */

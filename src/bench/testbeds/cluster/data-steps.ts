@@ -4,7 +4,6 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
@@ -46,20 +45,11 @@ async function noteRead(context: StepContext, step: DataStep, answer: DataAnswer
 }
 
 function noteWrite(context: StepContext, step: DataStep, answer: DataAnswer, sent: Pick<StepWrite, 'node' | 'sentMs'>): void {
-  const { writtenKeys, audit, control } = context;
-  const { kind, key } = step;
-  const isDelete = kind === 'del';
-  if (!answer.ok) {
-    if (!isDelete) return;
-    writtenKeys.addFailedDelete(key);
-    audit.addFailedDelete(key);
-    return;
-  }
-  const quorum = step.quorum ?? control.settings.quorum;
-  const write = { key, version: versionOf(answer.version), quorum };
-  if (isDelete) writtenKeys.addDelete(write);
-  else writtenKeys.addPut(write);
-  audit.addWrite(context, { ...sent, key, version: answer.version, quorum, isDelete });
+  const { audit, control } = context;
+  const { key } = step;
+  const kind = step.kind === 'del' ? 'delete' : 'put';
+  if (answer.ok) audit.addWrite(context, { ...sent, key, kind, version: answer.version, quorum: step.quorum ?? control.settings.quorum });
+  else if (kind === 'delete') audit.addFailedDelete(context, key);
 }
 
 /** Returns the expectation in the form of a threshold, for example `value==1` or `error==quorum_not_met`. */

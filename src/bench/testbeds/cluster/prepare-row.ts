@@ -78,7 +78,7 @@ async function letOlderMessagesLeave(context: StepContext, settings: RowSettings
 
 /** Writes each key once in the size of the row. Returns what has prevented that. */
 async function refillKeys(context: StepContext, settings: RowSettings, { keys, valueBytes }: Refill): Promise<OlderValues | undefined> {
-  const { cluster, plan, signal, writtenKeys } = context;
+  const { cluster, plan, signal, audit } = context;
   const { quorum } = settings;
   if (keys === 0) return 'no_warmup';
   // The writes would change what the fault leaves for the row to measure, such as the lag of a follower that is cut off.
@@ -87,7 +87,7 @@ async function refillKeys(context: StepContext, settings: RowSettings, { keys, v
   const spec = { ...writes, phase: 'warmup', quorum: 0, requestQuorum: 0, connections: Math.min(keys, CONNECTIONS_WITH_DELAYS) } as const;
   const onSample = (done: number): void => context.progress({ phase: 'warmup', done });
   const { samples } = await runLoad(spec, await connectorOf(cluster, { quorum, delays: [] }), { signal, onSample });
-  writtenKeys.add(samples);
+  audit.addUnmeasured(context, samples, 'fill');
   await letFollowersCatchUp(context, settings);
   return samples.every(({ ok }) => ok) ? undefined : 'failed_writes';
 }
@@ -98,14 +98,14 @@ function isFaultInForce({ control: { settings } }: StepContext, { up, delays, fa
 }
 
 async function sendWarmUp(context: StepContext, settings: RowSettings, load: LoadOptions, target: Connect): Promise<readonly Sample[]> {
-  const { cluster, plan, signal, writtenKeys } = context;
+  const { cluster, plan, signal, audit } = context;
   const { warmup: writes, concurrency: connections, keys, valueBytes } = load;
   if (writes === 0) return [];
   const { quorum } = settings;
   const spec = { quorum, phase: 'warmup', writes, connections, keyPrefix: cluster.keyPrefix, keys, valueBytes, seed: plan.seed } as const;
   const onSample = (done: number): void => context.progress({ phase: 'warmup', done });
   const { samples } = await runLoad(spec, target, { signal, onSample });
-  writtenKeys.add(samples);
+  audit.addUnmeasured(context, samples, 'warmup');
   await letFollowersCatchUp(context, settings);
   return samples;
 }

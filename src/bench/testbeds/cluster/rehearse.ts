@@ -1,10 +1,11 @@
 /** Measures the rounds of a rehearsal (plan/rehearsal.ts), and records only their writes and rates. */
-import type { StepProgress } from '../../execute/execute-plan.ts';
+import type { StepData, StepProgress } from '../../execute/execute-plan.ts';
 import { Recorder } from '../../execute/recorder.ts';
 import { isSteady, type Rehearsal } from '../../plan/rehearsal.ts';
 import { applySettings, measureRow, type RowPast } from './measure-step.ts';
 import type { StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
+import { WriteAudit } from './write-audit.ts';
 
 const NO_PAST: RowPast = { earlierDelays: [], refill: null, limitedTo: undefined };
 
@@ -17,8 +18,11 @@ export async function rehearse(context: StepContext, { round, maxRounds }: Rehea
   const progress = (doing: StepProgress): void => {
     if ('done' in doing) context.progress({ phase: 'warmup', done: earlierWrites + writes + Math.round(doing.done * writeShare) });
   };
-  const unrecorded = { ...context, recorder: new Recorder(context.plan), keep: async () => {}, warn: () => {}, progress };
+  // The ledger of the run gets the writes of a round as those of a warm-up.
+  const keep = async ({ samples = [] }: StepData): Promise<void> => context.audit.addUnmeasured(context, samples, 'fill');
+  const unrecorded = { ...context, recorder: new Recorder(context.plan), audit: new WriteAudit(), keep, warn: () => {}, progress };
   while (rates.length < maxRounds && !isSteady(rates) && !context.signal.aborted) {
+    unrecorded.audit.open(unrecorded);
     await applySettings(unrecorded, round);
     const row = await measureRow(unrecorded, round, NO_PAST);
     if (row === null) break;

@@ -17,7 +17,7 @@ import { downNodes, faultsAt } from '../../analysis/timeline.ts';
 import type { LackedKey, TraceParity } from '../../analysis/trace-parity.ts';
 import type { StepContext } from './step-context.ts';
 import type { TimedLoad } from './timed-load.ts';
-import type { WrittenKeys } from './written-keys.ts';
+import type { WriteAudit } from './write-audit.ts';
 
 /** How long a follower may take to catch up in addition to its simulated delay. */
 const SETTLE_MS = 10_000;
@@ -77,13 +77,13 @@ interface Evidence {
   readonly traced: TraceParity | null;
 }
 
-export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext, { load, first, final, traced }: Evidence): RowParity {
+export function rowParity({ cluster, audit, recorder, nowMs }: StepContext, { load, first, final, traced }: Evidence): RowParity {
   const acknowledged = load.samples.filter(({ op, ok }) => op === 'put' && ok);
   const lastResponseMs = load.beganMs + load.elapsedMs;
   const lastAckMs = acknowledged.length === 0 ? lastResponseMs : load.beganMs + (acknowledged.at(-1)?.endMs ?? 0);
   const marks = recorder.marks.list(nowMs());
   const atLastAck = first.rows.map((row) => {
-    return traced === null ? row : tracedRow(row, traced, writtenKeys, wentDownAfter(lastAckMs, row.node, marks));
+    return traced === null ? row : tracedRow(row, traced, audit, wentDownAfter(lastAckMs, row.node, marks));
   });
   const totals = parityTotals(atLastAck);
   const observedMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
@@ -124,7 +124,7 @@ function wentDownAfter(atMs: Ms, node: string, marks: readonly Mark[]): boolean 
  * Returns the row with the counts of the trace. A reading that found wrong data stays as it is, and so does that of an unreachable
  * follower, unless the follower is known to have been up at the last acknowledgement.
  */
-function tracedRow(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: WrittenKeys, wentDownLater: boolean): ParityRow {
+function tracedRow(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: WriteAudit, wentDownLater: boolean): ParityRow {
   const { why, unverified_keys, ...read } = row;
   const lackedKeys = lacked.get(read.node);
   // A follower that has confirmed every write was up long enough, even if it is unreachable now.

@@ -17,10 +17,10 @@ import { ReadJudge } from '../../analysis/staleness.ts';
 import { staleFindings } from '../../analysis/verdict/stale-findings.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { closingAfter } from '../../workload/load-connections.ts';
-import { traceSince } from './measure-step.ts';
 import { prepareRow } from './prepare-row.ts';
 import { settleTimeoutMs } from './row-parity.ts';
 import { readRowSettings } from './row-settings.ts';
+import { traceSince } from './row-state.ts';
 import { isBeyondModel, type StepContext } from './step-context.ts';
 
 /** Number of writers. More of them would put so much load on the cluster that it changes the results. */
@@ -129,9 +129,9 @@ function staleClient(context: StepContext, step: StaleStep, place: number, quoru
       if (!written.ok) return null;
       const { version, endMs } = written;
       if (version === null) return [];
-      context.audit.addWrite(context, { key, version, quorum, sentMs, node: cluster.leader.id });
+      context.audit.addWrite(context, { key, version, quorum, sentMs, node: cluster.leader.id, kind: 'put' });
       if (follower === undefined) return [];
-      const judge = new ReadJudge([{ key, version: versionOf(version), quorum, acknowledgedMs: endMs }]);
+      const judge = new ReadJudge([{ key, version: versionOf(version), acknowledgedMs: endMs }]);
       const reads = step.afterMs.map(async (afterMs, at): Promise<StaleRead> => {
         await sleepUntil(endMs + afterMs, signal);
         const read = await (follower.connections[at] as LoadConnection).get(key);

@@ -17,14 +17,12 @@ import type { ExperimentCluster } from './open-cluster.ts';
 import type { OtherClients } from './other-clients.ts';
 import type { RowSettings } from './row-settings.ts';
 import type { WriteAudit } from './write-audit.ts';
-import type { WrittenKeys } from './written-keys.ts';
 
 export interface StepContext extends PlanRun {
   readonly cluster: ExperimentCluster;
   readonly control: ClusterControl;
   /** Null for a temporary cluster. */
   readonly otherClients: OtherClients | null;
-  readonly writtenKeys: WrittenKeys;
   readonly audit: WriteAudit;
 }
 

@@ -8,9 +8,8 @@ import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.
 import { assert } from '../../../lib/assert.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
-import type { RunResult } from '../../analysis/result-schema.ts';
 import { AT_LEADER } from '../../analysis/sweep-schema.ts';
-import type { Finding } from '../../analysis/verdict/finding.ts';
+import type { Audit } from '../../analysis/writes/account.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { Condition } from '../../plan/condition.ts';
 import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
@@ -29,7 +28,6 @@ import { noteBadNetwork, runActStep, type StepContext } from './step-context.ts'
 import { conditionOf, runUndoStep } from './undo-step.ts';
 import { warmUpCluster } from './warm-up.ts';
 import { WriteAudit } from './write-audit.ts';
-import { WrittenKeys } from './written-keys.ts';
 
 /** Opens the cluster of the plan, or for a step of the kind `cluster` the one that replaces it. */
 export type OpenCluster = (instead: RebuildStep | null) => Promise<ExperimentCluster>;
@@ -51,7 +49,6 @@ export class ClusterTestbed implements Testbed {
   readonly #earlierDelays: Delays[] = [];
   /** What could not be removed of clusters that were replaced. */
   readonly #failures: string[] = [];
-  #writtenKeys = new WrittenKeys();
   readonly #audit = new WriteAudit();
 
   static async open(plan: ExperimentPlan, openCluster: OpenCluster): Promise<ClusterTestbed> {
@@ -83,7 +80,6 @@ export class ClusterTestbed implements Testbed {
       if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
       await this.#warmUp(cluster, run, null);
     });
-    this.#audit.open(this.#contextOf(run));
   }
 
   async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
@@ -113,12 +109,8 @@ export class ClusterTestbed implements Testbed {
     await (hasFailed ? this.#audit.close(context) : this.#audit.finish(context));
   }
 
-  findings(): readonly Finding[] {
-    return this.#audit.findings();
-  }
-
-  complete(result: RunResult): RunResult {
-    return this.#audit.complete(result);
+  audit(): Audit {
+    return this.#audit.state();
   }
 
   #contextOf(run: PlanRun): StepContext {
@@ -127,7 +119,6 @@ export class ClusterTestbed implements Testbed {
       cluster: this.#cluster as ExperimentCluster,
       control: this.#control as ClusterControl,
       otherClients: this.#otherClients,
-      writtenKeys: this.#writtenKeys,
       audit: this.#audit,
     };
   }
@@ -195,7 +186,6 @@ export class ClusterTestbed implements Testbed {
       this.#control ??= await ClusterControl.open(cluster, run.signal);
       await this.#warmUp(cluster, run, step);
     });
-    this.#audit.open(this.#contextOf(run));
     return { isMet: true, detail: step.title };
   }
 
@@ -213,6 +203,8 @@ export class ClusterTestbed implements Testbed {
   async #warmUp(cluster: ExperimentCluster, run: PlanRun, rebuild: RebuildStep | null): Promise<void> {
     assert(isOnCluster(run.plan), 'only a plan for a cluster opens one');
     const warmUp = warmUpOf(run.plan, rebuild);
+    const context = this.#contextOf(run);
+    this.#audit.open(context);
     // A node loads code at its first change of the network. An empty change lets a later partition begin at all nodes together.
     if (!isEngine(cluster.store) && run.plan.steps.some(({ kind }) => kind === 'partition'))
       await Promise.allSettled(cluster.nodes.map(({ url }) => cluster.client.setNetwork(url, { nodes: {} })));
@@ -220,9 +212,8 @@ export class ClusterTestbed implements Testbed {
     // The samples lack the writes that Ctrl-C has cut off.
     if (!run.signal.aborted) await this.#otherClients?.checkWrites(samples.length);
     run.recorder.recordWarmUp(samples.length);
-    this.#writtenKeys = new WrittenKeys();
-    this.#writtenKeys.add(samples);
-    if (warmUp.rehearsal !== null) await rehearse(this.#contextOf(run), warmUp.rehearsal, samples.length);
+    this.#audit.addUnmeasured(context, samples, 'fill');
+    if (warmUp.rehearsal !== null) await rehearse(context, warmUp.rehearsal, samples.length);
   }
 }
 

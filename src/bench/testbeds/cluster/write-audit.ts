@@ -1,101 +1,177 @@
 /**
- * Accounts for the acknowledged writes of a scenario, on all its clusters. It changes no verdict.
+ * Keeps the ledger of each cluster of a run: enters the writes and the marks, and decides when the leader is read.
  *
- * After the leader was killed, restarted or replaced, the audit reads the leader: before the next step that could overwrite a lost write,
- * when a `get` misses a write, and at the end. It sends no request while the leader stays the same.
+ * After the leader was killed, restarted or replaced, that is at the end of the load, before the next step that could overwrite a lost
+ * write, when a `get` misses a write, and at the end. While the leader stays the same, it is read only for the `lost` of a load.
  */
-import type { ClusterControl } from '../../../cluster/faults/control.ts';
-import { askNodes, leaderOf } from '../../../cluster/inspect/leader-rules.ts';
+import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { until } from '../../../io/wait.ts';
-import { KvctlError } from '../../../lib/errors.ts';
-import { count } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { StoreName } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import { acknowledgedAmong, type JudgedWrite, type LostWrites } from '../../analysis/lost-writes.ts';
-import type { Contradiction, LossAccount, Mark, RunResult } from '../../analysis/result-schema.ts';
+import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
+import type { Contradiction, Mark, RowFigures } from '../../analysis/result-schema.ts';
+import type { AcknowledgedWrite } from '../../analysis/staleness.ts';
+import { termsIn } from '../../analysis/threshold.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
-import type { LoadHistory } from '../../analysis/unprotected-writes.ts';
-import { type Finding, findingAt, runFinding, wholeStep } from '../../analysis/verdict/finding.ts';
-import { type LedgerTotals, type LedgerWrite, WriteLedger } from '../../analysis/write-ledger.ts';
-import type { PlanRun } from '../../execute/execute-plan.ts';
-import type { DataStep, ExperimentPlan, Step } from '../../plan/plan.ts';
-import type { ExperimentCluster } from './open-cluster.ts';
-
-export const LEADER_UNREAD = 'whether the leader has all acknowledged writes: it did not respond';
-const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
+import { findingAt, wholeStep } from '../../analysis/verdict/finding.ts';
+import { type Audit, LOAD_DOUBTS } from '../../analysis/writes/account.ts';
+import { type Entry, StepTally, type Write } from '../../analysis/writes/entry.ts';
+import { type Reading, WriteLedger } from '../../analysis/writes/ledger.ts';
+import type { LossProof } from '../../analysis/writes/loss-proof.ts';
+import { earlierWrites, readableWrites } from '../../analysis/writes/readable-writes.ts';
+import { type DataStep, type ExperimentPlan, isScenario, type MeasureStep, type Step } from '../../plan/plan.ts';
+import { type AuditedRun, electsLeader, findLeader, hasFinalLeader, leaderTimeoutMs, readLeader } from './read-leader.ts';
 
 /** The actions by which a cluster can lose writes. */
 const LOSING_ACTIONS: readonly string[] = ['kill', 'restart', 'promote'];
-/** How long a leader may take to accept writes at the end, besides the time of a failover. */
-const OPENING_MS: Ms = 3_000;
-/** An election begins after up to twice its timeout, and may have to be repeated. */
-const TIMEOUTS_PER_FAILOVER = 3;
-const MAX_FAILOVER_MS: Ms = 10_000;
-const STATUS_TIMEOUT_MS: Ms = 2_000;
 const POLL_MS: Ms = 50;
 
-/** The part of a step's context that the audit needs. */
-interface AuditedRun extends PlanRun {
-  readonly cluster: ExperimentCluster;
-  readonly control: ClusterControl;
-}
-
 /** A write that a step has sent itself, and that has just been acknowledged. */
-export interface StepWrite extends Pick<LedgerWrite, 'key' | 'version' | 'sentMs' | 'isDelete'> {
-  readonly node: string;
+export interface StepWrite extends Pick<Write, 'key' | 'sentMs' | 'node' | 'kind'> {
+  readonly version: string;
   readonly quorum: number;
 }
 
+interface EndedLoad {
+  /** Each has the quorum that was in force. */
+  readonly samples: readonly Sample[];
+  readonly beganMs: Ms;
+  readonly hasNewLeader: boolean;
+}
+
+export interface AuditedLoad {
+  /** Empty if they were not counted. */
+  readonly losses: Pick<RowFigures, 'lost' | 'lost_unprotected'>;
+  /** What its reads should see, on the clock of the load. */
+  readonly writes: readonly AcknowledgedWrite[];
+}
+
 export class WriteAudit {
-  /** One for each audited cluster. */
+  /** The last is that of the present cluster. */
   readonly #ledgers: WriteLedger[] = [];
-  /** Null if the present cluster is not audited, or was closed. */
-  #ledger: WriteLedger | null = null;
-  /** The leader after the changes that the ledger has, and the time up to which it has them. */
-  #known = { leader: '', untilMs: 0 };
+  /** The last is the present step. */
+  readonly #steps: StepTally[] = [];
+  /** The entries of the present load's `warmup`. */
+  #warmUp: readonly Entry[] = [];
+  /** The ledger has the marks until this time. */
+  #markedMs: Ms = 0;
   /** Failovers between two steps, which the run does not mark. */
   readonly #takeovers: Mark[] = [];
-  /** What the loads have left open. */
-  readonly #doubts: Finding[] = [];
   readonly #contradictions = new Map<string, Contradiction>();
-  #hasChange = false;
+  #isDisturbed = false;
   #hasEndedWithoutLeader = false;
   #isComplete = false;
 
-  /** Call it when a cluster is ready for its first step. Without a use for them, the writes of a long run would only fill the memory. */
-  open({ plan, cluster }: AuditedRun): void {
-    const mayFailOver = cluster.mayChangeLeader || electsLeader(cluster.store);
-    const hasUse = mayFailOver || plan.steps.some((step) => step.kind === 'get' || mayLoseWrites(step));
-    if (!isScenario(plan) || !hasUse) return;
-    this.#ledger = new WriteLedger(traitsOf(cluster.store));
-    this.#ledgers.push(this.#ledger);
-    this.#known.leader = cluster.leader.id;
+  get #ledger(): WriteLedger {
+    return this.#ledgers.at(-1) as WriteLedger;
+  }
+
+  get #step(): StepTally {
+    return this.#steps.at(-1) ?? new StepTally('');
+  }
+
+  /** Call it for each cluster, before its first writes are entered. */
+  open({ cluster, nowMs }: AuditedRun): void {
+    this.#ledgers.push(new WriteLedger(traitsOf(cluster.store), cluster.leader.id));
+    if (this.#steps.length > 0) this.#markedMs = nowMs();
+  }
+
+  /** Returns true if a write of this key was acknowledged on the present cluster. */
+  has(key: string): boolean {
+    return this.#ledger.newest.has(key);
   }
 
   /** Call it when `context` has the present leader. It does not wait for a leader, because the step may be meant to find none. */
   async beforeStep(context: AuditedRun, step: Step): Promise<void> {
-    this.#noteChanges(context);
-    if (this.#mayHideLoss(step)) await this.#read(context, 0);
+    this.#noteMarks(context);
+    // An `undo` writes nothing, but its actions would be taken for the faults that preceded a loss.
+    const mayHideLoss =
+      step.kind === 'put' || step.kind === 'del' ? this.has(step.key) : ['measure', 'stale-reads', 'undo'].includes(step.kind);
+    if (mayHideLoss) await this.#settle(context);
+    // What an `undo` does to the leader belongs to the row that it ends.
+    if (step.kind === 'undo') return;
+    const sweep = step.kind === 'measure' && step.sweep !== null ? context.plan.sweeps[step.sweep] : undefined;
+    this.#steps.push(new StepTally(step.step, sweep?.scenarioStep ?? sweep?.name));
+    this.#warmUp = [];
+  }
+
+  /** Call it right before a load, whose reads depend on what the leader has now. */
+  async beforeLoad(context: AuditedRun, { load }: MeasureStep): Promise<void> {
+    this.#noteMarks(context);
+    if (this.#ledger.needsReading) this.#ledger.judge(await this.#read(context, load.readShare > 0));
+  }
+
+  /** Enters requests that are not measured. They have a clock of their own, and that of the run begins only with its first step. */
+  addUnmeasured({ cluster, nowMs }: AuditedRun, samples: readonly Sample[], kind: 'warmup' | 'fill'): void {
+    const atMs = this.#steps.length === 0 ? 0 : nowMs();
+    const writes = writesAmong(samples, cluster.leader.id, 0).map((write) => ({ ...write, kind, sentMs: atMs, acknowledgedMs: atMs }));
+    const entries = this.#ledger.add(writes, this.#step);
+    if (kind === 'warmup') this.#warmUp = entries;
+  }
+
+  /** Call it after the last action of a load. */
+  async addLoad(context: AuditedRun, step: MeasureStep, { samples, beganMs, hasNewLeader }: EndedLoad): Promise<AuditedLoad> {
+    const ledger = this.#ledger;
+    const earlier = earlierWrites(ledger, beganMs);
+    const own = ledger.add(writesAmong(samples, ledger.history.leader, beganMs), this.#step);
+    this.#noteMarks(context);
+    const isCounted = countsLost(context, step, hasNewLeader);
+    const hasSuccession = ledger.history.successions.some(({ mark }) => beginningOf(mark) >= beganMs);
+    const mayMissLoss = hasSuccession && samples.some(({ op }) => op === 'get');
+    const needsProof = isCounted || mayMissLoss || ledger.needsReading;
+    const proof = needsProof ? ledger.judge(await this.#read(context, isCounted || mayMissLoss)) : null;
+    const writes = readableWrites(ledger, { beganMs, earlier, own, proof: mayMissLoss ? proof : null });
+    const losses = proof !== null && isCounted ? this.#countLost(context, step, [...this.#warmUp, ...own], proof) : {};
+    if (!keepsAccount(context)) ledger.forgetOverwritten();
+    return { losses, writes };
+  }
+
+  #countLost({ plan, recorder }: AuditedRun, step: MeasureStep, entries: readonly Entry[], proof: LossProof): AuditedLoad['losses'] {
+    const doubt = (text: string): void => recorder.recordFindings([findingAt(wholeStep(step.step), 'unchecked', text)]);
+    if (hasThresholdOnLost(plan, step) && mayLoseLater(plan, step)) doubt(LOAD_DOUBTS.later);
+    if (proof.rows === null) doubt(LOAD_DOUBTS.unread);
+    const { lost, unprotected } = this.#ledger.countLost(entries, proof);
+    if (proof.rows === null && lost === 0) return {};
+    return unprotected === 0 ? { lost } : { lost, lost_unprotected: unprotected };
+  }
+
+  addWrite({ cluster, control, nowMs }: AuditedRun, { version, quorum, ...write }: StepWrite): void {
+    const ledger = this.#ledger;
+    const strength = quorum < control.settings.quorum ? 'lower' : 'full';
+    ledger.add([{ ...write, version: versionOf(version), quorum: quorum === 0 ? 'none' : strength, acknowledgedMs: nowMs() }], this.#step);
+    const isOfReplacedLeader = write.node !== cluster.leader.id;
+    if (isOfReplacedLeader) ledger.addThreat(this.#step);
+    this.#isDisturbed ||= ledger.isPending;
+  }
+
+  addFailedDelete({ nowMs }: AuditedRun, key: string): void {
+    this.#ledger.addDeleteAttempt(key, nowMs());
+  }
+
+  /** @param text the version that the step has read; null if it found no value */
+  async judgeRead(context: AuditedRun, { step, key }: DataStep, text: string | null): Promise<void> {
+    const version = text === null ? null : versionOf(text);
+    if (this.#ledger.contradictionOf(key, version) === 'stale_or_lost') await this.#settle(context);
+    const contradiction = this.#ledger.contradictionOf(key, version);
+    if (contradiction !== null) this.#contradictions.set(step, contradiction);
   }
 
   /** Call it after the last step on a cluster. */
   async close(context: AuditedRun): Promise<void> {
-    const ledger = this.#ledger;
-    if (ledger === null) return;
-    const { cluster, control } = context;
+    if (!keepsAccount(context)) return;
+    const { signal } = context;
     await findLeader(context);
-    this.#noteChanges(context);
-    const plannedMs = Math.min(TIMEOUTS_PER_FAILOVER * cluster.failoverMs, MAX_FAILOVER_MS);
-    const failoverMs = electsLeader(cluster.store) ? MAX_FAILOVER_MS : plannedMs;
-    const staysDown = failoverMs === 0 && control.faults.unavailable.has(cluster.leader.id);
-    await this.#read(context, staysDown ? 0 : OPENING_MS + failoverMs);
+    this.#noteMarks(context);
+    const isSettled = async (): Promise<true | null> => {
+      if (this.#ledger.isPending) await this.#settle(context);
+      return this.#ledger.isPending ? null : true;
+    };
+    await until(isSettled, { withinMs: leaderTimeoutMs(context), everyMs: POLL_MS, signal });
     // Ctrl-C has ended the wait, so there may be a leader.
-    if (context.signal.aborted) return;
-    if (ledger.needsReading) ledger.settleByVersions(this.#marksOf(context));
-    this.#hasEndedWithoutLeader ||= ledger.needsReading;
-    this.#ledger = null;
+    if (signal.aborted || !this.#ledger.isPending) return;
+    this.#ledger.closeLost(this.#ledger.judge(null));
+    this.#hasEndedWithoutLeader = true;
   }
 
   /** Call it after the last step of a run that did not end early. */
@@ -104,186 +180,91 @@ export class WriteAudit {
     this.#isComplete = !context.signal.aborted;
   }
 
-  /** @param lost the writes that the load has counted as lost */
-  addLoad(context: AuditedRun, { samples, beganMs }: Pick<LoadHistory, 'samples' | 'beganMs'>, lost: readonly Sample[]): void {
-    if (this.#ledger === null) return;
-    const lostRequests = new Set(lost.map(requestOf));
-    const writes = acknowledgedAmong(samples).flatMap((sample): LedgerWrite[] => {
-      const { key, version, quorum, startMs, endMs } = sample;
-      if (version === null) return [];
-      const isWarmUp = sample.phase === 'warmup';
-      // The warm-up has a clock of its own, and ends before the load begins.
-      const [sentMs, acknowledgedMs] = isWarmUp ? [beganMs, beganMs] : [beganMs + startMs, beganMs + endMs];
-      return [{ key, version, sentMs, acknowledgedMs, hasQuorum: quorum > 0, isWarmUp, isLost: lostRequests.has(requestOf(sample)) }];
-    });
-    this.#ledger.add(writes);
-    this.#noteChanges(context);
-    this.#ledger.closeCountedLosses(this.#marksOf(context));
-  }
-
-  addWrite({ cluster, control, nowMs }: AuditedRun, { node, quorum, ...write }: StepWrite): void {
-    const acknowledgedMs = nowMs();
-    this.#ledger?.add([{ ...write, acknowledgedMs, hasQuorum: quorum > 0 && quorum >= control.settings.quorum }]);
-    const isOfReplacedLeader = node !== cluster.leader.id;
-    if (isOfReplacedLeader) this.#addChange(acknowledgedMs, acknowledgedMs, false);
-  }
-
-  addFailedDelete(key: string): void {
-    this.#ledger?.addDeleteAttempt(key);
-  }
-
-  /** Lists a doubt about the writes of a load under "Not checked", unless the audit finds that no write was lost. */
-  addDoubt(step: string, text: string): void {
-    this.#doubts.push(findingAt(wholeStep(step), 'unchecked', text));
-  }
-
-  /** @param version what the step has read; null if it found no value */
-  async judgeRead(context: AuditedRun, { step, key }: DataStep, version: string | null): Promise<void> {
-    if (this.#ledger?.contradictionOf(key, version) === 'stale_or_lost') await this.#read(context, 0);
-    const contradiction = this.#ledger?.contradictionOf(key, version) ?? null;
-    if (contradiction !== null) this.#contradictions.set(step, contradiction);
-  }
-
-  findings(): Finding[] {
-    const { lost, is_exact: isExact } = this.#account();
-    if (isExact && lost === 0) return [];
-    const doubt = this.#ownDoubt();
-    return doubt === null ? this.#doubts : [...this.#doubts, runFinding('unchecked', doubt)];
-  }
-
-  /** Adds the account of the writes, and what the `get` steps have contradicted. */
-  complete(result: RunResult): RunResult {
-    const steps = result.steps.map((step) => {
-      const contradiction = this.#contradictions.get(step.step);
-      return contradiction === undefined ? step : { ...step, contradiction };
-    });
-    const account = this.#account();
-    const isReported = account.lost > 0 || (this.#isComplete && this.#hasChange);
-    return isReported ? { ...result, steps, lost_writes: account } : { ...result, steps };
-  }
-
-  #account(): LossAccount {
-    const { acknowledged, lost, hidden, faults } = this.#totals();
-    const isAudited = this.#isComplete && this.#ledgers.length > 0;
-    return { acknowledged, lost, is_exact: isAudited && !this.#hasEndedWithoutLeader && hidden === 0, after: faults };
-  }
-
-  #totals(): LedgerTotals {
-    const all = this.#ledgers.map(({ totals }) => totals);
-    const sumOf = (member: 'acknowledged' | 'lost' | 'hidden'): number => all.reduce((sum, totals) => sum + totals[member], 0);
-    const faults = [...new Set(all.flatMap((totals) => totals.faults))];
-    return { acknowledged: sumOf('acknowledged'), lost: sumOf('lost'), hidden: sumOf('hidden'), faults };
-  }
-
-  #ownDoubt(): string | null {
-    const isSaidByLoad = this.#doubts.some(({ text }) => text === LEADER_UNREAD);
-    if (this.#hasEndedWithoutLeader) return isSaidByLoad ? null : NO_LEADER;
-    const { lost, hidden } = this.#totals();
-    // A count of losses says "at least" instead.
-    if (hidden === 0 || lost > 0) return null;
-    return `whether the change of the leader lost any of ${count(hidden, 'write')} whose keys were written again: use more \`keys\``;
-  }
-
-  /** An `undo` writes nothing, but its actions would be taken for the faults that preceded a loss. */
-  #mayHideLoss(step: Step): boolean {
-    if (step.kind === 'put' || step.kind === 'del') return this.#ledger?.has(step.key) ?? false;
-    return step.kind === 'measure' || step.kind === 'stale-reads' || step.kind === 'undo';
-  }
-
-  #marksOf({ recorder, nowMs }: AuditedRun): Mark[] {
-    return [...recorder.marks.list(nowMs()), ...this.#takeovers].sort((a, b) => a.at_ms - b.at_ms);
-  }
-
-  /** Passes the changes of the leader since the last call to the ledger. */
-  #noteChanges({ cluster, recorder, nowMs }: AuditedRun): void {
-    const untilMs = nowMs();
-    let { leader } = this.#known;
-    for (const mark of recorder.marks.list(untilMs).filter(({ at_ms: atMs }) => atMs > this.#known.untilMs)) {
-      const { kind, nodes } = mark;
-      const isReplaced = kind === 'promote' || kind === 'takeover';
-      const isStopped = (kind === 'kill' || kind === 'restart') && nodes.includes(leader);
-      if (isReplaced || isStopped) this.#addChange(beginningOf(mark), mark.at_ms, kind === 'restart');
-      if (isReplaced) leader = nodes[0] ?? leader;
-    }
-    const { id } = cluster.leader;
-    if (id !== leader && this.#ledger !== null) {
-      this.#takeovers.push({ kind: 'takeover', text: `${id} took over`, nodes: [id], at_ms: untilMs, until_ms: null });
-      this.#addChange(untilMs, untilMs, false);
-    }
-    this.#known = { leader: id, untilMs };
-  }
-
-  #addChange(beganMs: Ms, doneMs: Ms, isRestart: boolean): void {
-    this.#ledger?.addChange({ beganMs, doneMs, isRestart });
-    this.#hasChange ||= this.#ledger?.needsReading ?? false;
-  }
-
-  /** Settles the ledger with the data of the leader, if it needs that, and if a leader accepts writes within this time. */
-  async #read(context: AuditedRun, withinMs: Ms): Promise<void> {
-    const ledger = this.#ledger;
-    if (!ledger?.needsReading) return;
-    const { cluster, control, signal, nowMs } = context;
-    const trySettle = async (): Promise<true | null> => {
-      const leader = leaderOf(await askNodes(control.faults.responsive(cluster.nodes), { timeoutMs: STATUS_TIMEOUT_MS, signal }));
-      // A leader that is not open yet may still collect writes from its followers.
-      if (leader?.phase !== 'open' || ledger.isOutdated(leader.epoch)) return null;
-      if (leader.node !== cluster.leader.id) await findLeader(context);
-      this.#noteChanges(context);
-      if (leader.node !== cluster.leader.id || !(await hasAppliedLog(context))) return null;
-      const judge = ledger.judge();
-      const epoch = await readLeader(context, judge);
-      if (epoch === null) return null;
-      ledger.settle(judge, { atMs: nowMs(), epoch, marks: this.#marksOf(context) });
-      return true;
+  /** Returns what is known so far. */
+  state(): Audit {
+    return {
+      steps: this.#steps,
+      isComplete: this.#isComplete,
+      isDisturbed: this.#isDisturbed,
+      hasEndedWithoutLeader: this.#hasEndedWithoutLeader,
+      lossPeriods: this.#ledgers.flatMap(({ lossPeriods }) => lossPeriods),
+      takeovers: this.#takeovers,
+      contradictions: this.#contradictions,
     };
-    await until(trySettle, { withinMs, everyMs: POLL_MS, signal });
+  }
+
+  /** Passes the marks since the last call to the ledger. */
+  #noteMarks({ cluster, recorder, nowMs }: AuditedRun): void {
+    const ledger = this.#ledger;
+    const untilMs = nowMs();
+    const marks = recorder.marks.list(untilMs).filter((mark) => mark.at_ms > this.#markedMs);
+    for (const mark of marks.sort((a, b) => beginningOf(a) - beginningOf(b))) ledger.addMark(mark, this.#step);
+    const { id } = cluster.leader;
+    if (id !== ledger.history.leader) {
+      const takeover = { kind: 'takeover', text: `${id} took over`, nodes: [id], at_ms: untilMs, until_ms: null };
+      this.#takeovers.push(takeover);
+      ledger.addMark(takeover, this.#step);
+    }
+    this.#markedMs = untilMs;
+    this.#isDisturbed ||= ledger.isPending;
+  }
+
+  /** Settles the ledger if it needs that, and if a leader accepts writes. */
+  async #settle(context: AuditedRun): Promise<void> {
+    const reading = await this.#read(context, false);
+    if (reading !== null) this.#ledger.judge(reading);
+  }
+
+  /** @param acceptsAny true if a reading that is not final is better than none */
+  async #read(context: AuditedRun, acceptsAny: boolean): Promise<Reading | null> {
+    const ledger = this.#ledger;
+    // Even without a change, a final reading saves the next one from judging the same writes again.
+    const maySettle = ledger.needsReading || (acceptsAny && keepsAccount(context));
+    const isFinal = maySettle && (await hasFinalLeader(context, ledger));
+    if (!isFinal && !acceptsAny) return null;
+    // The search may have found another leader.
+    this.#noteMarks(context);
+    return readLeader(context, ledger, isFinal);
   }
 }
 
-export function mayLoseWrites(step: Step): boolean {
+/** Returns the successful writes in the order of their acknowledgements. `originMs` is the beginning of their clock. */
+function writesAmong(samples: readonly Sample[], leader: string, originMs: Ms): Write[] {
+  const writes: Write[] = [];
+  for (const { op, ok, key, version, node = leader, quorum, startMs, endMs } of samples) {
+    if (op !== 'put' || !ok || version === null) continue;
+    const [sentMs, acknowledgedMs] = [originMs + startMs, originMs + endMs];
+    writes.push({ key, version: versionOf(version), sentMs, acknowledgedMs, node, quorum: quorum === 0 ? 'none' : 'full', kind: 'put' });
+  }
+  return writes.sort((a, b) => a.acknowledgedMs - b.acknowledgedMs);
+}
+
+/** Only a scenario has an account. If nothing can happen to its leader, the writes of a long run would only fill the memory. */
+function keepsAccount({ plan, cluster }: AuditedRun): boolean {
+  const mayChangeLeader = cluster.mayChangeLeader || electsLeader(cluster) || plan.steps.some(mayLoseWrites);
+  return isScenario(plan) && mayChangeLeader;
+}
+
+/** Returns true if the load gets the metric `lost`, which can fail the run. */
+function countsLost({ cluster, plan }: AuditedRun, step: MeasureStep, hasNewLeader: boolean): boolean {
+  // A fault can lose a write whose key is written again later. Only the versions of kvctl's own nodes show that.
+  if (step.during.length > 0 || hasNewLeader) return !traitsOf(cluster.store).hasGateway;
+  // On a load without a fault, `lost==0` would seem to be about a later fault, which this count does not cover.
+  return hasThresholdOnLost(plan, step) && !mayLoseLater(plan, step);
+}
+
+function hasThresholdOnLost({ expectations }: ExperimentPlan, { step: name }: MeasureStep): boolean {
+  const own = expectations.filter(({ subject }) => subject === name);
+  return own.flatMap(({ threshold }) => termsIn(threshold.text, ROW_METRICS)).some(({ covers }) => covers === 'lost_writes');
+}
+
+/** The other rows of a sweep repeat its experiment, and do not count. */
+function mayLoseLater({ steps }: ExperimentPlan, own: MeasureStep): boolean {
+  const later = steps.slice(steps.findIndex(({ step }) => step === own.step) + 1);
+  return later.some((step) => (step.kind !== 'measure' || step.sweep !== own.sweep) && mayLoseWrites(step));
+}
+
+function mayLoseWrites(step: Step): boolean {
   const kinds = step.kind === 'measure' ? step.during.map(({ action }) => action.kind) : [step.kind];
   return kinds.some((kind) => LOSING_ACTIONS.includes(kind));
-}
-
-/** Passes all rows of the leader to the judge, and returns its epoch; null if it did not send them all. */
-export async function readLeader({ cluster: { client, leader } }: AuditedRun, judge: LostWrites<JudgedWrite>): Promise<number | null> {
-  try {
-    const { batches, epoch } = await client.openDump(leader.url);
-    for await (const batch of batches) for (const row of batch) judge.add(row);
-    return epoch;
-  } catch {
-    return null;
-  }
-}
-
-/** A new leader that fails while it gets its settings must not fail the run. The reading that follows then finds no leader. */
-async function findLeader({ control }: AuditedRun): Promise<void> {
-  try {
-    await control.leadership.refresh();
-  } catch (error) {
-    if (!(error instanceof KvctlError)) throw error;
-  }
-}
-
-/** A database that elects its leader may report it before it has applied its log. A committed read waits for that, and a dump does not. */
-async function hasAppliedLog({ cluster: { client, leader, store } }: AuditedRun): Promise<boolean> {
-  if (!electsLeader(store)) return true;
-  try {
-    await client.get(leader.url, 'any', { read: 'committed', timeoutMs: STATUS_TIMEOUT_MS });
-    return true;
-  } catch (error) {
-    return error instanceof KvctlError && error.code === 'key_not_found';
-  }
-}
-
-function electsLeader(store: StoreName): boolean {
-  return traitsOf(store).successor === 'elected';
-}
-
-function isScenario({ kind, comparesEngines }: ExperimentPlan): boolean {
-  return kind === 'run' && !comparesEngines;
-}
-
-function requestOf({ phase, index, key }: Sample): string {
-  return `${phase} ${index} ${key}`;
 }

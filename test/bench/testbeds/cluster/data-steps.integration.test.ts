@@ -9,7 +9,6 @@ import { runDataStep, runWaitStep } from '../../../../src/bench/testbeds/cluster
 import type { ExperimentCluster } from '../../../../src/bench/testbeds/cluster/open-cluster.ts';
 import type { StepContext } from '../../../../src/bench/testbeds/cluster/step-context.ts';
 import { WriteAudit } from '../../../../src/bench/testbeds/cluster/write-audit.ts';
-import { WrittenKeys } from '../../../../src/bench/testbeds/cluster/written-keys.ts';
 import type { ClusterControl } from '../../../../src/cluster/faults/control.ts';
 import type { NodeStatus, ReplicaStatus } from '../../../../src/store/api/api.ts';
 import { KvClient } from '../../../../src/store/client/kv-client.ts';
@@ -35,16 +34,15 @@ async function run(text: string, script: Script, isClosed = false) {
     leadership: { refresh: async () => undefined } as Partial<ClusterControl['leadership']>,
     settings: { quorum: 1 } as Partial<ClusterControl['settings']>,
   } as Partial<ClusterControl> as ClusterControl;
-  const writtenKeys = new WrittenKeys();
   const context = {
     cluster,
     control,
     recorder,
-    writtenKeys,
     audit: new WriteAudit(),
     nowMs: () => 0,
     signal: controller.signal,
   } as Partial<StepContext> as StepContext;
+  context.audit.open(context);
   if (isClosed) await peer.close();
   const [step] = plan.value.steps as [DataStep | WaitStep];
   const outcome = step.kind === 'wait' ? runWaitStep(context, step) : runDataStep(context, step);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { staleAmong, staleMark } from './check-followers.ts';
 import { labelOf, unsharedParts } from './check-labels.ts';
 import { hasPhases, isFigure, isPeak, phasesOf } from './check-tables.ts';
-import { failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
+import { failuresIn, meanOf, provenLosses, type RawLoad, type RawRun, type Write } from './raw-run.ts';
 
 interface Spec {
   readonly title: { readonly text: string | string[]; readonly subtitle?: string | string[] };
@@ -47,7 +47,11 @@ const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly strin
     String.raw`${NOUN}(?:, ${NOUN})? and ${NOUN} by (?:write )?(\w+)`,
     ([noun], { loads }) => loads.every((load) => (parameterOf(load) ?? 'load') === noun),
   ],
-  [String.raw`((?:All|\d+ of) \d+ writes \w+)`, ([text], { loads }) => text === outcomeOf(loads.flatMap(({ writes }) => writes))],
+  [
+    String.raw`((?:All|\d+ of) \d+ writes \w+)(?:; acknowledged but lost: (?:at least )?(\d+))?`,
+    ([text, lost = '0'], { loads }) =>
+      text === outcomeOf(loads.flatMap(({ writes }) => writes)) && Number(lost) >= loads.reduce((sum, load) => sum + provenLosses(load), 0),
+  ],
   ['No write succeeded(?: at any quorum)?', (_, { loads }) => loads.every(({ writes }) => failuresIn(writes) === writes.length)],
   [
     String.raw`At quorum (\d) a write takes ([\d.]+ ms) on average`,

@@ -52,8 +52,14 @@ function checkLoss(run: RawRun, [sentence, lost, total, rest = '']: RegExpExecAr
   const writes = run.loads.flatMap((load) => load.writes);
   const sum = counted.reduce((all, { value }) => all + value, 0);
   if (Number(lost) !== sum || Number(total) !== writes.length - failuresIn(writes)) return [`"${sentence}" has wrong counts`];
-  if (counted.length > 1) return checkSentence(rest.trim(), [LOST_WRITES, counted]);
-  return rest === '' ? [] : [`"${rest}" has no check`];
+  if (run.loads.length === 1) return rest === '' ? [] : [`"${rest}" has no check`];
+  const places = counted
+    .filter(({ value }) => value > 0)
+    .map(({ value, words, where, step }) => {
+      return `${words.replace('#', `${value}`)}${where}${step === undefined ? '' : ` in "${step}"`}`;
+    });
+  const listed = [places.slice(0, -1).join(', '), places.at(-1)].filter(Boolean).join(' and ');
+  return rest === ` Writes lost during their own load: ${listed}.` ? [] : [`"${rest}" does not list ${listed}`];
 }
 
 function rankOf({ value, share = value }: Reading): number {
@@ -88,8 +94,9 @@ function leadingFigure(run: RawRun, tables: readonly PrintedTable[]): Figure {
   const outageRows = tables.find(({ title }) => title.startsWith('Outages'))?.rows ?? [];
   const rowsOf = (load: RawLoad) => outageRows.filter((row) => loadOf(row, phased) === load);
   const lost = phased.flatMap((load) => {
-    const value = Number(rowsOf(load)[0]?.['lost']?.replace('at least ', ''));
-    return Number.isNaN(value) ? [] : { value, words: value === 0 ? '0' : 'at least #', ...placeOf(load, run) };
+    const value = Number(rowsOf(load)[0]?.['lost']?.replace('≥', ''));
+    const isBound = rowsOf(load)[0]?.['lost']?.startsWith('≥');
+    return Number.isNaN(value) ? [] : { value, words: isBound ? 'at least #' : '#', ...placeOf(load, run) };
   });
   const outages = phased.map((load) => {
     const silences = rowsOf(load).flatMap((row) => silenceOf(load, row[OUTAGE]) ?? []);

@@ -1,4 +1,4 @@
-/** Draws a scenario that has its faults as steps, between steps that write. It shares no code with kvctl. */
+/** Draws a scenario that has its faults as steps between steps that write, and in the rows of a sweep. It shares no code with kvctl. */
 import * as fc from 'fast-check';
 
 type Pick = <T>(...choices: readonly T[]) => T;
@@ -8,14 +8,18 @@ export interface LossScenario {
   readonly cluster: object;
   readonly steps: readonly object[];
   readonly shows?: string;
+  readonly accept_inconclusive: true;
 }
 
 const NODES = ['n1', 'n2', 'n3'];
 
-export async function drawLossScenario(seed: number): Promise<LossScenario> {
+/** @param hasSweep true if one of its stories is a sweep */
+export async function drawLossScenario(seed: number, store: string, hasSweep: boolean): Promise<LossScenario> {
   const numbers = await fc.sample(fc.noBias(fc.nat(9_999)), { seed: Math.imul(seed, 0x9e3779b1), numRuns: 100 });
   const pick: Pick = (...choices) => choices[(numbers.pop() as number) % choices.length] as never;
-  const store = pick('sqlite', 'memory');
+  const isOwnStore = store === 'sqlite' || store === 'memory';
+  // etcd acknowledges no write without a majority, and elects its leader.
+  const isEtcd = store === 'etcd';
   const keys = pick(3, 10, 100_000);
   const steps: object[] = [];
   let leader = 'n1';
@@ -27,17 +31,29 @@ export async function drawLossScenario(seed: number): Promise<LossScenario> {
     const load = { load: { writes: pick(5, 12), keys, concurrency: 3 } };
     steps.push(...pick<object[]>([load], [load], [put], [put, { del: { key } }], [load, { del: { key } }]));
   };
-  const replace = (isForced: boolean): void => {
+  /** Returns the actions, and the steps that bring the old leader back. */
+  const replacement = (isForced: boolean): [actions: object[], repair: object[]] => {
     const old = leader;
     leader = pick(...NODES.filter((id) => id !== old));
-    if (isForced) steps.push({ kill: old });
-    steps.push({ promote: { node: leader, force: isForced } }, { heal: 'all' });
-    if (isForced) steps.push({ restart: old });
-    steps.push({ parity: { within: '30s' } });
+    const promote = { promote: { node: leader, force: isForced && !isEtcd } };
+    // A promotion stops the old primary of PostgreSQL.
+    const restart = isForced || store === 'postgres' ? [{ restart: old }] : [];
+    return [isForced ? [{ kill: old }, promote] : [promote], [{ heal: 'all' }, ...restart, { parity: { within: '60s' } }]];
   };
+  const replace = (isForced: boolean): void => void steps.push(...replacement(isForced).flat());
   const isolate = (): void => {
-    steps.push({ partition: leader });
+    if (!isEtcd) steps.push({ partition: leader });
     write();
+  };
+  const sweep = (): void => {
+    const fault = pick('isolate', 'kill', 'promote', isOwnStore ? 'restart' : 'kill');
+    const cut = fault === 'isolate' && !isEtcd ? [{ at: '200ms', partition: leader }] : [];
+    const [actions, repair] = fault === 'restart' ? [[{ restart: 'all' }], []] : replacement(fault !== 'promote');
+    const during = [...cut, ...actions.map((action, index) => ({ at: `${500 + 300 * index}ms`, ...action }))];
+    const load = { rate: 20, duration: '2s', keys: pick(10, 100_000, 100_000) };
+    steps.push({ sweep: isEtcd ? { value_bytes: [16, 32] } : { quorum: pick([0, 1], [1, 0]) }, load, during }, ...repair);
+    if (fault === 'restart') steps.push({ promote: { node: leader, force: true } });
+    if (!isEtcd) steps.push({ quorum: 0 });
   };
   const stories = {
     isolatedLeaderDies: () => [isolate(), replace(true)],
@@ -48,12 +64,15 @@ export async function drawLossScenario(seed: number): Promise<LossScenario> {
   };
   const { isolatedLeaderDies, leaderDies, plannedPromotion, allRestart } = stories;
 
-  write();
-  for (let left = pick(1, 1, 2); left > 0; left--) {
-    pick(isolatedLeaderDies, isolatedLeaderDies, leaderDies, plannedPromotion, allRestart)();
+  if (hasSweep) sweep();
+  else write();
+  for (let left = hasSweep ? pick(0, 1) : pick(1, 1, 2); left > 0; left--) {
+    pick(isolatedLeaderDies, isolatedLeaderDies, leaderDies, plannedPromotion, isOwnStore ? allRestart : leaderDies)();
     if (pick(true, true, false)) write();
   }
-  if (pick(true, false, false, false, false)) steps.push({ partition: leader }, { put: { key: 'last', value: 1 } }, { kill: leader });
-  const cluster = { followers: 2, quorum: 0, store, delay: pick(0, 60) };
-  return { name: `loss-${seed}`, cluster, steps, ...(pick(true, false) && { shows: 'The story has ended.' }) };
+  const endsWithoutLeader = pick(true, false, false, false, false) && !isEtcd;
+  if (endsWithoutLeader) steps.push({ partition: leader }, { put: { key: 'last', value: 1 } }, { kill: leader });
+  const cluster = { followers: 2, ...(!isEtcd && { quorum: 0 }), store, delay: pick(0, 60) };
+  const shows = pick(true, false) && { shows: 'The story has ended.' };
+  return { name: `loss-${seed}`, cluster, steps, accept_inconclusive: true, ...shows };
 }

@@ -5,37 +5,63 @@ export interface Acknowledged {
   readonly version: string;
 }
 
+interface Kept {
+  readonly key: string;
+  readonly rank: number;
+  readonly step: string;
+}
+
+/** A lost write, by the step that made it and the step after which it was gone. */
+export interface Loss {
+  readonly of: string;
+  readonly after: string;
+}
+
 export class LossJudge {
   acknowledged = 0;
-  lost = 0;
+  readonly losses: Loss[] = [];
   /** False if the last look found no leader. */
   hasLeader = true;
-  #kept: Acknowledged[] = [];
-  #rows = new Map<string, string>();
+  /** True if a row of a sweep wrote a key twice. The judge does not look during a row, so it may then miss a loss. */
+  mayMissLosses = false;
+  #kept: Kept[] = [];
+  #ranks = new Map<string, number>();
+  /** The writes that a delete has followed, in a store that keeps no tombstones. */
+  readonly #deleted = new Set<Kept>();
 
-  add(writes: readonly Acknowledged[]): void {
+  add(step: string, writes: readonly Acknowledged[], isRow: boolean): void {
     this.acknowledged += writes.length;
-    this.#kept.push(...writes);
+    this.#kept.push(...writes.map(({ key, version }) => ({ key, rank: rankOf(version), step })));
+    this.mayMissLosses ||= isRow && new Set(writes.map(({ key }) => key)).size < writes.length;
   }
 
-  /** Adds the write that the last look has seen as the newest of its key. */
-  addNewest(key: string): void {
-    this.add([{ key, version: this.#rows.get(key) as string }]);
-  }
-
-  async look(urls: readonly string[]): Promise<void> {
+  /** @param written the key that the step has just written or deleted itself */
+  async look(step: string, urls: readonly string[], written?: string): Promise<void> {
     const leader = await findLeader(urls);
     this.hasLeader = leader !== undefined;
     if (leader === undefined) return;
-    const [, ...lines] = (await (await fetch(`${leader}/dump?tombstones=1`)).text()).trim().split('\n');
-    this.#rows = new Map(lines.map((line) => JSON.parse(line)).map(({ key, version }) => [key, version]));
-    const kept = this.#kept.filter(({ key, version }) => rank(this.#rows.get(key) ?? '0.0') >= rank(version));
-    this.lost += this.#kept.length - kept.length;
-    this.#kept = kept;
+    const before = this.#ranks;
+    const [, ...lines] = (await (await fetch(`${leader}/dump?tombstones=1`)).text()).split('\n').filter((line) => line.trim() !== '');
+    this.#ranks = new Map(lines.map((line) => JSON.parse(line)).map(({ key, version }) => [key, rankOf(version)]));
+    if (written !== undefined) this.#addNewest(step, written, before.get(written) ?? 0);
+    const isLost = (write: Kept): boolean => {
+      const stored = this.#ranks.get(write.key);
+      return stored === undefined ? !this.#deleted.has(write) : stored < write.rank;
+    };
+    this.losses.push(...this.#kept.filter(isLost).map((write) => ({ of: write.step, after: step })));
+    this.#kept = this.#kept.filter((write) => !isLost(write));
+  }
+
+  /** A delete without a tombstone ranks just above what it has deleted. */
+  #addNewest(step: string, key: string, rankBefore: number): void {
+    const stored = this.#ranks.get(key);
+    this.acknowledged += 1;
+    this.#kept.push({ key, rank: stored ?? rankBefore + 0.5, step });
+    if (stored === undefined) for (const write of this.#kept) if (write.key === key) this.#deleted.add(write);
   }
 }
 
-function rank(version: string): number {
+function rankOf(version: string): number {
   const [epoch = 0, seq = 0] = version.split('.').map(Number);
   return epoch * 1e9 + seq;
 }

@@ -1,0 +1,101 @@
+/** Turns the tallies of the steps into what a result says about its writes: the account, the part of each load, and the doubts. */
+import { TRAITS } from '../../../cluster/model/action.ts';
+import { count } from '../../../lib/text.ts';
+import { MORE_LOST } from '../metrics/row-metrics.ts';
+import type { Contradiction, LoadLosses, LossAccount, Mark } from '../result-schema.ts';
+import { beginningOf } from '../timeline.ts';
+import { type Finding, runFinding } from '../verdict/finding.ts';
+import type { StepTally } from './entry.ts';
+import type { LossPeriod } from './ledger.ts';
+
+/** What the ledgers of all clusters of a run have found so far. */
+export interface Audit {
+  readonly steps: readonly StepTally[];
+  /** False until the last step has ended, and after a step has failed. */
+  readonly isComplete: boolean;
+  /** True if the leader was killed, restarted or replaced after a write. */
+  readonly isDisturbed: boolean;
+  readonly hasEndedWithoutLeader: boolean;
+  readonly lossPeriods: readonly LossPeriod[];
+  /** Failovers between two steps, which the run does not mark. */
+  readonly takeovers: readonly Mark[];
+  /** By the name of a `get` step. */
+  readonly contradictions: ReadonlyMap<string, Contradiction>;
+}
+
+/** What the `lost` of a load can leave open, for "Not checked". */
+export const LOAD_DOUBTS = {
+  unread: 'whether the leader has all acknowledged writes: it did not respond',
+  later: 'whether a later step lost writes of this load',
+};
+const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
+
+const LASTING_FAULTS = Object.entries(TRAITS).flatMap(([kind, { endedBy }]) => (endedBy.length > 0 ? [kind] : []));
+const FAULTS = [...LASTING_FAULTS, 'restart', 'promote', 'takeover'];
+
+export function accountOf(audit: Audit, marks: readonly Mark[]): LossAccount {
+  const { steps, isDisturbed, lossPeriods, takeovers } = audit;
+  const precedesLoss = (mark: Mark): boolean =>
+    lossPeriods.some(({ fromMs, toMs }) => (mark.until_ms ?? mark.at_ms) >= fromMs && beginningOf(mark) <= toMs);
+  const lost = totalOf(steps, 'lost');
+  const faults = lost === 0 ? [] : [...marks, ...takeovers].filter((mark) => FAULTS.includes(mark.kind) && precedesLoss(mark));
+  return {
+    acknowledged: steps.reduce((sum, step) => sum + step.acknowledged, 0),
+    lost,
+    is_exact: isSettled(audit) && totalOf(steps, 'unknown') === 0,
+    after: [...new Set(faults.sort((a, b) => a.at_ms - b.at_ms).map(({ text }) => text))],
+    ...(!isDisturbed && { is_undisturbed: true }),
+  };
+}
+
+/** Returns true if no step can follow, and each cluster has ended with a leader that kvctl could read. */
+export function isSettled({ isComplete, hasEndedWithoutLeader }: Audit): boolean {
+  return isComplete && !hasEndedWithoutLeader;
+}
+
+/** Returns the part of each step, by its name. */
+export function lossesByStep(audit: Audit): Map<string, LoadLosses> {
+  const hasUnknown = totalOf(audit.steps, 'unknown') > 0;
+  const parts = audit.steps.map(({ name, acknowledged, own, later, ofEarlierRows, isPending }): [string, LoadLosses] => {
+    const isAllLost = own.lost + later.lost === acknowledged;
+    // A step that has lost some writes of this one may also have lost those whose fate was unknown before.
+    const isLaterExact = isSettled(audit) && later.unknown === 0 && (later.lost === 0 || !hasUnknown);
+    const part = {
+      own: { lost: own.lost, is_exact: isAllLost || (!isPending && own.unknown === 0) },
+      later: { lost: later.lost, is_exact: isAllLost || isLaterExact },
+      of_earlier_rows: { lost: ofEarlierRows.lost, is_exact: !isPending && ofEarlierRows.unknown === 0 },
+    };
+    return [name, part];
+  });
+  return new Map(parts);
+}
+
+/** Returns the findings without the doubts of loads that the account has settled, and with its own doubt. */
+export function withDoubts(findings: readonly Finding[], audit: Audit): Finding[] {
+  const losses = lossesByStep(audit);
+  const settlingParts = new Map<string, keyof LoadLosses>([
+    [MORE_LOST.doubt, 'own'],
+    [LOAD_DOUBTS.unread, 'own'],
+    [LOAD_DOUBTS.later, 'later'],
+  ]);
+  const open = findings.filter(({ step, text }) => {
+    const part = settlingParts.get(text);
+    return part === undefined || !losses.get(step)?.[part].is_exact;
+  });
+  if (!audit.hasEndedWithoutLeader) return [...open, ...overwrittenDoubt(audit.steps)];
+  return open.some(({ text }) => text === LOAD_DOUBTS.unread) ? open : [...open, runFinding('unchecked', NO_LEADER)];
+}
+
+/** A count of losses says "at least" instead. */
+function overwrittenDoubt(steps: readonly StepTally[]): Finding[] {
+  const unknown = totalOf(steps, 'unknown');
+  if (unknown === 0 || totalOf(steps, 'lost') > 0) return [];
+  const doubt = `whether the change of the leader lost any of ${count(unknown, 'write')} whose keys were written again`;
+  // All loads draw the same keys, however many there are, so more of them only keep a load from overwriting itself.
+  const advice = steps.every(({ later }) => later.unknown === 0) ? ': use more `keys`' : '';
+  return [runFinding('unchecked', doubt + advice)];
+}
+
+function totalOf(steps: readonly StepTally[], fate: 'lost' | 'unknown'): number {
+  return steps.reduce((sum, { own, later, ofEarlierRows }) => sum + own[fate] + later[fate] + ofEarlierRows[fate], 0);
+}

@@ -1,0 +1,80 @@
+/** What has happened to the leader of one cluster, and what that means for a write. Each query is a bisection. */
+import { countBefore } from '../../../lib/bisection.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Mark } from '../result-schema.ts';
+import { beginningOf } from '../timeline.ts';
+import type { StepTally, Write } from './entry.ts';
+
+export interface LeaderChange {
+  readonly mark: Mark;
+  /** The leader afterwards; null if it is down. */
+  readonly leader: string | null;
+  readonly step: StepTally;
+}
+
+export class LeaderHistory {
+  /** The leader was killed, restarted or replaced. */
+  readonly changes: LeaderChange[] = [];
+  /** The same without the kills: the moments at which a cluster can go on without a write. */
+  readonly successions: LeaderChange[] = [];
+  readonly #restarts: Mark[] = [];
+  readonly #changesToQuorum0: Mark[] = [];
+  #lastForcedMs: Ms = Number.NEGATIVE_INFINITY;
+  /** When the last change was done. */
+  changedMs: Ms = Number.NEGATIVE_INFINITY;
+  leader: string;
+
+  constructor(leader: string) {
+    this.leader = leader;
+  }
+
+  /** Takes the marks in the order of their beginnings. Returns true for a change of the leader. */
+  add(mark: Mark, step: StepTally): boolean {
+    const { kind, nodes, at_ms: doneMs } = mark;
+    if (mark.quorum === 0) this.#changesToQuorum0.push(mark);
+    if (mark.is_forced) this.#lastForcedMs = Math.max(this.#lastForcedMs, doneMs);
+    if (kind === 'promote' || kind === 'takeover') this.leader = nodes[0] ?? this.leader;
+    else if ((kind !== 'kill' && kind !== 'restart') || !nodes.includes(this.leader)) return false;
+    const change = { mark, leader: kind === 'kill' ? null : this.leader, step };
+    this.changes.push(change);
+    if (kind !== 'kill') this.successions.push(change);
+    if (kind === 'restart') this.#restarts.push(mark);
+    this.changedMs = Math.max(this.changedMs, doneMs);
+    return true;
+  }
+
+  /** Returns the first restart of the leader that was not done before this time. */
+  restartSince(atMs: Ms): Mark | undefined {
+    return firstDoneSince(this.#restarts, atMs);
+  }
+
+  /** Returns the last restart of the leader that had begun by this time. */
+  restartBefore(atMs: Ms): Mark | undefined {
+    return this.#restarts[countBefore(this.#restarts, (mark) => beginningOf(mark) > atMs) - 1];
+  }
+
+  /**
+   * Returns true if a write was promised protection in a period: it waited for a quorum, which was not lowered to 0 meanwhile, and no
+   * promotion was forced since. Force also gives up the writes that the replaced leader acknowledges before it learns of it.
+   */
+  isProtected(write: Write, fromMs: Ms, toMs: Ms = Number.POSITIVE_INFINITY): boolean {
+    if (write.quorum === 'none' || this.#lastForcedMs >= fromMs) return false;
+    const threat = threatTo(write, this.successions);
+    if (threat?.mark.is_forced && beginningOf(threat.mark) <= write.acknowledgedMs) return false;
+    const lowering = firstDoneSince(this.#changesToQuorum0, fromMs);
+    return lowering === undefined || beginningOf(lowering) > toMs;
+  }
+}
+
+/** Returns the first of the changes that could have lost the write. The old leader may acknowledge writes after a change has begun. */
+export function threatTo({ acknowledgedMs, node }: Write, changes: readonly LeaderChange[]): LeaderChange | undefined {
+  const next = countBefore(changes, ({ mark }) => beginningOf(mark) > acknowledgedMs);
+  const previous = changes[next - 1];
+  if (previous === undefined) return changes[next];
+  const isRestarting = previous.mark.kind === 'restart' && previous.mark.at_ms > acknowledgedMs;
+  return isRestarting || node !== previous.leader ? previous : changes[next];
+}
+
+function firstDoneSince(marks: readonly Mark[], atMs: Ms): Mark | undefined {
+  return marks[countBefore(marks, (mark) => mark.at_ms >= atMs)];
+}

@@ -1,0 +1,81 @@
+/**
+ * Asks the ledger which writes the reads of a load should see, and until when (staleness.ts). A write that the last leader has overwritten
+ * has survived if it was promised protection, and may be lost otherwise.
+ */
+import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { AcknowledgedWrite } from '../staleness.ts';
+import { beginningOf } from '../timeline.ts';
+import type { Entry } from './entry.ts';
+import { threatTo } from './leader-history.ts';
+import type { WriteLedger } from './ledger.ts';
+import type { LossProof } from './loss-proof.ts';
+
+const POSSIBLE_LOSS = { fromMs: Number.NEGATIVE_INFINITY, isCertain: false };
+
+/** The newest write of each key before a load. */
+export interface EarlierWrites {
+  /** Those that the leader had when the load began. */
+  readonly present: readonly Entry[];
+  /** Those that it may have lacked, and in place of a lost write, what it had instead. */
+  readonly doubtful: readonly AcknowledgedWrite[];
+}
+
+/** Call it before the ledger gets the writes and the marks of the load, which began at `beganMs`. */
+export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
+  const { atMs: readMs = Number.NEGATIVE_INFINITY, proof } = ledger.lastRead ?? {};
+  const succeededMs = ledger.history.successions.at(-1)?.mark.at_ms ?? Number.NEGATIVE_INFINITY;
+  const present: Entry[] = [];
+  const doubtful: AcknowledgedWrite[] = [];
+  for (const entry of ledger.newest.values()) {
+    if (entry.fate === 'lost' || (entry.acknowledgedMs < readMs && proof?.isLost(entry))) {
+      const row = proof?.rows?.get(entry.key);
+      if (row === undefined) continue;
+      // The leader's version may never have been acknowledged, so a read that misses it stays unjudged.
+      doubtful.push({ ...readable(ledger, entry, beganMs), version: row.version, mayLeaveNoValue: row.isDeleted, loss: POSSIBLE_LOSS });
+    } else if (succeededMs > Math.max(readMs, entry.sentMs)) doubtful.push({ ...readable(ledger, entry, beganMs), loss: POSSIBLE_LOSS });
+    else present.push(entry);
+  }
+  return { present, doubtful };
+}
+
+interface EndedLoad {
+  readonly beganMs: Ms;
+  readonly earlier: EarlierWrites;
+  readonly own: readonly Entry[];
+  /** What is known at its end; null if no read depends on that. */
+  readonly proof: LossProof | null;
+}
+
+/** Returns the writes on the clock of the load, with a `loss` for each that has not certainly survived the load. */
+export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, proof }: EndedLoad): AcknowledgedWrite[] {
+  const { history } = ledger;
+  const entries = [...earlier.present, ...own];
+  if (proof === null) return [...earlier.doubtful, ...entries.map((entry) => readable(ledger, entry, beganMs))];
+  const changes = history.successions.filter(({ mark }) => beginningOf(mark) >= beganMs);
+  const changesMs = changes.map(({ mark }) => beginningOf(mark));
+  // For example, all nodes have restarted without their data.
+  const isPromiseBroken = entries.some((entry) => entry.quorum !== 'none' && proof.isLost(entry));
+  const lossOf = (entry: Entry, isEarlier: boolean): AcknowledgedWrite['loss'] => {
+    const threat = threatTo(entry, changes);
+    if (threat === undefined) return undefined;
+    const threatMs = beginningOf(threat.mark);
+    const stored = proof.rows?.get(entry.key)?.version;
+    // Of several changes, any may have lost the write. A write of an earlier step also stands for older ones, which may have survived.
+    const isCertain = threatMs === changesMs.at(-1) && !(isEarlier && stored !== undefined);
+    if (proof.isLost(entry)) return { fromMs: threatMs - beganMs, isCertain };
+    const isPresent = stored === undefined ? proof.rows !== null : compareDumpedVersions(stored, entry.version) === 0;
+    if (isPresent || (!isPromiseBroken && history.isProtected(entry, beganMs))) return undefined;
+    return { fromMs: threatMs - beganMs, isCertain: false };
+  };
+  const judged = entries.map((entry, index) => ({
+    ...readable(ledger, entry, beganMs),
+    loss: lossOf(entry, index < earlier.present.length),
+  }));
+  return [...earlier.doubtful, ...judged];
+}
+
+function readable(ledger: WriteLedger, entry: Entry, beganMs: Ms): AcknowledgedWrite {
+  const { key, version, acknowledgedMs } = entry;
+  return { key, version, acknowledgedMs: acknowledgedMs - beganMs, mayLeaveNoValue: ledger.mayBeDeleted(entry) };
+}

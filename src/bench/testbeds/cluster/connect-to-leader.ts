@@ -1,0 +1,63 @@
+/** Connects the load of a row to the leader, also after the leader has changed. */
+
+import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
+import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
+import { pollFor } from '../../../io/wait.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { MeasureStep } from '../../plan/plan.ts';
+import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
+import { type RowSettings, readRowSettings } from './row-settings.ts';
+import { hasFault, type StepContext } from './step-context.ts';
+
+/** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
+const IDLE_WATCH_INTERVAL_MS: Ms = 500;
+/** How long to wait for the leader to reach a follower before the load. Its probes are up to 1.5 s apart. */
+const RECONNECT_TIMEOUT_MS: Ms = 5_000;
+const POLL_MS: Ms = 50;
+
+interface LeaderConnection {
+  readonly connect: Connect;
+  /** Returns the nodes that have led so far, in order; none if the leader cannot change. */
+  readonly leadersSoFar: () => readonly string[];
+}
+
+/**
+ * Returns the settings once the leader reaches every follower that has no fault. Right after a heal or a promotion it reports such a
+ * follower as down. The faults of a cluster that was running before are not known, so there nothing is waited for.
+ */
+export function readSettingsWhenConnected(context: StepContext): Promise<RowSettings> {
+  const { cluster, control, plan, signal } = context;
+  const isConnected = ({ up }: RowSettings) => signal.aborted || cluster.followers.every(({ id }) => up.has(id) || hasFault(context, id));
+  const withinMs = plan.testbed.kind === 'temporary' ? RECONNECT_TIMEOUT_MS : 0;
+  const read = () => pollFor(() => readRowSettings(cluster, control.faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });
+  return retryUntilLeading(read, { beforeRetry: () => control.leadership.refresh(), signal });
+}
+
+/** The connection follows each change of the leader until `watching` aborts. */
+export async function connectToLeader(
+  context: StepContext,
+  step: MeasureStep,
+  { quorum, up }: RowSettings,
+  watching: AbortSignal,
+): Promise<LeaderConnection> {
+  const { cluster, control, recorder } = context;
+  const hasActions = step.during.length > 0;
+  // A client of Redis asks for the quorum itself, so it must follow an action that changes it.
+  const changing = {
+    get quorum(): number {
+      return hasActions ? control.settings.quorum : quorum;
+    },
+    delays: [],
+  };
+  const initial = hasActions ? changing : { quorum, delays: [...up.values()] };
+  const target = new MovingTarget(await connectorOf(cluster, initial, { lacksQuorum: up.size < quorum }), cluster.leader.id);
+  if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leadersSoFar: () => [] };
+  const leaders = [cluster.leader.id];
+  const onChange = async ({ id }: NodeAddress, isFailover: boolean) => {
+    leaders.push(id);
+    if (isFailover) recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
+    target.moveTo(await connectorOf(cluster, changing), id);
+  };
+  control.leadership.watch(watching, onChange, hasActions ? undefined : IDLE_WATCH_INTERVAL_MS);
+  return { connect: target.connect, leadersSoFar: () => [...leaders] };
+}

@@ -1,0 +1,78 @@
+/** Reads what the leader has of the written keys, for the ledger. */
+import type { ClusterControl } from '../../../cluster/faults/control.ts';
+import { askNodes, leaderOf } from '../../../cluster/inspect/leader-rules.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Version } from '../../analysis/writes/entry.ts';
+import type { Reading, WriteLedger } from '../../analysis/writes/ledger.ts';
+import type { PlanRun } from '../../execute/execute-plan.ts';
+import type { ExperimentCluster } from './open-cluster.ts';
+
+const STATUS_TIMEOUT_MS: Ms = 2_000;
+/** How long a leader may take to accept writes at the end, besides the time of a failover. */
+const OPENING_MS: Ms = 3_000;
+/** An election begins after up to twice its timeout, and may have to be repeated. */
+const TIMEOUTS_PER_FAILOVER = 3;
+const MAX_FAILOVER_MS: Ms = 10_000;
+
+/** The part of a step's context that the audit needs. */
+export interface AuditedRun extends PlanRun {
+  readonly cluster: ExperimentCluster;
+  readonly control: ClusterControl;
+}
+
+/** Returns null if the leader did not send all its rows. */
+export async function readLeader({ cluster, nowMs }: AuditedRun, ledger: WriteLedger, isFinal: boolean): Promise<Reading | null> {
+  const rows = new Map<string, { version: Version; isDeleted: boolean }>();
+  try {
+    const { batches, epoch } = await cluster.client.openDump(cluster.leader.url);
+    for await (const batch of batches) {
+      for (const { key, version, value } of batch) if (ledger.newest.has(key)) rows.set(key, { version, isDeleted: value === null });
+    }
+    return { atMs: nowMs(), epoch, rows, isFinal };
+  } catch {
+    return null;
+  }
+}
+
+/** Returns true if the leader has what the cluster has. A leader that is not open yet may still collect writes from its followers. */
+export async function hasFinalLeader(context: AuditedRun, ledger: WriteLedger): Promise<boolean> {
+  const { cluster, control, signal } = context;
+  const leader = leaderOf(await askNodes(control.faults.responsive(cluster.nodes), { timeoutMs: STATUS_TIMEOUT_MS, signal }));
+  if (leader?.phase !== 'open' || ledger.isOutdated(leader.epoch)) return false;
+  if (leader.node !== cluster.leader.id) await findLeader(context);
+  return leader.node === cluster.leader.id && (await hasAppliedLog(cluster));
+}
+
+/** A new leader that fails while it gets its settings must not fail the run. The reading that follows then finds no leader. */
+export async function findLeader({ control }: AuditedRun): Promise<void> {
+  try {
+    await control.leadership.refresh();
+  } catch (error) {
+    if (!(error instanceof KvctlError)) throw error;
+  }
+}
+
+/** Returns how long it may take until a leader accepts writes, if no step follows. */
+export function leaderTimeoutMs({ cluster, control }: AuditedRun): Ms {
+  const plannedMs = Math.min(TIMEOUTS_PER_FAILOVER * cluster.failoverMs, MAX_FAILOVER_MS);
+  const failoverMs = electsLeader(cluster) ? MAX_FAILOVER_MS : plannedMs;
+  const staysDown = failoverMs === 0 && control.faults.unavailable.has(cluster.leader.id);
+  return staysDown ? 0 : OPENING_MS + failoverMs;
+}
+
+export function electsLeader({ store }: ExperimentCluster): boolean {
+  return traitsOf(store).successor === 'elected';
+}
+
+/** A database that elects its leader may report it before it has applied its log. A committed read waits for that, and a dump does not. */
+async function hasAppliedLog(cluster: ExperimentCluster): Promise<boolean> {
+  if (!electsLeader(cluster)) return true;
+  try {
+    await cluster.client.get(cluster.leader.url, 'any', { read: 'committed', timeoutMs: STATUS_TIMEOUT_MS });
+    return true;
+  } catch (error) {
+    return error instanceof KvctlError && error.code === 'key_not_found';
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * Computes the figures of a load from what was observed, and records them. If the settings changed during the load, each segment between
+ * two changes gets a row of its own.
+ *
+ * The *model* is the mean latency that the distributions of the simulated delays predict. The *floor* of one write is the latency that
+ * its own delays cause: the k-th smallest delay of the followers that were up.
+ */
+
+import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
+import { type LagSample, lagInPart } from '../../analysis/lag.ts';
+import type { RowEvidence } from '../../analysis/metrics/row-metrics.ts';
+import type { RowFigures } from '../../analysis/result-schema.ts';
+import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
+import { cutLoad, shifted } from '../../analysis/timeline.ts';
+import type { StepData } from '../../execute/execute-plan.ts';
+import type { RowMeasurements } from '../../execute/recorder.ts';
+import { isOpenLoop } from '../../plan/load.ts';
+import { changesSettings, type MeasureStep, nameSegment } from '../../plan/plan.ts';
+import { lateFaults } from './late-actions.ts';
+import type { RowParity } from './row-parity.ts';
+import { type RowSettings, settingsFor } from './row-settings.ts';
+import type { StateAfter } from './row-state.ts';
+import { isBeyondModel, type StepContext } from './step-context.ts';
+import type { ChangedSettings, TimedLoad } from './timed-load.ts';
+import type { AuditedLoad } from './write-audit.ts';
+
+/** Everything that was observed for a load. */
+export interface Observations {
+  readonly settings: RowSettings;
+  readonly keys: Pick<RowMeasurements, 'filledKeys' | 'olderValues'>;
+  /** The nodes that have led since the warm-up began, in order. */
+  readonly leaders: readonly string[];
+  /** True if the leader had changed by the end of the load and its actions. */
+  readonly hasNewLeader: boolean;
+  readonly load: TimedLoad;
+  /** The requests of the warm-up and of the load. */
+  readonly samples: readonly Sample[];
+  readonly trace: readonly WriteTrace[];
+  readonly lag: readonly LagSample[];
+  readonly after: StateAfter;
+  readonly parity: RowParity;
+  readonly losses: AuditedLoad['losses'];
+}
+
+/** The phases of a load between two changes of the quorum or the network. Its times count from its own beginning. */
+interface Segment extends ChangedSettings, Pick<Observations, 'samples' | 'trace' | 'lag'> {
+  readonly row: string;
+  readonly value: string;
+  readonly fromMs: Ms;
+  readonly toMs: Ms;
+}
+
+/** Returns the figures of the whole load, and its raw data by row. */
+export function recordRow(context: StepContext, step: MeasureStep, observed: Observations): { row: RowFigures; data: StepData[] } {
+  const { settings, load, after, parity, trace, lag } = observed;
+  const traceFacts = { trace, followersUp: [...settings.up.keys()], isSteady: step.during.length === 0 && after.changes.length === 0 };
+  const samples = withFloors(observed.samples, traceFacts);
+  const common = commonInput(context, step, observed);
+  const row = summarizeRow({
+    ...common,
+    ...traceFacts,
+    ...settingsFor(settings),
+    hasOwnTrace: !traitsOf(context.cluster.store).hasGateway,
+    row: step.step,
+    beganMs: load.beganMs,
+    actionsMs: step.during.map(({ atMs }) => atMs),
+    samples,
+    lag,
+    elapsedMs: load.elapsedMs,
+    offeredMs: load.offeredMs,
+    dropped: load.dropped,
+    changes: [...after.changes, ...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
+    losses: observed.losses,
+  });
+  const { atLastAck, settled, comparedAtMs } = parity;
+  const shared = { cluster: settings.facts, atLastAck, settled, comparedAtMs, offeredRate: step.load.rate };
+  const segments = cutAtChanges(step, { ...observed, samples });
+  const parts = segments.map((segment) => {
+    const evidenceOf = (requests: readonly Sample[]): RowEvidence => {
+      const input = segmentInput(step, observed, segment, segment === segments.at(-1));
+      return { ...shared, ...writeLatencies(requests), row: summarizeRow({ ...common, ...input, samples: requests }) };
+    };
+    const sentAfterChange = segment.samples.filter(({ startMs }) => segment.fromMs + startMs >= segment.doneMs);
+    return {
+      ...evidenceOf(segment.samples),
+      value: segment.value,
+      cluster: segment.settings.facts,
+      afterChange: evidenceOf(sentAfterChange),
+    };
+  });
+  const leadership = { hasNewLeader: observed.hasNewLeader, endedWithoutLeader: after.readings.first.isWithoutLeader };
+  context.recorder.recordRow(step, { ...shared, ...leadership, ...observed.keys, ...writeLatencies(samples), row, trace }, parts);
+  if (segments.length === 0) return { row, data: [{ row: step.step, samples, trace, lag }] };
+  // The lag belongs to the whole load.
+  const ofSegments = segments.map((segment) => ({ row: segment.row, samples: segment.samples, trace: segment.trace }));
+  return { row, data: [...ofSegments, { row: step.step, lag }] };
+}
+
+/** Returns no segments unless a request was due after a change. */
+function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, trace, lag }: Observations): Segment[] {
+  if (load.settings.size === 0) return [];
+  const settingsByTime = new Map([[0, { settings: initial, doneMs: 0 }], ...load.settings]);
+  const changes = [...settingsByTime].map(([fromMs, change]) => ({ fromMs, ...change })).sort((a, b) => a.fromMs - b.fromMs);
+  const all = cutLoad(samples, changes);
+  const reached = all.slice(0, all.findLastIndex(({ requests }) => requests.length > 0) + 1);
+  if (reached.every(({ settings }) => settings === initial)) return [];
+  const startsMs = reached.map(({ fromMs }) => fromMs);
+  return reached.map(({ fromMs, doneMs, settings, requests }, index) => {
+    const versions = new Set(requests.map(({ version }) => version));
+    return {
+      ...nameSegment(step.step, fromMs),
+      settings,
+      fromMs,
+      doneMs,
+      toMs: reached[index + 1]?.fromMs ?? load.elapsedMs,
+      samples: requests.map((request) => shifted(request, -fromMs)),
+      lag: lagInPart(lag, startsMs, index),
+      trace: trace.filter(({ version }) => versions.has(version)),
+    };
+  });
+}
+
+/** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
+function segmentInput(step: MeasureStep, { load, after, losses }: Observations, segment: Segment, isLast: boolean) {
+  const { row, settings, fromMs, toMs, trace, lag } = segment;
+  return {
+    ...settingsFor(settings),
+    row,
+    followersUp: [...settings.up.keys()],
+    // The settings are constant within a segment, so its model holds unless a fault was injected.
+    isSteady: step.during.every(({ action }) => changesSettings(action)),
+    beganMs: load.beganMs + fromMs,
+    actionsMs: step.during.map(({ atMs }) => atMs - fromMs),
+    trace,
+    lag,
+    changes: [...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
+    elapsedMs: toMs - fromMs,
+    offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, toMs) - fromMs,
+    dropped: isLast ? load.dropped : 0,
+    losses: isLast ? losses : {},
+  };
+}
+
+/** Returns the input of `summarizeRow` that the whole load and its segments share. */
+function commonInput(context: StepContext, step: MeasureStep, { settings, leaders, hasNewLeader, load, after, parity }: Observations) {
+  return {
+    readShare: step.load.readShare,
+    longestStallMs: load.longestStallMs,
+    leaderBusy: after.busy.leaderBusy,
+    othersBusy: after.busy.othersBusy,
+    slowDisk: after.slowDisk,
+    ...rowLocking(context, step),
+    parityAtLastAck: parity.totals,
+    cutOff: parity.atLastAck.filter(({ node, status }) => status !== 'unreachable' && after.partitioned.includes(node)).length,
+    parityMethod: parity.method,
+    settleMs: parity.settleMs,
+    reachableSettleMs: parity.reachableSettleMs,
+    isBeyondModel: isBeyondModel(context, settings),
+    generatorBusy: load.busy,
+    hasNewLeader,
+    leaders: step.during.length > 0 || hasNewLeader ? [...leaders] : undefined,
+  };
+}
+
+/** An SQL database locks a row until its commit is acknowledged. The model then needs the number of writes in flight. */
+function rowLocking({ cluster }: StepContext, { load }: MeasureStep): { readonly lockedInFlight?: number } {
+  const isConcurrencyConstant = !isOpenLoop(load) && load.stages.length === 0;
+  return traitsOf(cluster.store).locksRows && isConcurrencyConstant ? { lockedInFlight: load.concurrency } : {};
+}
+
+function writeLatencies(samples: readonly Sample[]): Pick<RowEvidence, 'latencies' | 'failures'> {
+  const writes = measured(samples, 'put');
+  return { latencies: writes.filter(({ ok }) => ok).map(latencyOf), failures: writes.filter(({ ok }) => !ok).map(latencyOf) };
+}

@@ -1,0 +1,147 @@
+/** Reads the state of the cluster right before the load of a row and after it, and says what has changed in between. */
+
+import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
+import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
+import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
+import type { Caveat } from '../../analysis/caveats.ts';
+import type { MeasureStep } from '../../plan/plan.ts';
+import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
+import type { ExperimentCluster } from './open-cluster.ts';
+import { FAILOVER_TIMEOUT_MS } from './prepare-row.ts';
+import { type FinalReading, type ReplicaReading, readReplicas, readWhenInSync } from './row-parity.ts';
+import { changesSince, cutPeers, type RowSettings } from './row-settings.ts';
+import { detectSlowDisk } from './slow-disk.ts';
+import type { StepContext } from './step-context.ts';
+import type { TimedLoad } from './timed-load.ts';
+
+const STATUS_TIMEOUT_MS: Ms = 5_000;
+
+/** The state right before the load, to be compared with that after it. */
+export interface StateBefore {
+  readonly leader: NodeAddress;
+  readonly network: NetworkResponse;
+  readonly machine: MachineTimes | null;
+  readonly status: NodeStatus;
+}
+
+export interface StateAfter {
+  /** What other clients or a failover have changed during the load. */
+  readonly changes: readonly Caveat[];
+  /** The followers that a partition separated from the leader when the load ended. */
+  readonly partitioned: readonly string[];
+  /** Has an entry if a CPU quota slowed the load. */
+  readonly throttling: readonly Caveat[];
+  readonly slowDisk: Caveat | null;
+  readonly readings: { readonly first: ReplicaReading; readonly final: FinalReading };
+  /** The fractions of the time in which the leader's event loop, and other programs of the machine, were busy. */
+  readonly busy: { readonly leaderBusy: number | null; readonly othersBusy: number | null };
+}
+
+interface EndedLoad {
+  readonly settings: RowSettings;
+  readonly before: StateBefore;
+  readonly load: TimedLoad;
+  /** The nodes that have led until the end of the load, in order. */
+  readonly leaders: readonly string[];
+}
+
+export async function reseedAndReadState(context: StepContext, settings: RowSettings): Promise<StateBefore> {
+  const { cluster, plan } = context;
+  const { client, leader } = cluster;
+  // Setting the seed makes write i of every row draw the same delays. The warm-up must come before, because the order of its writes
+  // varies.
+  const network = await client.setNetwork(leader.url, { seed: plan.seed });
+  const machine = readTimesIfLocal(cluster, await fetchStatuses(context, settings));
+  return { leader, network, machine, status: await client.status(leader.url) };
+}
+
+/** Asks only nodes that are expected to respond, so that a slow one can be waited for. Of a remote cluster, that is the leader. */
+function fetchStatuses({ cluster, control }: StepContext, { up }: RowSettings): Promise<NodeStatus[]> {
+  const followers = cluster.place === 'unknown' ? [] : cluster.followers.filter(({ id }) => up.has(id));
+  const nodes = traitsOf(cluster.store).hasGateway ? [] : [cluster.leader, ...followers];
+  return askNodes(control.faults.responsive(nodes), { timeoutMs: STATUS_TIMEOUT_MS });
+}
+
+function readTimesIfLocal({ place }: ExperimentCluster, statuses: readonly NodeStatus[]): MachineTimes | null {
+  return place === 'unknown' || statuses.length === 0 ? null : readMachineTimes(statuses);
+}
+
+/** Compares the replicas at once, and again when they are in sync. */
+export async function readStateAfter(
+  context: StepContext,
+  step: MeasureStep,
+  { settings, leaders, before, load }: EndedLoad,
+): Promise<StateAfter> {
+  const { cluster } = context;
+  const partitioned = partitionedFollowers(context, step, before);
+  const unplannedChanges = async (): Promise<readonly Caveat[]> => {
+    if (step.during.length > 0) return [];
+    if (leaders.length > 1) return [{ code: 'leader_changed', nodes: leaders.slice(1) }];
+    try {
+      return await changesSince(cluster, settings, before.network, context.control.faults.unavailable);
+    } catch (error) {
+      if (!(error instanceof KvctlError)) throw error;
+      // The leader has just been replaced, or is down.
+      await context.control.leadership.refresh(NOT_LEADING_ERRORS.has(error.code) ? FAILOVER_TIMEOUT_MS : 0);
+      return cluster.leader.id === before.leader.id ? [] : [{ code: 'leader_changed', nodes: [cluster.leader.id] }];
+    }
+  };
+  // The requests are concurrent, because any wait would give the followers time to catch up before the first comparison.
+  const [status, first, changes] = await Promise.all([
+    cluster.client.status(before.leader.url).catch(() => null),
+    readReplicas(context),
+    unplannedChanges(),
+  ]);
+  warnOfUnloggedWrites(context, step, before.status, status);
+  context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
+  await load.actions;
+  const final = await readWhenInSync(context, settings.delays);
+  const statuses = await fetchStatuses(context, settings);
+  const machine = readTimesIfLocal(cluster, statuses);
+  return {
+    changes,
+    partitioned,
+    throttling: throttlingBetween(before.machine, machine),
+    slowDisk: detectSlowDisk(cluster, statuses, settings.facts),
+    readings: { first, final },
+    busy: {
+      leaderBusy: status === null ? null : busyBetween(before.status.loop, status.loop),
+      othersBusy: othersBetween(before.machine, machine),
+    },
+  };
+}
+
+export function withChanges(after: StateAfter, found: readonly Caveat[]): StateAfter {
+  const added = found.filter(({ code }) => !after.changes.some((known) => known.code === code));
+  return { ...after, changes: [...after.changes, ...added] };
+}
+
+/** Only the leader knows the partitions that a running cluster had before the run. */
+function partitionedFollowers(
+  { cluster: { leader, followers }, control: { settings } }: StepContext,
+  { during }: MeasureStep,
+  { network }: StateBefore,
+): string[] {
+  const wasCut = (id: string): boolean => cutPeers(network).includes(id);
+  const isCut = (id: string): boolean => settings.isCut(leader.id, id) || settings.isCut(id, leader.id);
+  return followers.map(({ id }) => id).filter((id) => isCut(id) || (during.length === 0 && wasCut(id)));
+}
+
+function warnOfUnloggedWrites(context: StepContext, { label }: MeasureStep, before: NodeStatus, after: NodeStatus | null): void {
+  const unlogged = (after?.unlogged_writes ?? 0) - (before.unlogged_writes ?? 0);
+  if (unlogged <= 0) return;
+  const limit = 'a node logs about 1,000 writes after its start, including those of the warm-up';
+  context.warn(`${label}: the leader's log omits ${unlogged} of the measured writes, because ${limit}`);
+}
+
+/**
+ * Returns the traces of all writes after version `since`, or none if the leader no longer has them. Call it when the followers have
+ * caught up, so that the traces include late acks.
+ */
+export async function traceSince({ client, leader }: ExperimentCluster, since: string): Promise<WriteTrace[]> {
+  return (await client.trace(leader.url, since).catch(() => [])).map(toWriteTrace);
+}
