@@ -29,6 +29,7 @@ const CHECKOUT = [
   'src/io/host',
   'src/io/log.ts',
   'src/io/read-text.ts',
+  'src/io/standstill.ts',
   'src/lib',
   'src/store/node',
 ];
