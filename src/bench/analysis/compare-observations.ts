@@ -3,70 +3,55 @@
  * so no interval describes their change.
  */
 
-import type { Trials } from '../stats/confidence-intervals.ts';
+import { Z95 } from '../stats/confidence-intervals.ts';
 import type { Bound } from './bound.ts';
 import { greatestLag } from './lag.ts';
 import { lostIn } from './loads.ts';
-import { readMetric } from './metrics/row-metrics.ts';
-import { areOtherLags, areOtherShares } from './noise.ts';
+import { FIGURES, type Figure, type Reading, readingsOf } from './metrics/figures.ts';
+import { type Line, NO_REQUESTS, readCounts } from './metrics/line.ts';
 import { poolReads } from './pool-runs.ts';
 import type { LossCount, QuorumResult, RunResult } from './result-schema.ts';
 import { WHOLE_RUN } from './verdict/finding.ts';
 
-interface ObservedFigure {
-  /** The name of its metric. */
-  readonly figure: string;
-  readonly noun: string;
-  readonly unit: 'share' | 'count' | 'ms';
-  /** The requests of which a share is taken. */
-  readonly among?: 'requests' | 'successes';
-}
-
-const LOST_TOTAL: ObservedFigure = { figure: 'lost_total', noun: 'lost writes', unit: 'count' };
-const ROW_FIGURES: readonly ObservedFigure[] = [
-  { figure: 'lost', noun: 'lost writes', unit: 'count' },
-  { figure: 'reads_failed', noun: 'failed reads', unit: 'share', among: 'requests' },
-  { figure: 'reads_stale', noun: 'stale reads', unit: 'share', among: 'successes' },
-  { figure: 'lag_max', noun: 'the greatest lag', unit: 'ms' },
-];
-export const OBSERVED_FIGURES = [LOST_TOTAL, ...ROW_FIGURES];
+const LOST_TOTAL: Figure = { ...FIGURES.lost, observedAs: 'lost_total' };
+const ROW_FIGURES = Object.values(FIGURES).filter(({ observedAs }) => observedAs !== undefined);
+export const OBSERVED_FIGURES: readonly Figure[] = [LOST_TOTAL, ...ROW_FIGURES];
 
 export interface Observed {
   readonly value: number;
   readonly bound: Bound['side'] | null;
 }
 
-export interface ObservedDifference extends Pick<ObservedFigure, 'figure' | 'unit'> {
+export interface ObservedDifference {
   readonly row: string;
+  readonly figure: Figure['observedAs'];
+  readonly unit: Figure['unit'];
   /** Null if the run did not measure it. */
   readonly a: Observed | null;
   readonly b: Observed | null;
 }
 
-/** Takes the rows of all runs of each side. A series has the share of all its reads, and the greatest loss and lag of one run. */
+/** Takes the rows of all runs of each side. */
 export function compareObservations(a: readonly QuorumResult[], b: readonly QuorumResult[]): ObservedDifference[] {
   const rowsOfB = Map.groupBy(b, ({ row }) => row);
-  return ROW_FIGURES.flatMap((observed) =>
-    [...Map.groupBy(a, ({ row }) => row)].flatMap(([row, before]) => {
-      const after = rowsOfB.get(row);
-      if (after === undefined) return [];
-      const difference = { row, figure: observed.figure, unit: observed.unit, a: observe(observed, before), b: observe(observed, after) };
-      return isNotable(difference, observed, [before, after]) ? [difference] : [];
+  return ROW_FIGURES.flatMap((figure) =>
+    [...Map.groupBy(a, ({ row }) => row)].flatMap(([row, rowsOfA]) => {
+      const others = rowsOfB.get(row);
+      if (others === undefined) return [];
+      const [before] = readingsOf(figure, [pooledLine(rowsOfA)]);
+      const [after] = readingsOf(figure, [pooledLine(others)]);
+      return isNotable(figure, before, after) ? differenceOf(row, figure, before, after) : [];
     }),
   );
 }
 
 /** Names the lost writes of all steps if either side has any. A run without an account is unknown. */
 export function compareAccounts(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
-  const greatestIn = (runs: readonly RunResult[]): Observed | null => greatestLoss(runs.map(({ lost_writes: account }) => account));
-  const difference = { row: WHOLE_RUN, figure: LOST_TOTAL.figure, unit: LOST_TOTAL.unit, a: greatestIn(a), b: greatestIn(b) };
-  return difference.a?.value || difference.b?.value ? [difference] : [];
-}
-
-function greatestLoss(counts: readonly (LossCount | undefined)[]): Observed | null {
-  const known = counts.filter((each) => each !== undefined);
-  if (known.length === 0) return null;
-  return { value: Math.max(...known.map(({ lost }) => lost)), bound: counts.every((each) => each?.is_exact) ? null : 'lower' };
+  const [before, after] = [a, b].map((runs) => {
+    const lost = greatestLoss(runs.map(({ lost_writes: account }) => account));
+    return readingsOf(LOST_TOTAL, [{ ...NO_REQUESTS, lost }])[0];
+  });
+  return before?.value || after?.value ? [differenceOf(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
 }
 
 /**
@@ -77,29 +62,26 @@ export function hasOlderStaleMethod({ reads }: QuorumResult): boolean {
   return reads?.stale !== undefined && reads.span_ms === undefined;
 }
 
-function observe({ figure, among }: ObservedFigure, rows: readonly QuorumResult[]): Observed | null {
-  if (figure === 'lost') return greatestLoss(rows.map(lostIn));
-  const readings = rows.flatMap((row) => readMetric(figure, row) ?? []);
-  if (readings.length === 0) return null;
-  const bound = readings.find((reading) => reading.bound !== null)?.bound?.side ?? null;
-  const values = readings.map(({ value }) => value);
-  if (among === undefined) return { value: Math.max(...values), bound };
-  const reads = poolReads(rows)?.[among] ?? 0;
-  return reads === 0 ? null : { value: values.reduce((sum, value) => sum + value, 0) / reads, bound };
+/** A series has the shares of all its reads, and the greatest loss and lag of one run. */
+function pooledLine(rows: readonly QuorumResult[]): Line {
+  const peaks = rows.flatMap((row) => greatestLag(row.lag) ?? []);
+  return { ...NO_REQUESTS, ...readCounts(poolReads(rows)), lag: greatestLag(peaks), lost: greatestLoss(rows.map(lostIn)) };
 }
 
-type Sides = readonly [before: readonly QuorumResult[], after: readonly QuorumResult[]];
+function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | undefined {
+  const known = counts.filter((each) => each !== undefined);
+  if (known.length === 0) return undefined;
+  return { lost: Math.max(...known.map(({ lost }) => lost)), is_exact: counts.every((each) => each?.is_exact) };
+}
 
 /** A harm that only one run has is always named. */
-function isNotable({ a, b }: ObservedDifference, { unit, among }: ObservedFigure, [before, after]: Sides): boolean {
-  if (unit === 'ms') {
-    const peaks = [...before, ...after].map((row) => greatestLag(row.lag));
-    return a !== null && b !== null && areOtherLags(a.value, b.value, peaks);
-  }
-  if (among === undefined) return (a?.value ?? 0) !== (b?.value ?? 0);
-  const trialsOf = (share: Observed | null, rows: readonly QuorumResult[]): Trials => {
-    const trials = poolReads(rows)?.[among] ?? 0;
-    return { hits: Math.round((share?.value ?? 0) * trials), trials };
-  };
-  return areOtherShares(trialsOf(a, before), trialsOf(b, after));
+function isNotable({ isHarm, isBeyondNoise }: Figure, a: Reading | undefined, b: Reading | undefined): boolean {
+  if (isHarm && !(a?.value && b?.value)) return Boolean(a?.value || b?.value);
+  if (a === undefined || b === undefined || a.value === b.value) return false;
+  return a.value > b.value ? isBeyondNoise(a, b, Z95) : isBeyondNoise(b, a, Z95);
+}
+
+function differenceOf(row: string, { observedAs, unit }: Figure, ...sides: [Reading | undefined, Reading | undefined]): ObservedDifference {
+  const [a = null, b = null] = sides.map((reading) => reading && { value: reading.value, bound: reading.bound?.side ?? null });
+  return { row, figure: observedAs, unit, a, b };
 }

@@ -41,6 +41,6 @@ export function correlatedInterval(
 }
 
 /** Puts a withdrawn interval back, to compare the rows of one run. Without any, no row with a growing queue would count as slower. */
-export function withBatchInterval(row: QuorumResult): QuorumResult {
+export function withBatchInterval<Row extends Pick<QuorumResult, 'ci95_ms' | 'batch_ci95_ms'>>(row: Row): Row {
   return { ...row, ci95_ms: row.batch_ci95_ms ?? row.ci95_ms };
 }

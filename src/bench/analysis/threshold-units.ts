@@ -13,7 +13,7 @@ export function withoutUnits(text: string, vocabulary: Vocabulary): string {
     .replace(PERCENTILE, 'p($1)')
     .replace(PERCENTAGE, (whole, name: string, operator: string, percent: string) => {
       const term = termNamed(vocabulary, name);
-      const share = term?.isShare ? name : term?.share;
+      const share = term?.unit === 'share' ? name : term?.share;
       return share === undefined ? whole : `${share}${operator}${Number(`${percent}e-2`)}`;
     });
 }
@@ -29,8 +29,8 @@ export function scaleWarnings(threshold: Threshold, typed: string, vocabulary: V
   const anyValue: Lookup = (name, rank) => {
     const term = termNamed(vocabulary, name);
     if (rank !== null) ranks.add(rank);
-    if (term?.isShare) shares.add(name);
-    return term?.words ? null : { atLeast: 0, atMost: term?.isShare ? 1 : Infinity };
+    if (term?.unit === 'share') shares.add(name);
+    return term?.words ? null : { atLeast: 0, atMost: term?.unit === 'share' ? 1 : Infinity };
   };
   const isAlwaysMet = judge(threshold, anyValue).isMet && !/>= *0$/.test(threshold.text);
   const ofPercentiles = [...ranks].filter((rank) => rank < 1).map((rank) => percentileWarning(typed, rank));

@@ -26,8 +26,8 @@ export interface Term {
   readonly hasArgument?: true;
   /** Its possible values from the best to the worst, if it is a word and not a number. */
   readonly words?: readonly string[];
-  /** True for a fraction from 0 to 1. */
-  readonly isShare?: true;
+  /** A `share` is a fraction from 0 to 1. */
+  readonly unit?: string;
   /** For a count, the name of its fraction, to which a limit with `%` applies. */
   readonly share?: string;
 }

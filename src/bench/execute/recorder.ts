@@ -15,7 +15,8 @@ import type { Conditions } from '../analysis/conditions.ts';
 import { counterfactual } from '../analysis/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
 import { boundOfLeft, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
-import { ROW_METRICS, type RowEvidence } from '../analysis/metrics/row-metrics.ts';
+import type { RowEvidence } from '../analysis/metrics/row-metric.ts';
+import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import {
   type BenchCluster,

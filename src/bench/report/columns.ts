@@ -4,11 +4,12 @@ import { percent } from '../../lib/units.ts';
 import { withBound } from '../analysis/bound.ts';
 import { greatestLag } from '../analysis/lag.ts';
 import { lostIn } from '../analysis/loads.ts';
+import type { FigureName } from '../analysis/metrics/figures.ts';
 import type { LossCount, QuorumTradeoffs, ReadResult } from '../analysis/result-schema.ts';
 import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
-import type { FigureName } from './charts/figures.ts';
 import { awayNotes } from './figure-notes.ts';
-import { lagText, lagWithNode, latencyCell, signed, staleShare } from './format.ts';
+import { staleShare } from './figure-text.ts';
+import { lagText, lagWithNode, latencyCell, signed } from './format.ts';
 import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 

@@ -1,20 +1,20 @@
 /** The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare-runs.ts decides what counts as a change. */
 import { capitalised, count, list } from '../../lib/text.ts';
-import { withBound } from '../analysis/bound.ts';
 import type { LimitResult } from '../analysis/compare-limits.ts';
 import { OBSERVED_FIGURES, type Observed, type ObservedDifference } from '../analysis/compare-observations.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare-parity.ts';
 import { type Change, SHARE_FIGURES } from '../analysis/compare-runs.ts';
+import type { Figure } from '../analysis/metrics/figures.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
-import { shareText } from './charts/stale-reads.ts';
-import { decimalsFor, ms, msRange, signed } from './format.ts';
+import { valueText } from './figure-text.ts';
+import { decimalsFor, msRange, signed } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   { heading: 'row', value: ({ row }) => row },
   { heading: 'figure', value: ({ figure, unit }) => `${shareOf(figure)?.name ?? figure} ${unit === 'share' ? '%' : unit}` },
-  { heading: 'a', isNumber: true, priority: 'high', value: (change) => valueText(change, change.a) },
-  { heading: 'b', isNumber: true, priority: 'high', value: (change) => valueText(change, change.b) },
+  { heading: 'a', isNumber: true, priority: 'high', value: (change) => sideText(change, change.a) },
+  { heading: 'b', isNumber: true, priority: 'high', value: (change) => sideText(change, change.b) },
   {
     heading: 'change',
     isNumber: true,
@@ -35,7 +35,7 @@ export function comparisonTable(changes: readonly Change[], differences: readonl
 }
 
 /** Formats a value with as many decimals as the larger of the two values needs, so that both can be compared by eye. */
-function valueText({ unit, a, b }: Change, value: number | null): string | null {
+function sideText({ unit, a, b }: Change, value: number | null): string | null {
   const scale = unit === 'share' ? 100 : 1;
   if (value === null) return null;
   return value === 0 ? '0' : (value * scale).toFixed(decimalsFor(Math.max(a ?? 0, b ?? 0) * scale));
@@ -110,19 +110,20 @@ function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: Change): string
 /** Returns a sentence for each figure, about the row in which it differs most. */
 export function observationSentences(differences: readonly ObservedDifference[]): string[] {
   const sizeOf = ({ a, b }: ObservedDifference): number => Math.abs((b?.value ?? 0) - (a?.value ?? 0));
-  return OBSERVED_FIGURES.flatMap(({ figure, noun, unit }) => {
-    const [largest, ...others] = differences.filter((each) => each.figure === figure).sort((x, y) => sizeOf(y) - sizeOf(x));
+  return OBSERVED_FIGURES.flatMap((figure) => {
+    const noun = figure.unit === 'share' ? figure.noun : figure.subject;
+    const [largest, ...others] = differences.filter((each) => each.figure === figure.observedAs).sort((x, y) => sizeOf(y) - sizeOf(x));
     if (largest === undefined) return [];
     const further = others.length === 0 ? '' : ` (the largest difference of ${others.length + 1} rows)`;
     const place = largest.row === WHOLE_RUN ? 'of all steps' : `at ${largest.row}`;
-    return `${capitalised(noun)} ${place}: ${observedText(largest.a, unit)} in a, ${observedText(largest.b, unit)} in b${further}.`;
+    return `${capitalised(noun)} ${place}: ${observedText(largest.a, figure)} in a, ${observedText(largest.b, figure)} in b${further}.`;
   });
 }
 
-function observedText(observed: Observed | null, unit: ObservedDifference['unit']): string {
-  if (observed === null) return 'not measured';
-  const format = { share: shareText, count: String, ms }[unit];
-  return withBound(format(observed.value), observed.bound && { side: observed.bound });
+function observedText(observed: Observed | null, figure: Figure): string {
+  return observed === null
+    ? 'not measured'
+    : valueText(figure, { value: observed.value, bound: observed.bound && { side: observed.bound } });
 }
 
 const PARITY_COLUMNS: readonly ColumnDefinition<ParityChange>[] = [
@@ -145,12 +146,12 @@ export function parityComparisonTable(changes: readonly ParityChange[]): Table |
 export function parityComparisonSentence(changes: readonly ParityChange[]): string | null {
   if (changes.length === 0) return null;
   if (changes.every(({ a, b }) => areInSync(a) && areInSync(b)))
-    return 'In both runs, all followers were in sync with the leader in the end.';
+    return 'In both runs, all followers were in sync with the leader after each load.';
   const places = (['a', 'b'] as const).flatMap((run) => {
     const some = changes.filter((change) => change[run].not_in_sync > 0);
     return some.length === 0 ? [] : [`in run ${run} at ${rowsText(some, changes)}`];
   });
-  return places.length === 0 ? null : `Followers were not in sync with the leader in the end ${places.join(', and ')}.`;
+  return places.length === 0 ? null : `Followers were not in sync with the leader after the load ${places.join(', and ')}.`;
 }
 
 function areInSync({ not_in_sync: others, unread }: FollowerCounts): boolean {

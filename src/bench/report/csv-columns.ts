@@ -3,7 +3,8 @@
  * column of any other metric follows all columns of the file.
  */
 import type { Bound } from '../analysis/bound.ts';
-import { ROW_METRICS, type RowMetric, readMetric } from '../analysis/metrics/row-metrics.ts';
+import type { RowMetric } from '../analysis/metrics/row-metric.ts';
+import { ROW_METRICS, readMetric } from '../analysis/metrics/row-metrics.ts';
 import type { LossCount, RowFigures, RunResult } from '../analysis/result-schema.ts';
 import { toleratedOutagesIn } from '../analysis/row-figures.ts';
 import { termNamed } from '../analysis/threshold.ts';

@@ -1,11 +1,13 @@
 /** The table of `bench` with several engines: the mean latency of each store, with one row per quorum. */
+
 import { driveCacheCaveat } from '../../databases/traits.ts';
 import { capitalised } from '../../lib/text.ts';
 import type { BenchResult } from '../analysis/result-schema.ts';
 import { mayHaveStaleReads } from '../analysis/row-figures.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
-import { latencyCell, staleShare } from './format.ts';
+import { staleShare } from './figure-text.ts';
+import { latencyCell } from './format.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 

@@ -1,10 +1,10 @@
 /** Texts for figures, lists and counts that tables, charts and sentences share. */
 
 import { list } from '../../lib/text.ts';
-import { formatMs, percent } from '../../lib/units.ts';
+import { formatMs } from '../../lib/units.ts';
 import { BOUND_MARKS, withBound } from '../analysis/bound.ts';
 import { lagBound, type PeakLag } from '../analysis/lag.ts';
-import type { LossCount, ReadResult } from '../analysis/result-schema.ts';
+import type { LossCount } from '../analysis/result-schema.ts';
 import { staleBound } from '../analysis/staleness.ts';
 
 /** Formats a number with three significant digits and no unit. */
@@ -38,10 +38,12 @@ export const BOUND_NOTE = `${BOUND_MARK} marks what the run can prove; the true 
 
 /** Formats the greatest lag of a follower. */
 export function lagText(peak: PeakLag): string | null {
-  const { max_ms: maxMs } = peak;
-  if (maxMs === null) return null;
-  const time = maxMs < 1000 ? `${Math.round(maxMs)} ms` : `${(maxMs / 1000).toFixed(1)} s`;
-  return withBound(time, lagBound(peak));
+  return peak.max_ms === null ? null : withBound(durationText(peak.max_ms), lagBound(peak));
+}
+
+/** Formats a lag or an outage. */
+export function durationText(timeMs: number): string {
+  return timeMs < 1000 ? `${Math.round(timeMs)} ms` : `${tenths(timeMs)} s`;
 }
 
 /** Formats a number of stale reads. With unjudged reads, it is a lower bound. */
@@ -50,7 +52,7 @@ export function staleText(stale: number, unjudged?: number): string {
 }
 
 /** Adds the follower if it was down or cut off, like `4.1 s (n4, down)`. */
-export function lagWithAway(peak: PeakLag): string | null {
+function lagWithAway(peak: PeakLag): string | null {
   return peak.away === undefined || !peak.max_ms ? lagText(peak) : `${lagText(peak)} (${peak.node}, ${peak.away})`;
 }
 
@@ -105,15 +107,6 @@ export function slug(text: string): string {
       .replaceAll(/[^a-z0-9]+/g, '-')
       .replaceAll(/^-|-$/g, '') || 'unnamed'
   );
-}
-
-/** Of the successful reads. A share that is rounded to 0 would deny a stale read. */
-export function staleShare({ stale, unjudged, successes }: Pick<ReadResult, 'stale' | 'unjudged' | 'successes'>): string | null {
-  if (stale === undefined) return null;
-  const bound = staleBound(unjudged);
-  const isTiny = stale > 0 && stale < successes / 1000;
-  if (isTiny) return bound === null ? '<0.1 %' : '>0 %';
-  return withBound(percent(stale / successes), bound);
 }
 
 /** Formats a time in seconds with one decimal, and without its unit. */

@@ -86,8 +86,9 @@ function isSpreadByDelays(load: Load): boolean {
   return parity.lag > 0 && mostInSync < quorum && quorum < followersOf(load.lastRow);
 }
 
-/** Says that the followers matched the leader in the end, or why that is unknown. Says nothing if one differed: its cell shows that. */
-export function outcomeNotes(loads: readonly Load[]): string[] {
+/** Says that the followers matched the leader after each load, or why that is unknown. Says nothing if one differed: its cell shows that. */
+export function outcomeNotes(run: Run): string[] {
+  const { loads } = run;
   // A user's program may refuse the quorum of a load, which is then not sent.
   const sent = loads.filter(({ lastRow }) => lastRow.not_set === undefined);
   const reachedByLoad = sent.map(({ settled }) => reachedIn(settled));
@@ -99,9 +100,20 @@ export function outcomeNotes(loads: readonly Load[]): string[] {
   const limits = unverified === 0 ? [] : [`kvctl could not compare ${count(unverified, 'key')} whose writes were still under way.`];
   if (reached.every(({ compared_keys: keys }) => keys === 0)) return unverified === 0 ? ['The leader had no keys to compare.'] : limits;
   const who = matchingFollowers(sent);
+  const when = isChangedLater(run) ? `After ${sent.length === 1 ? 'the' : 'each'} load` : 'In the end';
   const race = raceOf(sent.map(({ lastRow }) => lastRow));
-  if (race === null) return [`In the end ${who} matched the leader.`, ...limits];
-  return [`In the end ${who} matched: followers get every write, and ignore older versions.`, ...limits];
+  if (race === null) return [`${when} ${who} matched the leader.`, ...limits];
+  return [`${when} ${who} matched: followers get every write, and ignore older versions.`, ...limits];
+}
+
+/** The kinds of step that neither change data nor inject a fault. An `undo` only ends what a row of a sweep has changed. */
+const OBSERVING_STEPS: ReadonlySet<string> = new Set(['get', 'parity', 'wait', 'undo']);
+
+/** Returns true if a step after the last load may have changed what the replicas have. */
+function isChangedLater({ steps, loads }: Run): boolean {
+  const endedMs = loads.at(-1)?.lastRow.ended_ms ?? 0;
+  const later = steps.filter(({ began_ms: beganMs }) => beganMs != null && beganMs > endedMs);
+  return later.some(({ kind }) => !OBSERVING_STEPS.has(kind));
 }
 
 /** Returns null unless a step after the last load found all followers in sync, although a load had not. */

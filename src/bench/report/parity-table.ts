@@ -83,7 +83,7 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   const timeHeading = areAllReached ? 'all in sync after' : 'reachable nodes in sync after';
   columns.push({ heading: timeHeading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
   const table = tableOf(columns, loads);
-  const outcome = finalStepNotes(run) ?? outcomeNotes(run.loads);
+  const outcome = finalStepNotes(run) ?? outcomeNotes(run);
   const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...remarks, ...outcome];
   return { title: titleOf(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
 }

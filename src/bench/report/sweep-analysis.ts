@@ -6,6 +6,7 @@
  */
 
 import { withBatchInterval } from '../analysis/figure-limits.ts';
+import { NEARLY_EQUAL } from '../analysis/noise.ts';
 import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
 import { followersOf, halfInterval } from '../analysis/row-figures.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
@@ -62,8 +63,6 @@ const MIN_SHARE_OF_EXPECTED = 0.1;
 const SAME_MODEL = 0.01;
 /** A smaller share of a mean is no exception to a trend. */
 const MIN_EXCEPTION = 0.02;
-/** Measured figures that differ by at most this share count as equal. */
-export const NEARLY_EQUAL = 0.1;
 
 export function factsOf(result: BenchResult): Facts {
   const { parameter } = result.sweep;

@@ -19,7 +19,7 @@ export interface Trials {
   readonly trials: number;
 }
 
-const Z95 = normalQuantile(0.975);
+export const Z95 = normalQuantile(0.975);
 
 /** Returns Wilson's interval of hits / trials, for trials > 0. `z` is the normal quantile of another confidence than 95 %. */
 export function wilson({ hits, trials }: Trials, z: number = Z95): Interval {
@@ -32,9 +32,9 @@ export function wilson({ hits, trials }: Trials, z: number = Z95): Interval {
 }
 
 /** Returns Newcombe's interval of the share in `b` minus the share in `a`. Both need trials. */
-export function newcombe(a: Trials, b: Trials): Interval {
+export function newcombe(a: Trials, b: Trials, z: number = Z95): Interval {
   const [shareA, shareB] = [a.hits / a.trials, b.hits / b.trials];
-  const [[lowA, highA], [lowB, highB]] = [wilson(a), wilson(b)];
+  const [[lowA, highA], [lowB, highB]] = [wilson(a, z), wilson(b, z)];
   const change = shareB - shareA;
   return [change - Math.hypot(shareB - lowB, highA - shareA), change + Math.hypot(highB - shareB, shareA - lowA)];
 }

@@ -72,7 +72,7 @@ Two folders of \`--runs N\` are compared run by run.
 Figures: ${list(LATENCY_FIGURES.map(({ figure }) => figure))} of the write latency, and the share of \
 ${list(ROW_SHARES.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
 shares of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
-The followers that were in sync with the leader in the end are compared, too. Differences in lost writes, failed reads, stale reads and lag are named without a verdict.
+The followers that were in sync with the leader after each load are compared, too. Differences in lost writes, failed reads, stale reads and lag are named without a verdict.
 ${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limit ended early', 99: 'a limit is broken for certain, or one of --expect is undecided' })}`,
     );
 }

@@ -19,12 +19,12 @@ function lag(ms: number, hasGaps = false): Figures {
 test.each<[string, Figures[], Figures[], string]>([
   ['lost writes', [{ lost: 0 }], [{ lost: 21 }], 'Lost writes at quorum=1: 0 in a, ≥21 in b.'],
   ['losses that one run did not count', [{}], [{ lost: 21 }], 'Lost writes at quorum=1: not measured in a, ≥21 in b.'],
-  ['failed reads', [reads(50, 0, 0)], [reads(50, 10, 0)], 'Failed reads at quorum=1: 0 % in a, 20.0 % in b.'],
-  ['stale reads of a series', [reads(10, 0, 0)], [reads(10, 0, 10), reads(30, 0, 0)], 'Stale reads at quorum=1: 0 % in a, 25.0 % in b.'],
+  ['failed reads', [reads(50, 0, 0)], [reads(50, 10, 0)], 'Failed reads at quorum=1: 0 % in a, 20 % in b.'],
+  ['stale reads of a series', [reads(10, 0, 0)], [reads(10, 0, 10), reads(30, 0, 0)], 'Stale reads at quorum=1: 0 % in a, 25 % in b.'],
   ['equal shares of other counts', [reads(10, 0, 1)], [reads(100, 0, 10)], ''],
   ['nearly equal shares', [reads(1000, 0, 310)], [reads(1000, 0, 320)], ''],
-  ['a smaller share', [reads(1000, 0, 310)], [reads(1000, 0, 200)], 'Stale reads at quorum=1: 31.0 % in a, 20.0 % in b.'],
-  ['a greater lag', [lag(300)], [lag(2100, true)], 'The greatest lag at quorum=1: 300 ms in a, ≥2.10 s in b.'],
+  ['a smaller share', [reads(1000, 0, 310)], [reads(1000, 0, 200)], 'Stale reads at quorum=1: 31 % in a, 20 % in b.'],
+  ['a greater lag', [lag(300)], [lag(2100, true)], 'The greatest lag at quorum=1: 300 ms in a, ≥2.1 s in b.'],
   ['nearly equal lags', [lag(1000)], [lag(1100)], ''],
   ['tiny lags', [lag(2)], [lag(20)], ''],
 ])('the remark of compare on %s', (_, a, b, sentence) => {

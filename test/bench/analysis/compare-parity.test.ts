@@ -21,7 +21,7 @@ const IN_SYNC = runOf(['match', 'match'], ['match', 'match']);
 
 test('two runs whose followers are in sync get a sentence and no table', () => {
   const changes = compareParity([IN_SYNC], [IN_SYNC]);
-  expect(parityComparisonSentence(changes)).toBe('In both runs, all followers were in sync with the leader in the end.');
+  expect(parityComparisonSentence(changes)).toBe('In both runs, all followers were in sync with the leader after each load.');
   expect(parityComparisonTable(changes)).toBeNull();
 });
 
@@ -35,7 +35,7 @@ test('followers that differ are counted for each row that both runs have', () =>
     ['quorum=2', '2 of 2', '1 of 2'],
   ]);
   expect(parityComparisonSentence(changes)).toBe(
-    'Followers were not in sync with the leader in the end in run a at quorum=1, and in run b at every row.',
+    'Followers were not in sync with the leader after the load in run a at quorum=1, and in run b at every row.',
   );
 });
 

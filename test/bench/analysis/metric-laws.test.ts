@@ -1,7 +1,8 @@
 /** Laws over all entries of ROW_METRICS, so that a new metric cannot forget its bound or the failed requests that it leaves out. */
 import { expect, test } from 'vitest';
 import { boundOfLeft, doubtsAbout } from '../../../src/bench/analysis/metrics/metric.ts';
-import { ROW_METRICS, type RowEvidence, type RowMetric, readMetric } from '../../../src/bench/analysis/metrics/row-metrics.ts';
+import type { RowEvidence, RowMetric } from '../../../src/bench/analysis/metrics/row-metric.ts';
+import { ROW_METRICS, readMetric } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import type { QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
 import { conclude, describeGot } from '../../../src/bench/analysis/run-verdict.ts';
 import type { Threshold } from '../../../src/bench/analysis/threshold.ts';

@@ -144,7 +144,7 @@ test.each([
   'Recommended: quorum 2, the fastest that survives any 3 failed nodes, if a follower is promoted when the leader fails.',
   'Recommended: quorum 3, as fast as quorum 2; both survive any 2 failed nodes, if a follower is promoted when the leader fails.',
   'At quorum 2, a write usually waits for n6.',
-  'The number of failed writes is 100 of 100 in each of 5 measurements.',
+  '500 of 500 writes failed.',
   'With n4 down, a write takes 51.7 ms at every quorum.',
   'In the end all 4 matched the leader.',
   'In the end all 5 matched: followers get every write, and ignore older versions.',

@@ -76,10 +76,9 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
   ],
   noSuccess: [String.raw`No write succeeded at any quorum\.?`, (_, experiment) => measured(experiment).length === 0],
   failedInEach: [
-    String.raw`The number of failed writes is (\d+) of (\d+) in each of (\d+) measurements\.`,
-    ([failed, all, rows], { loads }) =>
-      loads.length === Number(rows) &&
-      loads.every((load) => load.writes.length === Number(all) && successes(load).length === Number(all) - Number(failed)),
+    String.raw`(\d+) of (\d+) writes failed\.`,
+    ([failed, all], { loads }) =>
+      loads.flatMap(({ writes }) => writes).length === Number(all) && loads.flatMap(successes).length === Number(all) - Number(failed),
   ],
   replication: [
     String.raw`Replication to a follower took (${RANGE}) on average at every quorum\.`,

@@ -6,7 +6,7 @@ import { chartsOf } from '../../../src/bench/report/document.ts';
 import { screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { type Lab, makeSweep, type SweptLab } from './bench-fixture.ts';
-import { makeBenchRun, makeRun, type Story, singleLoad } from './run-fixture.ts';
+import { makeBenchRun, makeRun, makeStale, quorumSweep, type Story, singleLoad } from './run-fixture.ts';
 
 interface Shown {
   readonly headline: string;
@@ -163,7 +163,7 @@ test('failed writes come first, and their mean keeps its mark in the headline, t
   const each = (delay: string): Lab => ({ delay, timeoutMs: 600 });
   const { headline, screen, drawn } = shown({ sweeps: [sweep('delay', ['100', '300-1500'], each)] });
   expect(headline).toMatch(
-    /^The number of failed writes ranges from 0 of 60 .*\. The mean latency ranges .* to \d+ ms \(\?\) at delay 300-1500 ms\.$/,
+    /^The share of failed writes ranges from 0 % .*\. The mean latency ranges .* to \d+ ms \(\?\) at delay 300-1500 ms\.$/,
   );
   expect(screen).toMatch(/\| 300-1500 \| \d+ \| \d+\? \|/);
   expect(drawn).toMatch(/Failed writes and latency by delay.*"text":"\d+\?"/);
@@ -203,13 +203,13 @@ test.each<[Pick<Mark, 'kind' | 'nodes' | 'groups'> & Partial<Mark>, string]>([
   expect([headline.includes('to 4.0 s at 2 keys.'), /\blag\b/i.test(headline + drawn)]).toEqual([owner === '', owner === '']);
 });
 
-test('a follower that is down in only one row is named in the headline and the plot', () => {
+test('the lag of a follower that is down in only one row is only in the table, too', () => {
   const lags = withLag(({ value }) => (value === '1' ? 2000 : 100));
   const sweeps = [sweep('keys', [1, 2], undefined, lags)];
   const untilMs = makeRun({ sweeps }).result.sweeps[0]?.results[0]?.ended_ms as number;
-  const { headline, drawn } = shown({ sweeps, marks: [{ text: 'kill', kind: 'kill', nodes: ['n3'], at_ms: 0, until_ms: untilMs }] });
-  expect(headline).toContain('The greatest lag falls from 2.0 s (n3, down) at 1 key to 100 ms at 2 keys.');
-  expect(drawn).toContain('Greatest lag of a follower: n3, down');
+  const { headline, screen } = shown({ sweeps, marks: [{ text: 'kill', kind: 'kill', nodes: ['n3'], at_ms: 0, until_ms: untilMs }] });
+  expect(headline).not.toContain('lag');
+  expect(screen).toContain('| 2.0 s |');
 });
 
 test('a figure that only one row has is not called equal', () => {
@@ -253,4 +253,27 @@ test('the caption of several stores names the delay of each, and the store of kv
   const step = (name: string, lab: Lab) => sweep('quorum', [1, 2], (k) => ({ ...lab, quorums: [Number(k)] }), { name });
   const { drawn } = shown({ comparesEngines: true, sweeps: [step('kvctl', {}), step('Redis', { store: 'redis', delay: '50' })] });
   expect(drawn).toMatch(/delay 100 ms on kvctl.*delay 50 ms on Redis.*kvctl \(\w+\)/);
+});
+
+test('harmless stale reads take neither the headline nor the plot from a sweep, and harmful ones take both', () => {
+  const sweeps = [sweep('delay', [50, 500], (delay) => ({ delay }))];
+  const harmless = shown({ sweeps, staleReads: [makeStale({ quorum: 5 }).stale] });
+  expect(harmless).toMatchObject({ headline: expect.stringMatching(/^In "sweep", the mean latency rises/), plot: 'latency-vs-delay' });
+  const harmful = shown({ sweeps, staleReads: [makeStale().stale] });
+  expect(harmful).toMatchObject({ headline: expect.stringMatching(/^In "stale-1", the share of stale/), plot: 'stale-1-stale-reads' });
+});
+
+test('the plot shows the sweep of the headline, and not the timeline of a harmless crash', () => {
+  const sweeps = [quorumSweep({ values: ['1', '3'] }), singleLoad('crash')];
+  const crash = makeRun({ sweeps }).result.sweeps[1]!.results[0]!;
+  const kill = { kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: crash.began_ms + 400, until_ms: crash.ended_ms };
+  const { headline, plot, files } = shown({ sweeps, marks: [kill] });
+  expect(headline).toMatch(/^The mean latency rises from .* at quorum 1 to .* at quorum 3/);
+  expect(plot).toBe('latency-vs-quorum');
+  expect(files).toContain('timeline');
+});
+
+test('a lone load with failed writes gets the plot, although a sweep has a chart', () => {
+  const { headline, plot } = shown({ sweeps: [quorumSweep(), singleLoad('after', { writes: 10, failShare: () => 1 })] });
+  expect([headline, plot]).toEqual(['In "after", 10 of 10 writes failed.', 'timeline']);
 });

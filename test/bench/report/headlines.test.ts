@@ -19,7 +19,7 @@ const steps = [stepOf('a', 'put', 0, 1)];
 const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: RunResult])[] = [
   [/^Violation: n2 had other data than the leader\.$/, violation(), { ...violation(), verdict: 'ok' }],
   [
-    /^The share of stale reads ranges from 0 % after 400 ms at quorum 1 to [\d.]+ % after 0 ms at quorum 1\.$/,
+    /^The share of stale reads falls from \d+ % after 0 ms to 0 % after 400 ms\.$/,
     run({ sweeps: [], staleReads: [makeStale().stale] }),
     run({}),
   ],
@@ -38,7 +38,7 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
   [/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
   [/^It holds\.$/, { ...run({}), shows: 'It holds.' }, { ...run({}), shows: 'It holds.', is_changed: true }],
   [
-    /^In "after", the number of failed writes is 10 of 10\.$/,
+    /^In "after", 10 of 10 writes failed\.$/,
     run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
     run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10 })] }),
   ],

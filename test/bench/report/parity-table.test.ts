@@ -116,3 +116,12 @@ test.each([5, 31])('a terminal of 80 columns shows the cells of %d followers wit
   expect(text.match(/7→7(?! means)/g)).toHaveLength(followers);
   expect(text).toContain('…1 is follower1');
 });
+
+test.each([
+  ['get', 'In the end both matched the leader.'],
+  ['put', 'After the load both matched the leader.'],
+  ['partition', 'After the load both matched the leader.'],
+])('before a later %s, the table says: %s', (kind, note) => {
+  const result = { ...runWith([IN_SYNC, IN_SYNC], [IN_SYNC, IN_SYNC]), steps: [stepOf('later', kind, 1e9, 1e9)] };
+  expect(parityTable(result)?.table.notes).toEqual([note]);
+});

@@ -219,19 +219,20 @@ test('a timeline draws at most ten loads, and says so', () => {
   const [timeline] = chartsOf(documentOf(input));
   // Each strip has a second view for its heading.
   expect(timeline?.spec['vconcat']).toHaveLength(20);
-  expect(JSON.stringify(timeline?.spec['title'])).toContain('Only the first 10 of 12 loads are drawn.');
+  expect(JSON.stringify(timeline?.spec['title'])).toContain('Only 10 of 12 loads are drawn.');
 });
 
 test('a sweep with stale reads has their share beside the latency in its headline, its first table and its first chart', () => {
   // Quorum 1 has fewer stale reads, but a greater share.
-  const countsAt = (quorum: number) => (quorum === 1 ? { successes: 20, stale: 10 } : { successes: 200, stale: 20 });
+  const countsAt = (quorum: number) =>
+    quorum === 1 ? { requests: 20, successes: 20, stale: 10 } : { requests: 200, successes: 200, stale: 20 };
   const { input } = makeBenchRun({
     quorums: [1, 3],
     readShare: 0.5,
     override: (row) => ({ reads: { ...row.reads!, ...countsAt(row.quorum) } }),
   });
   const document = documentOf(input);
-  expect(document.headline.reason).toBe('The share of stale reads ranges from 10 % at quorum 3 to 50 % at quorum 1.');
+  expect(document.headline.reason).toBe('The share of stale reads falls from 50 % at quorum 1 to 10 % at quorum 3.');
   expect(/^\| 1 \|.*/m.exec(markdownOf(input))?.[0]).toContain('| 50 % |');
   expect(chartsOf(document)[0]?.alt).toMatch(/^Mean latency of a write: .* Stale reads: 50\.0 % at 1 and 10\.0 % at 3\.$/);
   expect(chartsOf(document).map(({ name }) => name)).toContain('latency-vs-quorum');

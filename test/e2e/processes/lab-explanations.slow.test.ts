@@ -112,7 +112,7 @@ describe.concurrent('the replicas of a program', () => {
     using home = new Home();
     const { stdout, stderr } = await runOn(home, { leader: 'stops-at-quorum', quorum: 2, followers: 2 }, ['compare', 'labs/mine', 'kvctl']);
     expect(stdout, stderr).toMatch(/quorum=1 +0 of 2 +2 of 2\nquorum=2 +2 of 2 +2 of 2/);
-    expect(stdout).toContain('Followers were not in sync with the leader in the end in run a at quorum=1.');
+    expect(stdout).toContain('Followers were not in sync with the leader after the load in run a at quorum=1.');
     expect(stdout).toContain('The runs differ in program: mine in a, kvctl in b.');
     expect(stdout).toMatch(STOPS);
     expect(stdout).not.toMatch(/\blab\b/);

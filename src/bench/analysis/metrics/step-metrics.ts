@@ -24,7 +24,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   {
     names: ['share'],
     meaning: 'fraction of the reads that were stale',
-    isShare: true,
+    unit: 'share',
     omitsFailed: 'reads',
     whenSlow: 'lower',
     ideal: () => 1,
@@ -33,7 +33,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   {
     names: ['model'],
     meaning: 'the fraction that the delays predict',
-    isShare: true,
+    unit: 'share',
     needs: MODEL,
     better: 'neither',
     value: ({ model }) => model,
@@ -41,7 +41,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   {
     names: ['distance', 'gap'],
     meaning: 'absolute difference between `share` and `model`',
-    isShare: true,
+    unit: 'share',
     omitsFailed: 'reads',
     needs: MODEL,
     whenSlow: 'higher',
@@ -57,7 +57,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   {
     names: ['failed_share'],
     meaning: 'fraction of these writes that failed',
-    isShare: true,
+    unit: 'share',
     covers: 'failed_writes',
     value: ({ failed = 0, writes }) => (writes ? failed / writes : null),
   },
@@ -71,7 +71,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   {
     names: ['reads_failed_share'],
     meaning: 'fraction of the reads that failed',
-    isShare: true,
+    unit: 'share',
     covers: 'failed_reads',
     value: ({ reads, reads_failed: failed }) => (failed === undefined || reads + failed === 0 ? null : failed / (reads + failed)),
   },

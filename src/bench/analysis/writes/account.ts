@@ -1,7 +1,7 @@
 /** Turns the tallies of the steps into what a result says about its writes: the account, the part of each load, and the doubts. */
 import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
-import { MORE_LOST } from '../metrics/row-metrics.ts';
+import { MORE_LOST } from '../metrics/figures.ts';
 import type { Contradiction, LoadLosses, LossAccount, Mark } from '../result-schema.ts';
 import { beginningOf } from '../timeline.ts';
 import { type Finding, runFinding } from '../verdict/finding.ts';

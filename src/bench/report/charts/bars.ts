@@ -1,6 +1,7 @@
 /** The bar charts of a sweep: one figure of each row, and the state of the replicas at the last acknowledgement. */
 
 import { capitalised } from '../../../lib/text.ts';
+import type { Figure } from '../../analysis/metrics/figures.ts';
 import { followersOf, hasOnlyFailures } from '../../analysis/row-figures.ts';
 import { sweepCaption } from '../captions.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
@@ -8,7 +9,7 @@ import type { Facts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { barWidth, fromZeroWithFigures } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from './chart.ts';
-import type { Figure } from './figures.ts';
+import { formatOf, measure } from './figures.ts';
 import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
 import { sweptBands } from './swept-axis.ts';
 
@@ -17,7 +18,7 @@ const MIN_WORDED_BAR = 66;
 
 export function barsPanel(facts: Facts, figure: Figure): Panel {
   const bars = facts.rows.map((row) => barOf(row, figure));
-  const caveat = facts.rows.some((row) => figure.measure(row)?.isUnreliable) ? ` · ${CAVEAT_MARK} not reliable` : '';
+  const caveat = facts.rows.some((row) => measure(row, figure)?.isUnreliable) ? ` · ${CAVEAT_MARK} not reliable` : '';
   return {
     title: `${figure.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
     subtitle: [sweepCaption(facts.result) + caveat],
@@ -26,14 +27,14 @@ export function barsPanel(facts: Facts, figure: Figure): Panel {
   };
 }
 
-function barOf(row: SweptRow, { measure, format }: Figure): Bar {
+function barOf(row: SweptRow, figure: Figure): Bar {
   const { x } = row;
-  const measured = measure(row);
+  const measured = measure(row, figure);
   if (measured === null && hasOnlyFailures(row)) return { x, height: 0, text: '× all failed', color: COLORS.bad };
   if (measured === null) return { x, height: 0, text: '-', color: COLORS.measured };
   const bound = measured.isOpen ? '> ' : '';
   const mark = measured.isUnreliable ? CAVEAT_MARK : '';
-  return { x, height: measured.value, text: bound + format(measured.value) + mark, color: COLORS.measured };
+  return { x, height: measured.value, text: bound + formatOf(figure)(measured.value) + mark, color: COLORS.measured };
 }
 
 interface Bar {

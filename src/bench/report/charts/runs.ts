@@ -1,6 +1,7 @@
 /** Line charts of sweeps of one parameter, with a panel for each figure. A series has its single runs behind the pooled lines. */
 
 import { list } from '../../../lib/text.ts';
+import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
 import type { BenchResult } from '../../analysis/result-schema.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
@@ -8,7 +9,7 @@ import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 import { fromZero } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor, overviewOf, type Panel } from './chart.ts';
-import { FIGURES, type FigureName, noteLegend, pointOf } from './figures.ts';
+import { formatOf, noteLegend, pointOf } from './figures.ts';
 import { failureLegend, failureMarks, failuresHeight, intervalsOf, modelsOf } from './latency.ts';
 import { endLabels, errorBars, lines, type Point, pointLabels, pointText, type Series } from './series.ts';
 import { sweptAxis } from './swept-axis.ts';
@@ -56,7 +57,8 @@ export function chartOfPanels(name: string, title: string, panels: readonly Pane
 
 export function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
   const { sweeps, runs, caption } = plotted;
-  const { title, axis, format } = FIGURES[name];
+  const { title, axis } = FIGURES[name];
+  const format = formatOf(FIGURES[name]);
   const facts = factsOf(sweeps[0]);
   const lineOf = (sweep: BenchResult, style: Series['style']): Series => {
     const color = lineColor(sweeps.findIndex((each) => each.name === sweep.name));

@@ -109,7 +109,7 @@ function describePoint({ share, place }: PlacedPoint): string {
 }
 
 /** Has the same digits as the tables. */
-export function shareText(share: number): string {
+function shareText(share: number): string {
   return `${figure(share * 100)} %`;
 }
 

@@ -1,4 +1,6 @@
 /** The charts of a sweep: an overview, and each of its panels as a chart of its own. */
+
+import { FIGURES } from '../../analysis/metrics/figures.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import { slug } from '../format.ts';
@@ -7,7 +9,6 @@ import { PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { barsPanel, parityAtLastAck } from './bars.ts';
 import { type Chart, chart, overviewOf } from './chart.ts';
-import { FIGURES } from './figures.ts';
 import { latencyPanel, meanVsModel } from './latency.ts';
 import { latencyDistribution } from './latency-distribution.ts';
 

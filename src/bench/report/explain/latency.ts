@@ -2,8 +2,9 @@
 
 import { capitalised, count } from '../../../lib/text.ts';
 import { totalOf } from '../../analysis/loads.ts';
+import { NEARLY_EQUAL } from '../../analysis/noise.ts';
 import { latencyText, ms, msRange } from '../format.ts';
-import { type Facts, type MeasuredRow, NEARLY_EQUAL } from '../sweep-analysis.ts';
+import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 
 /**

@@ -19,6 +19,7 @@ import { failoverTable, quorumLegend } from '../quorum-tables.ts';
 import { distortionNotes } from '../read-notes.ts';
 import { readsTable } from '../reads-table.ts';
 import { explainChanges, notableNames } from '../scenario/changes.ts';
+import { focusOfLoads } from '../scenario/focus.ts';
 import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
 import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
 import { changesChart } from '../scenario/row-charts.ts';
@@ -38,7 +39,7 @@ export function benchReport(result: Run): ReportKind {
 
 function explainSweep(sweep: BenchResult | undefined, loads: readonly LabelledLoad[]): string[] {
   if (sweep === undefined) return [];
-  if (sweep.sweep.parameter !== 'quorum') return explainChanges(loads);
+  if (sweep.sweep.parameter !== 'quorum') return explainChanges(focusOfLoads(loads));
   return [...explainConclusion(factsOf(sweep)), ...explainSlowFollower(sweep.answer), ...explainStaleReads(loads)];
 }
 
@@ -63,7 +64,7 @@ function measurementsOf(
   const { answer } = sweep;
   const hasWrites = !sweep.results.every(hasOnlyReads);
   const ofLatency = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
-  const shown = hasWrites ? (changesChart(result, loads) ?? ofLatency) : timeChart(result, input.requests);
+  const shown = hasWrites ? (changesChart(result, focusOfLoads(loads)) ?? ofLatency) : timeChart(result, input.requests);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
   const comparesSettings = answer !== undefined && hasSettingsTable(answer);
   const sentences = [...explainChance(factsOf(sweep), '--runs 5'), ...explainDetails(sweep)];

@@ -26,6 +26,7 @@ import { loadsTable } from '../latency-tables.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { briefParityTable, mismatchTable, parityStepsTable, parityTable } from '../parity-table.ts';
 import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../run-tables.ts';
+import { type Focus, focusOf } from '../scenario/focus.ts';
 import { scenarioHeadline } from '../scenario/headline.ts';
 import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
 import { phasesTable } from '../scenario/load-table.ts';
@@ -45,18 +46,19 @@ import { sweepParts } from './parts.ts';
 
 export function scenarioReport(run: Run): ReportKind {
   const loads = labelledLoads(run);
-  return { headline: scenarioHeadline(run, loads), body: (input) => bodyOf(input, loads) };
+  const focus = focusOf(run, loads);
+  return { headline: scenarioHeadline(run, loads, focus), body: (input) => bodyOf(input, loads, focus) };
 }
 
-function bodyOf(input: RunInput, loads: readonly LabelledLoad[]): ReportBody {
+function bodyOf(input: RunInput, loads: readonly LabelledLoad[], focus: Focus | null): ReportBody {
   const { result } = input;
   const { scenario, why, verdict } = result;
-  const shown = measurementsOf(input, loads);
+  const shown = measurementsOf(input, loads, focus);
   const phased = loads.filter(({ timeline }) => timeline !== undefined);
   const plain = plainSweep(result);
   const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
   const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
-  const ofLoads = [...steadyCharts(result, loads), ...fileCharts(result, loads)];
+  const ofLoads = [...steadyCharts(result, loads, focus).map(({ chart }) => chart), ...fileCharts(result, loads)];
   const ofFiles = [...ofLoads, ...staleFileCharts(result), ...unprefixedCharts(input), firstLoadTimeline(input, loads)];
   // A violation displaces the headline, which would name the lost writes of all steps.
   const losses = verdict === 'violation' ? textBlocks(...lossSentences(result, loads)) : [];

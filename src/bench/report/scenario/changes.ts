@@ -1,140 +1,73 @@
-/** Chooses the loads that the headline and the first plot compare, and words what differs between them. */
-import { capitalised, list } from '../../../lib/text.ts';
-import { totalOf } from '../../analysis/loads.ts';
-import { poolReads } from '../../analysis/pool-runs.ts';
-import { FIGURES, type FigureName } from '../charts/figures.ts';
-import { isSwept, PARAMETERS } from '../sweep.ts';
-import { NEARLY_EQUAL } from '../sweep-analysis.ts';
-import { type LineValue, type NotableFigure, notableFigures } from './differing-figures.ts';
-import { eventsText, type LabelledLoad, sweepsOf, whereOf } from './labels.ts';
-import { type LoadLine, phaseLines } from './load-lines.ts';
+/** Chooses the figures that the headline names about its lines, and words them. A sentence names no cause. */
+import { capitalised, count, list } from '../../../lib/text.ts';
+import { FIGURES, type FigureName, type Reading } from '../../analysis/metrics/figures.ts';
+import { NEARLY_EQUAL } from '../../analysis/noise.ts';
+import { valueText } from '../figure-text.ts';
+import { PARAMETERS } from '../sweep.ts';
+import { CAVEAT_MARK } from '../table.ts';
+import { atMost, compareLines, isUnended, type NotableFigure, notableFigures } from './differing-figures.ts';
+import { AT_START, areSteady, type Focus, focusOfLoads, isQuorumSweep, type PlacedLine } from './focus.ts';
+import { type LabelledLoad, sweepsOf } from './labels.ts';
 
-type Loads = readonly LabelledLoad[];
+type Named = NotableFigure<PlacedLine>;
+type Placed = Reading<PlacedLine>;
 
 /** Besides harm, a headline names at most this many figures that differ. Equal ones fill it up to `MAX_NAMED`. */
 const MAX_DIFFERING = 2;
 const MAX_NAMED = 3;
+/** The table has all loads. */
+const MAX_PLACES = 3;
 
-/** From the gravest to the least. */
-const HARMS: readonly ((load: LabelledLoad) => number)[] = [
-  ({ timeline }) => Math.max(0, ...(timeline?.outages ?? []).map(({ ms }) => ms)),
-  ({ rows }) => shareOf(totalOf(rows, 'fails'), totalOf(rows, 'requests')),
-  ({ rows }) => shareOf(poolReads(rows)?.fails, poolReads(rows)?.requests),
-  ({ rows }) => shareOf(poolReads(rows)?.stale, poolReads(rows)?.successes),
-];
-
-/**
- * Returns the load with the gravest harm, together with those that it can be compared with. Without harm, the first sweep decides, or
- * else the first load with phases.
- */
-export function comparedLoads(loads: Loads): Loads {
-  const harmed = HARMS.map((harmOf) => loads.filter((load) => harmOf(load) > 0).toSorted((a, b) => harmOf(a) - harmOf(b)));
-  const worst = harmed.find(({ length }) => length > 0)?.at(-1);
-  const chosen = worst ?? loads.find(({ sweep }) => isSwept(sweep)) ?? loads.find(({ timeline }) => timeline !== undefined) ?? loads[0];
-  if (chosen === undefined) return [];
-  return loads.filter((load) => load.step === chosen.step || areComparable(load, chosen));
-}
-
-/** Single loads are a sweep that was written as several steps. A sweep of the quorum has a headline of its own. */
-function areComparable(a: LabelledLoad, b: LabelledLoad): boolean {
-  if (isSingle(a) && isSingle(b)) return true;
-  const { parameter } = a.sweep.sweep;
-  return areSteady([a, b]) && parameter !== 'quorum' && parameter === b.sweep.sweep.parameter;
-}
-
-function isSingle({ sweep, timeline }: LabelledLoad): boolean {
-  return !isSwept(sweep) && timeline === undefined;
-}
-
-function shareOf(part = 0, whole = 0): number {
-  return whole === 0 ? 0 : part / whole;
-}
-
-/** Returns true if these loads are the rows of one sweep of the quorum. */
-export function isQuorumSweep(loads: Loads): boolean {
-  const [sweep, other] = sweepsOf(loads);
-  return sweep?.sweep.parameter === 'quorum' && other === undefined && loads.length > 1;
-}
-
-export function areSteady(loads: Loads): boolean {
-  return loads.every(({ timeline }) => timeline === undefined);
-}
-
-/** Returns the figures of the headline and of its plot, in their order. Failures come first, and then stale reads. */
-export function namedFigures(loads: Loads): NotableFigure[] {
-  const all = notableFigures(linesOf(loads)).filter((figure) => !isElapsedTime(figure));
+/** Returns the figures of the headline and of its plot: the gravest failure, stale reads, and then the others. */
+export function namedFigures({ lines, loads }: Focus): Named[] {
+  // losses.ts words the lost writes.
+  const all = notableFigures(lines).filter((figure) => figure.name !== 'lost' && !isElapsedTime(figure));
   const failures = all.filter(isFailure);
-  const stale = all.filter(isStale);
-  const others = all.filter((figure) => !failures.includes(figure) && !stale.includes(figure));
-  const differing = others.filter(({ isDiffering }) => isDiffering).slice(0, MAX_DIFFERING);
-  const equal = others.filter(({ isDiffering }) => !isDiffering);
-  const gravest = failures.slice(0, 1);
-  return [...gravest, ...stale, ...differing, ...equal].slice(0, MAX_NAMED);
+  const gravest = failures.find(({ readings }) => readings.some(isUnended)) ?? failures[0];
+  const stale = all.filter((figure) => figure.isHarmful && !isFailure(figure));
+  const harmless = all.filter(({ isHarmful }) => !isHarmful);
+  const differing = harmless.filter(({ isDiffering }) => isDiffering).slice(0, MAX_DIFFERING);
+  const equal = harmless.filter(({ isDiffering }) => !isDiffering);
+  if (gravest === undefined) return [...stale, ...differing, ...equal].slice(0, MAX_NAMED);
+  return isQuorumSweep(loads) ? [gravest] : [gravest, ...stale, ...differing].slice(0, MAX_NAMED);
+}
+
+/** Returns true for a harm that keeps requests from succeeding. */
+export function isFailure({ name, isHarmful }: Named): boolean {
+  return isHarmful && name !== 'stale';
 }
 
 /** Returns the figures that get their optional columns in the table of one sweep. That of the quorum has the same columns in every run. */
-export function notableNames(loads: Loads): FigureName[] {
-  return isQuorumSweep(loads) ? [] : notableFigures(linesOf(loads)).map(({ name }) => name);
+export function notableNames(loads: readonly LabelledLoad[]): FigureName[] {
+  return isQuorumSweep(loads) ? [] : notableFigures(focusOfLoads(loads).lines).map(({ name }) => name);
 }
 
-/** The lag of a follower that is away in every line only says how much time has passed. The table has it, with a note. */
-function isElapsedTime({ name, values }: NotableFigure): boolean {
-  return name === 'lag' && values.length > 1 && values.every(({ line }) => line.lag?.away !== undefined);
-}
-
-function isFailure({ name }: NotableFigure): boolean {
-  return name === 'failed' || name === 'failedReads';
+/** The lag of a follower that is away only says how much time has passed. The table has it, with a note. */
+function isElapsedTime({ name, readings }: Named): boolean {
+  return name === 'lag' && readings.some(({ line }) => line.lag?.away !== undefined);
 }
 
 /** Returns a sentence for each named figure, after one that says so if none differs. */
-export function explainChanges(loads: Loads): string[] {
-  const figures = namedFigures(loads);
-  const compared = figures.filter(({ values }) => values.length > 1);
-  const areAllEqual = compared.length > 0 && !figures.some(({ isDiffering }) => isDiffering);
-  const isHarmless = !figures.some((figure) => isFailure(figure) || isStale(figure));
-  const sentences = figures.map((figure) => describeFigure(figure, loads));
-  const opening = areAllEqual && isHarmless ? [describeEquality(compared, loads)] : [];
-  return inStep([...opening, ...sentences], loads);
+export function explainChanges(focus: Focus): string[] {
+  const figures = namedFigures(focus);
+  const compared = figures.filter(({ readings }) => readings.length > 1 && readings.every(({ bound }) => bound === null));
+  const areAllEqual = compared.length > 0 && !figures.some(({ isDiffering, isHarmful }) => isDiffering || isHarmful);
+  const opening = areAllEqual && focus.loads.length > 0 ? [describeEquality(compared, focus.loads)] : [];
+  return inStep([...opening, ...figures.flatMap((figure) => describeFigure(figure, focus))], focus);
 }
 
-/** Returns what follows a sentence about failures: stale reads, and the figures that differ. */
-export function explainOtherChanges(loads: Loads): string[] {
-  const figures = namedFigures(loads).filter((figure) => !isFailure(figure) && (figure.isDiffering || isStale(figure)));
-  const sentences = figures.slice(0, MAX_DIFFERING).map((figure) => describeFigure(figure, loads));
-  return inStep(sentences, loads);
-}
-
-function isStale({ name, values }: NotableFigure): boolean {
-  return name === 'stale' && values.some(({ value }) => value > 0);
-}
-
-/** A load with phases has a line for each, because a figure of the whole load describes none of them. */
-function linesOf(loads: Loads): LoadLine[] {
-  const isSorted = sweepsOf(loads).length === 1 && loads.every(({ row }) => typeof row.x === 'number');
-  const ordered = isSorted ? loads.toSorted((a, b) => Number(a.row.x) - Number(b.row.x)) : loads;
-  return ordered.flatMap(phaseLines);
-}
-
-/** Returns true if the lines follow each other in time, or in the value of one number. */
-function areOrdered(loads: Loads): boolean {
-  if (loads.length === 1 || loads.every(isSingle)) return true;
-  return sweepsOf(loads).length === 1 && areSteady(loads) && loads.every(({ row }) => typeof row.x === 'number');
-}
-
-/** Returns the name of the step that has all these loads; empty if they have several steps, or if no other step has a load. */
-function onlyStepOf(loads: Loads): string {
-  const [step = '', other] = new Set(loads.map((load) => load.step));
-  return other === undefined ? step : '';
+/** Returns the sentence of one figure, whether or not it is notable; none if it was not measured. */
+export function explainFigure(name: FigureName, focus: Focus | null): string[] {
+  return focus === null ? [] : inStep(describeFigure(compareLines(name, focus.lines), focus), focus);
 }
 
 /** Turns clauses into sentences, of which the first names the step. */
-function inStep(clauses: readonly string[], loads: Loads): string[] {
-  const step = onlyStepOf(loads);
+function inStep(clauses: readonly string[], { step }: Focus): string[] {
   return clauses.map((clause, index) => (index === 0 && step !== '' ? `In "${step}", ${clause}.` : `${capitalised(clause)}.`));
 }
 
 /** Values that are far apart within an even greater noise do not show that they are equal. */
-function describeEquality(figures: readonly NotableFigure[], loads: Loads): string {
+function describeEquality(figures: readonly Named[], loads: readonly LabelledLoad[]): string {
   const close = figures.filter(areClose);
   const isUndecided = close.length === 0;
   const nouns = list((isUndecided ? figures : close).map(({ name }) => FIGURES[name].noun)).replace(' and ', ' or ');
@@ -152,44 +85,94 @@ function describeEquality(figures: readonly NotableFigure[], loads: Loads): stri
     : `the ${setting} makes no clear difference in ${nouns}`;
 }
 
-function areClose({ values }: NotableFigure): boolean {
-  const numbers = values.map(({ value }) => value);
-  return Math.max(...numbers) <= (1 + NEARLY_EQUAL) * Math.min(...numbers);
+function areClose({ readings }: Named): boolean {
+  const values = readings.map(({ value }) => value);
+  return Math.max(...values) <= (1 + NEARLY_EQUAL) * Math.min(...values);
 }
 
-/** Names no cause, and the places of two values only if these differ. */
-function describeFigure(figure: NotableFigure, loads: Loads): string {
-  const { subject, values, isDiffering } = figure;
-  const ascending = values.toSorted((a, b) => a.value - b.value);
-  const [lowest, highest] = [ascending[0], ascending.at(-1)] as [LineValue, LineValue];
-  const [first, last] = [values[0], values.at(-1)] as [LineValue, LineValue];
-  const placed = ({ text, line }: LineValue): string => text + placeOf(line, loads);
-  if (figure.name === 'stale' && values.every(({ line }) => !line.reads_stale && !line.reads_unjudged)) return 'no read was stale';
-  if (values.length === 1) return `${subject} is ${placed(first)}`;
-  if (values.every(({ text }) => text === first.text)) return `${subject} is ${first.text} in each of ${values.length} measurements`;
-  if (!isDiffering) {
-    const range = `between ${lowest.text} and ${highest.text}`;
-    return areClose(figure) ? `${subject} stays ${range}` : `${subject} varies ${range}, which may be noise`;
-  }
-  const trend = areOrdered(loads) ? trendOf(figure) : null;
-  return trend === null
-    ? `${subject} ranges from ${placed(lowest)} to ${placed(highest)}`
-    : `${subject} ${trend} from ${placed(first)} to ${placed(last)}`;
+/** Names the places of two values only if these differ. */
+function describeFigure(figure: Named, focus: Focus): string[] {
+  if (figure.name === 'outage') return describeOutages(figure, focus);
+  const { name, readings, isDiffering } = figure;
+  const entry = FIGURES[name];
+  const isBesideReads = name === 'latency' && focus.lines.some(({ reads }) => reads > 0);
+  const subject = isBesideReads ? `${entry.subject} of a write` : entry.subject;
+  const textOf = (reading: Placed): string => valueText(entry, reading) + (reading.isUnreliable ? ` (${CAVEAT_MARK})` : '');
+  const placed = (reading: Placed): string => textOf(reading) + placeOf(reading);
+
+  const change = changeOf(figure, focus.isOrdered);
+  if (change !== null) return [`${subject} ${change.verb} from ${placed(change.from)} to ${placed(change.to)}`];
+  if (entry.countText !== undefined) return [describeCounts(figure, entry.countText)];
+  const ascending = readings.toSorted((a, b) => a.value - b.value);
+  const [lowest, highest] = [ascending[0], ascending.at(-1)] as [Placed, Placed];
+  if (readings.length === 1) return [`${subject} is ${placed(highest)}`];
+  if (new Set(readings.map(textOf)).size === 1) return [`${subject} is ${textOf(highest)} in each of ${readings.length} measurements`];
+  if (isDiffering || readings.some(({ bound }) => bound !== null)) return [`${subject} reaches ${textOf(highest)}`];
+  const range = `between ${textOf(lowest)} and ${textOf(highest)}`;
+  return [areClose(figure) ? `${subject} stays ${range}` : `${subject} varies ${range}, which may be noise`];
 }
 
-/** Returns null unless the last value differs from the first, and no value differs from an earlier one in the other direction. */
-function trendOf({ values, exceeds }: NotableFigure): 'rises' | 'falls' | null {
-  const risesIn = (ordered: readonly LineValue[]): boolean => {
-    const hasDrop = ordered.some((earlier, index) => ordered.slice(index + 1).some((later) => exceeds(earlier, later)));
-    return !hasDrop && exceeds(ordered.at(-1) as LineValue, ordered[0] as LineValue);
+function placeOf({ line }: Placed): string {
+  return line.where + line.when;
+}
+
+interface Change {
+  readonly verb: 'rises' | 'falls' | 'ranges';
+  readonly from: Placed;
+  readonly to: Placed;
+}
+
+/** Returns two values that differ: the first and the last one if there is a trend, or else the least and the greatest. */
+function changeOf({ readings, exceeds, mayExceed }: Named, isOrdered: boolean): Change | null {
+  const risesIn = (ordered: readonly Placed[]): boolean => {
+    const mayDrop = ordered.some((earlier, index) => ordered.slice(index + 1).some((later) => mayExceed(earlier, later)));
+    return isOrdered && !mayDrop && exceeds(ordered.at(-1) as Placed, ordered[0] as Placed);
   };
-  if (risesIn(values)) return 'rises';
-  return risesIn(values.toReversed()) ? 'falls' : null;
+  const ends = { from: readings[0] as Placed, to: readings.at(-1) as Placed };
+  if (risesIn(readings)) return { verb: 'rises', ...ends };
+  if (risesIn(readings.toReversed())) return { verb: 'falls', ...ends };
+  const least = readings.filter((one) => readings.every((other) => other === one || atMost(one).value <= other.value));
+  const greatest = readings.filter((one) => readings.every((other) => other === one || atMost(other).value <= one.value));
+  const [range] = least.flatMap((from) => greatest.filter((to) => exceeds(to, from)).map((to) => ({ from, to })));
+  return range === undefined ? null : { verb: 'ranges', ...range };
 }
 
-function placeOf(line: LoadLine, loads: Loads): string {
-  const { step, swept } = line.load;
-  const where = whereOf({ step: onlyStepOf(loads) === '' ? step : '', swept });
-  if (line.phase === null) return where;
-  return where + (line.phase === 0 ? ' at the start' : ` after "${eventsText(line)}"`);
+/** Adds up the requests of lines whose shares do not differ. */
+function describeCounts({ name, readings }: Named, countText: NonNullable<(typeof FIGURES)[FigureName]['countText']>): string {
+  const totalOf = (member: 'hits' | 'trials'): number => readings.reduce((sum, { counts }) => sum + (counts?.[member] ?? 0), 0);
+  const isBound = readings.some(({ bound }) => bound !== null);
+  if (name === 'stale' && totalOf('hits') === 0 && !isBound) return 'no read was stale';
+  const [first, second] = readings as [Placed, Placed?];
+  const text = countText({ hits: totalOf('hits'), trials: totalOf('trials') }) + (second === undefined ? placeOf(first) : '');
+  return isBound ? `at least ${text}` : text;
+}
+
+/** An outage that did not end has no length to compare. */
+function describeOutages({ readings }: Named, { loads }: Focus): string[] {
+  const outages = readings.filter(({ value }) => value > 0);
+  const unended = outages.filter(isUnended);
+  const [longest] = outages.filter((each) => !isUnended(each)).sort((a, b) => b.value - a.value);
+  const length = longest && valueText(FIGURES.outage, longest) + longest.line.where + eventOf(longest);
+  if (unended.length > 0) {
+    const ofOthers = length === undefined ? [] : [`the longest outage that ended took ${length}`];
+    return [`writes did not resume${placesOf(unended, loads.length)}`, ...ofOthers];
+  }
+  const spared = loads.length - new Set(outages.map(({ line }) => line.where)).size;
+  const ofSpared = spared === 0 ? '' : `, and ${spared} of ${count(loads.length, 'load')} had none`;
+  return [`${FIGURES.outage.subject} took ${length}${ofSpared}`];
+}
+
+/** An outage of the first phase follows no event. */
+function eventOf({ line }: Placed): string {
+  return line.when === AT_START ? '' : line.when;
+}
+
+/** Takes at most one reading of each load. */
+function placesOf(readings: readonly Placed[], loads: number): string {
+  const [event = '', otherEvent] = new Set(readings.map(eventOf));
+  const time = otherEvent === undefined ? event : '';
+  if (loads === 1) return `${time} before the load ended`;
+  if (readings.length === loads) return `${time} in any of the ${loads} loads`;
+  if (readings.length > MAX_PLACES) return `${time} in ${readings.length} of ${loads} loads`;
+  return `${time} ${list(readings.map(({ line }) => line.where.trim()))}`;
 }

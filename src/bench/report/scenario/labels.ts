@@ -26,16 +26,6 @@ export interface LabelledLoad extends Load {
   readonly conditions: Conditions;
 }
 
-/** One value of a figure, for the headline. */
-export interface Reading {
-  readonly value: number;
-  readonly text: string;
-  /** The name of its step; empty if it is the only one. */
-  readonly step: string;
-  /** Its place in this step, like ` at quorum 2`; may be empty. */
-  readonly where: string;
-}
-
 export function labelledLoads({ loads, sweeps }: Run): LabelledLoad[] {
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
   return loads.map((load) => {

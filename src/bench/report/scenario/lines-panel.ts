@@ -1,10 +1,10 @@
 /** Draws one figure of several sweeps of the same parameter, with a line for each sweep. */
 
+import type { Figure } from '../../analysis/metrics/figures.ts';
 import { hasOnlyFailures } from '../../analysis/row-figures.ts';
 import { fromZero } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
-import type { Figure } from '../charts/figures.ts';
-import { noteLegend, pointOf } from '../charts/figures.ts';
+import { formatOf, noteLegend, pointOf } from '../charts/figures.ts';
 import { hollowPoints, lines, namesBeside, type Point, type Series } from '../charts/series.ts';
 import { sweptAxis } from '../charts/swept-axis.ts';
 import { shortLabels } from '../short-labels.ts';
@@ -74,19 +74,19 @@ function axisRows(series: readonly Line[]): SweptRow[] {
 }
 
 /** A name stands at the right edge, where it crosses no line, at the height of its line's last point. */
-function nameOf(line: Line, edge: SweptRow, { format }: Figure): (Line & Point)[] {
+function nameOf(line: Line, edge: SweptRow, figure: Figure): (Line & Point)[] {
   const end = line.points.at(-1);
   if (end === undefined) return [];
   const bound = end.isOpen ? '>' : '';
   const where = end.x === edge.x ? '' : ` at ${end.x}`;
-  return [{ ...line, x: edge.x, ms: end.ms, label: `${line.label}: ${bound}${format(end.ms)}${end.mark}${where}` }];
+  return [{ ...line, x: edge.x, ms: end.ms, label: `${line.label}: ${bound}${formatOf(figure)(end.ms)}${end.mark}${where}` }];
 }
 
-function describeLine({ label, points, rows }: Line, { format }: Figure): string {
+function describeLine({ label, points, rows }: Line, figure: Figure): string {
   const values = points.map((point) => {
     const bound = point.isOpen ? 'more than ' : '';
     const caveat = point.mark ? ' (not reliable)' : '';
-    return `${bound}${format(point.ms)}${caveat} at ${point.x}`;
+    return `${bound}${formatOf(figure)(point.ms)}${caveat} at ${point.x}`;
   });
   const failures = rows.filter(hasOnlyFailures).map(({ x }) => `every write failed at ${x}`);
   return `${label}: ${[...values, ...failures].join(', ')}`;

@@ -2,14 +2,15 @@
 
 import { partAt } from '../../analysis/boundary.ts';
 import { withoutFailureCaveat } from '../../analysis/caveats.ts';
-import { withBatchInterval } from '../../analysis/figure-limits.ts';
-import { greatestLag } from '../../analysis/lag.ts';
+import { lostIn } from '../../analysis/loads.ts';
+import { type Line, lineOfRow } from '../../analysis/metrics/line.ts';
 import type { Outage, Phase, Timeline } from '../../analysis/result-schema.ts';
 import { downCondition } from '../../analysis/row-conditions.ts';
+import { mayHaveStaleReads } from '../../analysis/row-figures.ts';
 import { MAX_FAILED_SHARE } from '../../analysis/row-reliability.ts';
 import type { LabelledLoad } from './labels.ts';
 
-export interface LoadLine extends Omit<Phase, 'down' | 'leader'> {
+export interface LoadLine extends Omit<Phase, 'down' | 'leader'>, Omit<Line, keyof Phase> {
   readonly load: LabelledLoad;
   /** The index of its phase; null for a whole load. */
   readonly phase: number | null;
@@ -37,10 +38,13 @@ export function phaseLines(load: LabelledLoad): LoadLine[] {
   if (timeline === undefined) return wholeLines(load);
   return timeline.phases.map((phase, index) => ({
     ...phase,
-    load,
+    ...ofLoad(
+      load,
+      timeline.outages.filter((outage) => outage.began_in === index),
+    ),
     phase: index,
     down: downCondition(phase.down),
-    outages: timeline.outages.filter((outage) => outage.began_in === index),
+    lost: index + 1 === timeline.phases.length ? lostIn(load.lastRow) : undefined,
     isMeanUnreliable: phase.is_unreliable === true || omitsTimeouts(phase) || !isRowReliable(load, phase.from_ms),
   }));
 }
@@ -49,29 +53,34 @@ export function phaseLines(load: LabelledLoad): LoadLine[] {
 function wholeLines(load: LabelledLoad): LoadLine[] {
   const timedOut = load.timeline === undefined ? 0 : timeoutsIn(load.timeline);
   return load.rows.map((row) => ({
-    load,
+    ...lineOfRow(row),
+    ...ofLoad(load, load.timeline?.outages ?? []),
+    // The rate of a load with phases describes none of them.
+    wholeRow: load.timeline === undefined ? row : undefined,
     phase: null,
     from_ms: 0,
     done_ms: 0,
     events: [],
-    quorum: row.quorum,
     leader: load.firstLeader,
     down: row.conditions.down,
-    writes: row.requests,
-    failed: row.fails,
     unreplicated: row.unreplicated,
     timed_out: timedOut,
-    mean_ms: row.avg_latency_ms,
-    ci95_ms: withBatchInterval(row).ci95_ms,
     p95_ms: row.p95_latency_ms,
-    reads: row.reads?.requests ?? 0,
-    reads_failed: row.reads?.fails ?? 0,
-    reads_stale: row.reads?.stale,
-    reads_unjudged: row.reads?.unjudged,
-    lag: greatestLag(row.lag),
-    outages: load.timeline?.outages ?? [],
     isMeanUnreliable: row.verdict !== 'ok',
   }));
+}
+
+/** `outages` are those that began in the line. */
+function ofLoad(load: LabelledLoad, outages: readonly Outage[]) {
+  const gravest = outages.find((outage) => outage.ended_in === null) ?? outages.toSorted((a, b) => a.ms - b.ms).at(-1);
+  return {
+    load,
+    conditions: load.conditions,
+    readsAtFollowers: load.rows.some(mayHaveStaleReads),
+    outages,
+    outage: gravest && { ms: gravest.ms, is_over: gravest.ended_in !== null },
+    isInLoadWithOutage: Boolean(load.timeline?.outages.length),
+  } satisfies Partial<LoadLine>;
 }
 
 export function timeoutsIn({ phases }: Timeline): number {

@@ -6,14 +6,14 @@
 import { withoutFailureCaveat } from '../../analysis/caveats.ts';
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
 import { hasLost, lostIn } from '../../analysis/loads.ts';
+import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
 import type { LossCount, Outage, QuorumResult, RowFigures } from '../../analysis/result-schema.ts';
-import { mayHaveStaleReads, requestsPerSecond, throughputIn } from '../../analysis/row-figures.ts';
 import { isThinPercentile } from '../../analysis/row-reliability.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
-import type { FigureName } from '../charts/figures.ts';
 import { lostCell, OPEN_MARK } from '../columns.ts';
 import { awayNotes } from '../figure-notes.ts';
-import { BOUND_NOTE, figure, lagText, latencyCell, short, staleShare, tenths } from '../format.ts';
+import { figureCell } from '../figure-text.ts';
+import { BOUND_NOTE, durationText, figure, latencyCell, short, tenths } from '../format.ts';
 import { loadNotes } from '../latency-tables.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../table.ts';
 import { notableFigures } from './differing-figures.ts';
@@ -97,9 +97,9 @@ const COLUMNS: readonly OptionalColumn[] = [
     // It must not stay without the column of the concurrency or the rate that explains it.
     priority: 'lowest',
     figure: 'throughput',
-    value: steadyRate(throughputIn),
+    value: rateCell('throughput'),
   },
-  { heading: 'requests', unit: '/s', ...NUMBER, priority: 'lowest', figure: 'requests', value: steadyRate(requestsPerSecond) },
+  { heading: 'requests', unit: '/s', ...NUMBER, priority: 'lowest', figure: 'requests', value: rateCell('requests') },
   { heading: 'reads', ...NUMBER, priority: 'high', isShown: inAnyLine(({ reads }) => reads), value: ({ reads }) => `${reads}` },
   {
     heading: 'failed reads',
@@ -118,14 +118,19 @@ const COLUMNS: readonly OptionalColumn[] = [
     isUnreliable: ({ writes, isMeanUnreliable }) => writes === 0 && isMeanUnreliable,
     value: ({ load }) => latencyCell(load.row.reads?.avg_latency_ms),
   },
-  { heading: 'stale reads', ...HARM, isShown: inAnyLine(({ load }) => load.rows.some(mayHaveStaleReads)), value: staleCell },
+  {
+    heading: 'stale reads',
+    ...HARM,
+    isShown: inAnyLine((line) => line.readsAtFollowers),
+    value: (line) => figureCell(FIGURES.stale, line),
+  },
   {
     heading: 'max lag',
     ...NUMBER,
     priority: 'medium',
     figure: 'lag',
     isShown: inAnyLine(({ lag, phase }) => lag && phase !== null),
-    value: ({ lag }) => (lag === undefined ? null : lagText(lag)),
+    value: (line) => figureCell(FIGURES.lag, line),
   },
   { heading: 'lag of', isDetail: true, isShown: inAnyLine(({ lag }) => lag?.max_ms), value: ({ lag }) => (lag?.max_ms ? lag.node : null) },
 ];
@@ -168,11 +173,11 @@ function lossColumn(heading: string, countIn: (row: RowFigures) => LossCount | u
   };
 }
 
-/** A load with phases has no rate that describes one of them. */
-function steadyRate(rateIn: (row: RowFigures) => number | null): Column['value'] {
-  return ({ load }) => {
-    const rate = load.timeline === undefined ? rateIn(load.row) : null;
-    return rate === null ? null : figure(rate);
+/** The heading has the unit. */
+function rateCell(name: FigureName): Column['value'] {
+  return (line) => {
+    const rate = FIGURES[name].read(line);
+    return rate === null ? null : figure(rate.value);
   };
 }
 
@@ -200,18 +205,11 @@ function conditionColumns(lines: readonly LoadLine[]): Column[] {
 
 /** An outage has its length in the line in which it began. */
 function outagesCell({ outages, phase, load }: LoadLine): string | null {
-  const lengths = outages.map((outage) => {
-    const length = outage.ms < 1000 ? `${Math.round(outage.ms)} ms` : `${tenths(outage.ms)} s`;
-    return outage.ended_in === null ? OPEN_MARK + length : length;
-  });
+  const lengths = outages.map((outage) => (outage.ended_in === null ? OPEN_MARK : '') + durationText(outage.ms));
   if (lengths.length > 0) return lengths.join(', ');
   const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
     phase !== null && first < phase && (last === null || last > phase);
   return load.timeline?.outages.some(coversPhase) ? 'ongoing' : null;
-}
-
-function staleCell(line: LoadLine): string | null {
-  return staleShare({ stale: line.reads_stale, unjudged: line.reads_unjudged, successes: line.reads - line.reads_failed });
 }
 
 /** Names the actions that have no lines of their own. A failover is no action, and its time differs between the rows. */

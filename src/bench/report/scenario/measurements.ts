@@ -13,34 +13,45 @@ import { distortionNotes } from '../read-notes.ts';
 import { notableResponses } from '../run-tables.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import type { TitledTable } from '../table.ts';
-import { comparedLoads, notableNames } from './changes.ts';
+import { notableNames } from './changes.ts';
+import type { Focus } from './focus.ts';
 import { type LabelledLoad, sweepsOf } from './labels.ts';
 import { loadTable } from './load-table.ts';
-import { changesChart, latencyCharts } from './row-charts.ts';
+import { changesChart, type DrawnLoads, latencyCharts } from './row-charts.ts';
 import { staleBlocks } from './stale-reads.ts';
 import { timelineChart } from './timeline-chart.ts';
 import { lossAdvice } from './verdict.ts';
 
-export function measurementsOf({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[]): Block[] {
-  const timed = timedLoads(result, loads);
-  const compared = comparedLoads(loads);
-  const changes = changesChart(result, compared);
-  const areAllShown = changes !== null && loads.every((load) => compared.includes(load) || timed.includes(load));
-  const others = areAllShown ? [] : steadyCharts(result, loads).filter(({ name }) => name !== changes?.name);
-  const charts = [changes, timelineChart(timed, requests, lag), ...others];
+/** The first chart is the plot that the terminal names, so it is that of the focus. */
+export function measurementsOf(input: RunInput, loads: readonly LabelledLoad[], focus: Focus | null): Block[] {
+  const { result } = input;
   // The table comes first, because a timeline can be higher than the screen.
-  const ofLoads = [...titledBlocks(firstTable(result, loads)), ...charts.flatMap((chart) => chartBlocks([chart]))];
-  const firstMeasurement = result.steps.find(({ kind }) => kind === 'measure' || kind === 'stale-reads');
-  return firstMeasurement?.kind === 'measure' ? [...ofLoads, ...staleBlocks(result)] : [...staleBlocks(result), ...ofLoads];
+  const ofLoads = [...titledBlocks(firstTable(result, loads)), ...loadCharts(input, loads, focus).flatMap((chart) => chartBlocks([chart]))];
+  return focus?.loads.length === 0 ? [...staleBlocks(result), ...ofLoads] : [...ofLoads, ...staleBlocks(result)];
+}
+
+function loadCharts({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[], focus: Focus | null): (Chart | null)[] {
+  const compared = focus?.loads ?? [];
+  const isCompared = (load: LabelledLoad): boolean => compared.includes(load);
+  const timed = timedLoads(loads, focus);
+  const changes = focus && changesChart(result, focus);
+  const areAllShown = changes !== null && loads.every((load) => isCompared(load) || timed.includes(load));
+  const others = areAllShown ? [] : steadyCharts(result, loads, focus).filter(({ chart }) => chart?.name !== changes?.name);
+  const all = [{ chart: changes, loads: compared }, { chart: timelineChart(timed, requests, lag, compared), loads: timed }, ...others];
+  const ofFocus = all.filter((drawn) => drawn.loads.some(isCompared));
+  return [...new Set([...ofFocus, ...all])].map(({ chart }) => chart);
 }
 
 /** Returns the charts of latency and stale reads for the loads that have no timeline. */
-export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
-  const timed = timedLoads(result, loads);
+export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: Focus | null): DrawnLoads[] {
+  const timed = timedLoads(loads, focus);
   const steady = loads.filter((load) => !timed.includes(load));
-  const tradeoffs = sweepsOf(steady).map((sweep) => readsTradeoff(result, [sweep]));
-  const latencies = tradeoffs.includes(null) ? latencyCharts(result, steady) : [];
-  return [...tradeoffs.filter((chart) => chart !== null), ...latencies];
+  const tradeoffs = [...Map.groupBy(steady, ({ sweep }) => sweep)].map(([sweep, own]) => ({
+    chart: readsTradeoff(result, [sweep]),
+    loads: own,
+  }));
+  const latencies = tradeoffs.some(({ chart }) => chart === null) ? latencyCharts(result, steady) : [];
+  return [...tradeoffs, ...latencies];
 }
 
 /** Returns the sweep if all loads are its rows, wrote, and had no events. */
@@ -77,12 +88,12 @@ function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[]): TitledT
 }
 
 /** Returns the loads that are drawn over time. */
-function timedLoads(result: RunResult, loads: readonly LabelledLoad[]): readonly LabelledLoad[] {
-  // A lone load has nothing to be compared with.
-  if (loads.length === 1 && result.stale_reads.length === 0) return loads;
+function timedLoads(loads: readonly LabelledLoad[], focus: Focus | null): readonly LabelledLoad[] {
   // A sweep is drawn as a whole, even if its actions came too late for some rows.
   const withEvents = sweepsOf(loads.filter(({ timeline }) => timeline !== undefined));
-  return loads.filter(({ sweep }) => withEvents.includes(sweep));
+  // A lone load has nothing to be compared with.
+  const lone = focus?.loads.length === 1 ? focus.loads : [];
+  return loads.filter((load) => withEvents.includes(load.sweep) || lone.includes(load));
 }
 
 /** Says where the quorum of a failed load came from. */

@@ -2,12 +2,13 @@
 
 import { capitalised, list } from '../../../lib/text.ts';
 import { hasLost } from '../../analysis/loads.ts';
+import { FIGURES, type Figure, type FigureName } from '../../analysis/metrics/figures.ts';
 import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';
 import { type Chart, COLORS, chart, type Panel, TEXT } from '../charts/chart.ts';
-import { FIGURES, type Figure, type FigureName } from '../charts/figures.ts';
+import { formatOf, measure } from '../charts/figures.ts';
 import { latencyPanel } from '../charts/latency.ts';
 import { chartOfPanels, figurePanel } from '../charts/runs.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
@@ -16,9 +17,16 @@ import { shortLabels } from '../short-labels.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
-import { areSteady, isQuorumSweep, namedFigures } from './changes.ts';
+import { namedFigures } from './changes.ts';
+import { areSteady, type Focus, isQuorumSweep } from './focus.ts';
 import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';
 import { linesPanel } from './lines-panel.ts';
+
+/** A chart, and the loads that it shows. */
+export interface DrawnLoads {
+  readonly chart: Chart | null;
+  readonly loads: readonly LabelledLoad[];
+}
 
 /** Longest label of a bar, in characters. */
 const MAX_LABEL = 64;
@@ -27,12 +35,13 @@ const BAR_HEIGHT = 56;
 const UNRELIABLE_SIGN = `${CAVEAT_MARK} not reliable`;
 
 /**
- * Returns a chart with a panel for each figure that the headline names about `compared`. Null if another chart shows them: that of a
+ * Returns a chart with a panel for each figure that the headline names. Null if another chart shows them: that of a
  * sweep of the quorum, or a timeline.
  */
-export function changesChart(result: RunResult, compared: readonly LabelledLoad[]): Chart | null {
+export function changesChart(result: RunResult, focus: Focus): Chart | null {
+  const compared = focus.loads;
   if (compared.length < 2 || isQuorumSweep(compared) || !areSteady(compared)) return null;
-  const names = namedFigures(compared).map(({ name }) => name);
+  const names = namedFigures(focus).map(({ name }) => name);
   const [first, other] = sweepsOf(compared) as [BenchResult, BenchResult?];
   const areRows = isSwept(first) && first.results.length > 1;
   const height = areRows ? undefined : BAR_HEIGHT * compared.length;
@@ -52,10 +61,10 @@ export function changesChart(result: RunResult, compared: readonly LabelledLoad[
 }
 
 /** Returns a chart of the mean latency for each swept parameter. Without a sweep, one chart compares the single loads. */
-export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
+export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[]): DrawnLoads[] {
   const groups = byParameter(loads);
-  if (groups.length === 0 && loads.length > 1) return [meansChart(loads)];
-  return groups.map((group) => figureChart(result, group, 'latency'));
+  if (groups.length === 0 && loads.length > 1) return [{ chart: meansChart(loads), loads }];
+  return groups.map((group) => ({ chart: figureChart(result, group, 'latency'), loads: group }));
 }
 
 /** Returns the charts whose files scripts rely on. Their figures cover all phases of a load, so the report does not begin with them. */
@@ -64,7 +73,7 @@ export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): C
   if (groups.length === 0) {
     // No sweep has several loads. A sweep of one value is then compared with the loads that have no events.
     const comparable = loads.filter(({ sweep, timeline }) => isSwept(sweep) || timeline === undefined);
-    return latencyCharts(result, comparable);
+    return latencyCharts(result, comparable).flatMap((drawn) => drawn.chart ?? []);
   }
   const charts = groups.flatMap((group) => figuresOf(group).map((name) => figureChart(result, group, name)));
   return [...charts, ...situationsChart(loads)];
@@ -108,16 +117,16 @@ function meansChart(loads: readonly LabelledLoad[]): Chart {
 
 /** Has a horizontal bar for each load. */
 function loadsPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
-  const { title, axis, measure } = figure;
+  const { title, axis } = figure;
   const bars = loads.map((load, place) => ({
     place,
     label: labelOf(load),
-    ms: measure(load.row)?.value ?? 0,
+    ms: measure(load.row, figure)?.value ?? 0,
     text: barText(load, figure),
   }));
   const values = bars.map((bar) => bar.ms);
   const { encoding } = fromZeroWithFigures(values, axis, 'ms');
-  const legend = loads.some(({ row }) => measure(row)?.isUnreliable) ? [UNRELIABLE_SIGN] : [];
+  const legend = loads.some(({ row }) => measure(row, figure)?.isUnreliable) ? [UNRELIABLE_SIGN] : [];
   const labels = shortLabels(loads.map(labelOf), MAX_LABEL);
   const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };
   return {
@@ -139,12 +148,12 @@ function loadsPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
 }
 
 function barText({ row }: LabelledLoad, figure: Figure): string {
-  const measured = figure.measure(row);
+  const measured = measure(row, figure);
   const isLatency = figure === FIGURES.latency;
   const failures = isLatency && row.fails > 0 ? `, ${row.fails} failed` : '';
   if (measured === null) return (isLatency ? 'no write succeeded' : 'not measured') + failures;
   const bound = measured.isOpen ? BOUND_MARK : '';
   const mark = measured.isUnreliable ? ` ${CAVEAT_MARK}` : '';
-  const note = measured.note === undefined ? '' : ` (${measured.note})`;
-  return bound + figure.format(measured.value) + mark + note + failures;
+  const note = measured.note === null ? '' : ` (${measured.note})`;
+  return bound + formatOf(figure)(measured.value) + mark + note + failures;
 }

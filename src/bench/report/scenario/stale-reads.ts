@@ -1,16 +1,19 @@
 /** The stale reads of a scenario: a row for each step and quorum, with the conditions in which the rows differ. */
+
 import { list } from '../../../lib/text.ts';
 import { type Conditions, describeConditions, differingConditions } from '../../analysis/conditions.ts';
+import { NO_REQUESTS } from '../../analysis/metrics/line.ts';
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/result-schema.ts';
 import { injectedFaults, networkConditions } from '../../analysis/row-conditions.ts';
 import { clusterNote, conditionColumn } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
-import { shareText, staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
+import { staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
 import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { figure } from '../format.ts';
 import { staleTable } from '../run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
-import { chartNote, labelOf, type Reading, whereOf } from './labels.ts';
+import type { PlacedLine } from './focus.ts';
+import { chartNote, labelOf, whereOf } from './labels.ts';
 
 interface StaleRow {
   readonly reads: StaleReads;
@@ -34,41 +37,33 @@ function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
   });
 }
 
-/** Returns the shares that the headline compares: each row at its earliest time, or the only row of a step at all its times. */
-export function staleShares(result: RunResult): Reading[] {
-  const rows = rowsOf(result);
-  return rows.flatMap((row) => {
-    const points = row.reads.points.toSorted((a, b) => a.after_ms - b.after_ms);
-    const readings = points.flatMap(({ share, after_ms: afterMs }) =>
-      share === null
-        ? []
-        : { value: share, text: shareText(share), step: row.step, where: ` after ${afterMs} ms${whereOf({ ...row, step: '' })}` },
-    );
-    const isOnlyRowOfStep = rows.filter(({ step }) => step === row.step).length === 1;
-    return isOnlyRowOfStep ? readings : readings.slice(0, 1);
-  });
-}
-
-/** Returns the share of the writes or the reads that failed, for each row that sent any. */
-export function staleStepFailures(result: RunResult, kind: 'writes' | 'reads'): Reading[] {
-  return rowsOf(result).flatMap((row) => {
-    const { failed, sent } = requestsOf(row.reads)[kind];
-    return sent === 0
-      ? []
-      : { value: failed / sent, text: `${failed} of ${sent}`, step: row.reads.step, where: whereOf({ ...row, step: '' }) };
-  });
-}
-
-function requestsOf({ writes = 0, failed = 0, points }: StaleReads): Record<'writes' | 'reads', { failed: number; sent: number }> {
-  const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
-  const servedReads = points.reduce((sum, point) => sum + point.reads, 0);
-  return { writes: { failed, sent: writes }, reads: { failed: failedReads, sent: failedReads + servedReads } };
+/**
+ * Returns by the name of each step the lines of its rows: one for the writes, and one for each time. Shares are compared along one axis: those of several rows at
+ * their earliest time, or those of a single row at all its times.
+ */
+export function staleLines(result: RunResult): Map<string, PlacedLine[]> {
+  const byStep = Map.groupBy(rowsOf(result), ({ reads }) => reads.step);
+  const linesOf = (row: StaleRow, isOnlyRow: boolean): PlacedLine[] => {
+    const { writes = 0, failed = 0, points } = row.reads;
+    const where = isOnlyRow ? '' : whereOf({ ...row, step: '' });
+    const inOrder = points.toSorted((a, b) => a.after_ms - b.after_ms);
+    const ofReads = inOrder.map(({ reads, reads_failed: failedReads = 0, stale, after_ms: afterMs }, index): PlacedLine => {
+      const counts = { reads: reads + failedReads, reads_failed: failedReads, reads_stale: index === 0 || isOnlyRow ? stale : undefined };
+      return { ...NO_REQUESTS, ...counts, readsAtFollowers: true, where, when: ` after ${afterMs} ms` };
+    });
+    return [{ ...NO_REQUESTS, writes, failed, where, when: '' }, ...ofReads];
+  };
+  return new Map([...byStep].map(([step, rows]) => [step, rows.flatMap((row) => linesOf(row, rows.length === 1))]));
 }
 
 function failureNotes(result: RunResult): string[] {
-  return (['writes', 'reads'] as const).flatMap((kind) => {
-    const failing = staleStepFailures(result, kind).filter(({ value }) => value > 0);
-    return failing.map(({ text, where, step }) => `${text} ${kind} failed${where} in "${step}".`);
+  return rowsOf(result).flatMap((row) => {
+    const { step, writes = 0, failed = 0, points } = row.reads;
+    const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
+    const reads = points.reduce((sum, point) => sum + point.reads, failedReads);
+    const place = `${whereOf({ ...row, step: '' })} in "${step}"`;
+    const ofWrites = failed === 0 ? [] : [`${failed} of ${writes} writes failed${place}.`];
+    return failedReads === 0 ? ofWrites : [...ofWrites, `${failedReads} of ${reads} reads failed${place}.`];
   });
 }
 

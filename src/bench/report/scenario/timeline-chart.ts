@@ -57,9 +57,15 @@ interface Strip extends Plot {
   readonly heading: string;
 }
 
-/** Returns null without requests. */
-export function timelineChart(timed: readonly LabelledLoad[], requests: readonly RawRequest[], lag?: LagSamples): Chart | null {
-  const loads = timed.slice(0, MAX_LOADS);
+/** Returns null without requests. If the loads are too many, it draws the `preferred` ones, and then the first ones. */
+export function timelineChart(
+  timed: readonly LabelledLoad[],
+  requests: readonly RawRequest[],
+  lag?: LagSamples,
+  preferred: readonly LabelledLoad[] = [],
+): Chart | null {
+  const drawn = [...new Set([...preferred.filter((load) => timed.includes(load)), ...timed])].slice(0, MAX_LOADS);
+  const loads = timed.filter((load) => drawn.includes(load));
   const byRow = Map.groupBy(requests, ({ row }) => row);
   const recordings = loads.map((load) => recordingOf(load, byRow, lag?.get(load.name) ?? []));
   const all = recordings.flatMap(({ writes, reads }) => [...writes, ...reads]);
@@ -82,7 +88,7 @@ export function timelineChart(timed: readonly LabelledLoad[], requests: readonly
   const alt = `${title}. ${strips.map(({ heading }) => heading).join('; ')}.`;
   const notes: string[] = [];
   if (loads.length < timed.length)
-    notes.push(`Only the first ${loads.length} of ${timed.length} loads are drawn. The tables of the report have all.`);
+    notes.push(`Only ${loads.length} of ${timed.length} loads are drawn. The tables of the report have all.`);
   if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
   if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
   if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);

@@ -11,7 +11,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import { type LagSample, lagInPart } from '../../analysis/lag.ts';
-import type { RowEvidence } from '../../analysis/metrics/row-metrics.ts';
+import type { RowEvidence } from '../../analysis/metrics/row-metric.ts';
 import type { RowFigures } from '../../analysis/result-schema.ts';
 import { summarizeRow, withFloors } from '../../analysis/summarize-row.ts';
 import { cutLoad, shifted } from '../../analysis/timeline.ts';

@@ -1,0 +1,300 @@
+/**
+ * The figures: those metrics that tables, the headline, the plots and the observations of `compare` show. Each has one entry here, and
+ * row-metrics.ts lists the same entries among the other metrics.
+ */
+import { count } from '../../../lib/text.ts';
+import type { Trials } from '../../stats/confidence-intervals.ts';
+import type { Bound } from '../bound.ts';
+import { greatestLag, lagBound } from '../lag.ts';
+import { totalOf } from '../loads.ts';
+import { isClosedLoop, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency, isHigherShare } from '../noise.ts';
+import { requestsPerSecond, throughputIn } from '../row-figures.ts';
+import { staleBound } from '../staleness.ts';
+import { type Line, lineOfRow } from './line.ts';
+import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
+
+/** The value of a figure in one line. */
+export interface Reading<Of extends Line = Line> {
+  readonly line: Of;
+  readonly value: number;
+  /** Null if the value is exact. */
+  readonly bound: Bound | null;
+  /** The requests behind a share. */
+  readonly counts?: Trials;
+  readonly isUnreliable?: boolean | undefined;
+}
+
+type Lines = readonly Line[];
+type Value = Omit<Reading, 'line'> | null;
+
+export interface Figure extends RowMetric {
+  readonly unit: 'count' | 'share' | 'ms' | 'writes/s' | 'requests/s';
+  /** Its name in a list, in a sentence, above a chart, and at the axis. */
+  readonly noun: string;
+  readonly subject: string;
+  readonly title: string;
+  readonly axis: string;
+  /** Words the requests behind a share. */
+  readonly countText?: (counts: Trials) => string;
+  /** Its name in the observations of `compare`; absent if it has none there. */
+  readonly observedAs?: string;
+  /** True if any value above 0 harms the clients. */
+  readonly isHarm?: true;
+  /** Returns null if the line did not measure it. */
+  readonly read: (line: Line) => Value;
+  /** Gets a higher and a lower value, and the number of standard errors that count as chance. It ignores their bounds. */
+  readonly isBeyondNoise: (high: Reading, low: Reading, z: number) => boolean;
+  /** Returns true if it would only mirror another figure or a setting. */
+  readonly isMirror?: (lines: Lines) => boolean;
+  /** Returns true if the set-up asks about it, so that equal values are a result, too. */
+  readonly isAsked?: (lines: Lines) => boolean;
+}
+
+export const MORE_LOST: Bound = { side: 'lower', doubt: 'whether more writes are lost: a later write of its key can hide a loss' };
+const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
+/** A lag is notable by itself if it has this length, and is this many times the mean latency. */
+const LONG_LAG_MS = 500;
+const LONG_LAG_RATIO = 10;
+
+const HARMFUL_SHARE = { unit: 'share', isHarm: true, isBeyondNoise: isHigherShare } as const;
+const RATE = { noun: 'throughput', subject: 'the throughput', title: 'Throughput', isBeyondNoise: isHigherRate, isAsked: () => true };
+
+/** In the order of a headline, which begins with the gravest harm. */
+const ENTRIES = {
+  lost: {
+    names: ['lost'],
+    meaning: 'number of acknowledged writes of the whole load that are [known to be lost](verdicts.md#lost-writes) at its end',
+    column: 'lost',
+    covers: 'lost_writes',
+    needs:
+      "a leader at the end of the load, no fault in a later step, and after a fault kvctl's own store. `all: [lost_total==0]` covers all steps on every store",
+    value: ({ row }) => row.lost ?? null,
+    bound: ({ row }) => (row.lost ? MORE_LOST : null),
+    whyPartial: ({ rowsOfLoad }) => (totalOf(rowsOfLoad, 'successes') === 0 ? 'says nothing, because no write was acknowledged' : null),
+    unit: 'count',
+    noun: 'lost writes',
+    subject: 'lost writes',
+    title: 'Lost acknowledged writes',
+    axis: 'lost writes',
+    observedAs: 'lost',
+    isHarm: true,
+    read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lost.is_exact ? null : MORE_LOST }),
+    isBeyondNoise: () => true,
+  },
+  failed: {
+    names: ['failed_share'],
+    meaning: 'fraction of the writes that failed',
+    source: 'counts',
+    ...FAILURES,
+    ...HARMFUL_SHARE,
+    value: (evidence) => failedWrites(lineOfRow(evidence.row))?.value ?? null,
+    noun: 'failed writes',
+    subject: 'the share of failed writes',
+    title: 'Failed writes',
+    axis: 'writes that failed, %',
+    countText: ({ hits, trials }) => `${hits} of ${count(trials, 'write')} failed`,
+    read: failedWrites,
+    isMirror: (lines) => lines.every(({ failed, isInLoadWithOutage }) => failed === 0 || isInLoadWithOutage),
+  },
+  outage: {
+    names: ['gap'],
+    meaning: 'longest time without a successful write',
+    source: 'commits',
+    column: 'gap_ms',
+    whenSlow: 'higher',
+    value: ({ row: { gap } }) => (gap?.is_over === false ? { atLeast: gap.ms } : (gap?.ms ?? null)),
+    bound: ({ row }) => (row.gap?.is_over === false ? LONGER_GAP : null),
+    unit: 'ms',
+    noun: 'outages',
+    subject: 'the longest outage of writes',
+    title: 'Longest time without a successful write',
+    axis: 'longest time without a successful write, ms',
+    isHarm: true,
+    read: ({ outage }) => (outage == null ? null : { value: outage.ms, bound: outage.is_over ? null : LONGER_GAP }),
+    // One outage does not show how much the next one would differ.
+    isBeyondNoise: () => false,
+  },
+  failedReads: {
+    names: ['reads_failed_share'],
+    meaning: 'fraction of the reads that failed',
+    source: 'commits',
+    ...READ_FAILURES,
+    ...HARMFUL_SHARE,
+    value: (evidence) => failedReads(lineOfRow(evidence.row))?.value ?? 0,
+    noun: 'failed reads',
+    subject: 'the share of failed reads',
+    title: 'Failed reads',
+    axis: 'reads that failed, %',
+    countText: ({ hits, trials }) => `${hits} of ${count(trials, 'read')} failed`,
+    observedAs: 'reads_failed',
+    read: failedReads,
+  },
+  stale: {
+    names: ['reads_stale_share'],
+    meaning: 'fraction of the successful reads that were stale',
+    ...STALE_READS,
+    ...HARMFUL_SHARE,
+    value: (evidence) => staleReads(lineOfRow(evidence.row))?.value ?? null,
+    bound: (evidence) => staleReads(lineOfRow(evidence.row))?.bound ?? null,
+    noun: 'stale reads',
+    subject: 'the share of stale reads',
+    title: 'Stale reads',
+    axis: 'reads that missed an acknowledged write, %',
+    countText: ({ hits, trials }) => `${hits} of ${count(trials, 'read')} ${hits === 1 ? 'was' : 'were'} stale`,
+    observedAs: 'reads_stale',
+    read: staleReads,
+    isAsked: readAtFollowers,
+  },
+  throughput: {
+    names: ['rate'],
+    meaning: 'acknowledged writes per second',
+    source: 'commits',
+    column: 'writes_per_s',
+    better: 'more',
+    whenSlow: 'lower',
+    isMeasured: hasWrites,
+    value: ({ row }) => throughputIn(row),
+    ideal: idealRate,
+    ...RATE,
+    unit: 'writes/s',
+    axis: 'acknowledged writes per second',
+    read: ({ wholeRow: row }) => (row === undefined ? null : exact(throughputIn(row), row.is_ramp_down)),
+    // With a fixed number of clients it follows from the latency, and with a fixed rate from this rate.
+    isMirror: (lines) => !isPaceVaried(lines) || areOnlyReads(lines),
+  },
+  // Only reports have it.
+  requests: {
+    names: ['requests_rate'],
+    meaning: 'successful writes and reads per second',
+    value: ({ row }) => requestsPerSecond(row),
+    ...RATE,
+    unit: 'requests/s',
+    axis: 'successful writes and reads per second',
+    read: ({ wholeRow: row }) => (row === undefined ? null : exact(requestsPerSecond(row), row.is_ramp_down)),
+    isMirror: (lines) => !areReadsCounted(lines),
+  },
+  latency: {
+    names: ['mean', 'avg'],
+    meaning: 'mean latency',
+    source: 'commits',
+    column: 'avg_latency_ms',
+    ...LATENCY,
+    value: ({ row }) => row.avg_latency_ms,
+    ideal: ({ row }) => row.floor_ms,
+    comparedLatencies: [{ figure: 'mean', statistic: 'mean', minWrites: 20 }],
+    unit: 'ms',
+    noun: 'latency',
+    subject: 'the mean latency',
+    title: 'Mean latency of a write',
+    axis: 'mean latency of a write, ms',
+    read: (line) => exact(line.mean_ms, line.isMeanUnreliable),
+    isBeyondNoise: isHigherLatency,
+    isAsked: () => true,
+  },
+  lag: {
+    names: ['lag_max'],
+    meaning: 'greatest age of a write that any follower lacked, even one that was down; it can be a [lower bound](#reads-and-lag)',
+    column: 'lag_max_ms',
+    needs: 'followers, and a leader that reports their lag during the whole load',
+    whenSlow: 'higher',
+    worstNode: ({ rows }) => greatestLag(rows.flatMap(({ lag = [] }) => lag))?.node,
+    value: ({ row }) => {
+      const greatest = greatestLag(row.lag);
+      return greatest?.has_gaps ? { atLeast: greatest.max_ms } : (greatest?.max_ms ?? null);
+    },
+    bound: ({ row }) => lagBound(greatestLag(row.lag)),
+    unit: 'ms',
+    noun: 'lag',
+    subject: 'the greatest lag',
+    title: 'Greatest lag of a follower',
+    axis: 'greatest lag, ms',
+    observedAs: 'lag_max',
+    read: ({ lag }) => (lag?.max_ms == null ? null : { value: lag.max_ms, bound: lagBound(lag) }),
+    isBeyondNoise: isHigherLag,
+    isAsked: (lines) => readAtFollowers(lines) || lines.some(hasLongLag),
+  },
+  readLatency: {
+    names: ['reads_mean'],
+    meaning: 'mean latency of reads',
+    source: 'commits',
+    column: 'reads_avg_latency_ms',
+    ...READ_LATENCY,
+    value: ({ row }) => row.reads?.avg_latency_ms ?? null,
+    unit: 'ms',
+    noun: 'read latency',
+    subject: 'the mean latency of a read',
+    title: 'Mean latency of a read',
+    axis: 'mean latency of a read, ms',
+    read: ({ wholeRow, writes, isMeanUnreliable }) => exact(wholeRow?.reads?.avg_latency_ms, writes === 0 && isMeanUnreliable),
+    isBeyondNoise: isHigherReadLatency,
+    isAsked: (lines) => areOnlyReads(lines) || varies(lines, 'read_share') || varies(lines, 'read_from'),
+  },
+} satisfies Record<string, Figure>;
+
+export type FigureName = keyof typeof ENTRIES;
+export const FIGURES: Readonly<Record<FigureName, Figure>> = ENTRIES;
+export const FIGURE_NAMES = Object.keys(ENTRIES) as readonly FigureName[];
+
+/** Returns the readings of the lines that have one, in their order. */
+export function readingsOf<Of extends Line>({ read }: Figure, lines: readonly Of[]): Reading<Of>[] {
+  return lines.flatMap((line) => {
+    const value = read(line);
+    return value === null ? [] : { ...value, line };
+  });
+}
+
+function exact(value: number | null | undefined, isUnreliable: boolean | undefined): Value {
+  return value == null ? null : { value, bound: null, isUnreliable };
+}
+
+function shareOf(hits: number, trials: number): Value {
+  return trials === 0 ? null : { value: hits / trials, bound: null, counts: { hits, trials } };
+}
+
+function failedWrites({ failed, writes }: Line): Value {
+  return shareOf(failed, writes);
+}
+
+function failedReads({ reads_failed: failed, reads }: Line): Value {
+  return shareOf(failed, reads);
+}
+
+/** Of the successful reads. Each read that could not be judged may be stale, too. */
+function staleReads({ reads, reads_failed: failed, reads_stale: stale, reads_unjudged: unjudged = 0 }: Line): Value {
+  const successes = reads - failed;
+  const share = stale === undefined ? null : shareOf(stale, successes);
+  const bound = staleBound(unjudged);
+  return share === null || bound === null ? share : { ...share, bound: { ...bound, within: unjudged / successes } };
+}
+
+/** By Little's law, the rate of a closed loop grows as its latency shrinks. */
+function idealRate({ row, offeredRate }: RowEvidence): number | null {
+  if (offeredRate != null) return offeredRate;
+  return row.floor_ms ? (row.writes_per_s * (row.avg_latency_ms ?? 0)) / row.floor_ms : null;
+}
+
+function hasLongLag({ lag, mean_ms: meanMs }: Line): boolean {
+  return meanMs != null && (lag?.max_ms ?? 0) >= Math.max(LONG_LAG_MS, LONG_LAG_RATIO * meanMs);
+}
+
+function readAtFollowers(lines: Lines): boolean {
+  return lines.some(({ readsAtFollowers }) => readsAtFollowers);
+}
+
+function areOnlyReads(lines: Lines): boolean {
+  return lines.every(({ writes }) => writes === 0);
+}
+
+function isPaceVaried(lines: Lines): boolean {
+  return varies(lines, 'concurrency') || varies(lines, 'rate');
+}
+
+/** Returns true if the writes alone would not show the throughput: there are none, or the same clients exchange them for reads. */
+function areReadsCounted(lines: Lines): boolean {
+  if (areOnlyReads(lines)) return isPaceVaried(lines);
+  return varies(lines, 'read_share') && lines.every(isClosedLoop) && !isPaceVaried(lines);
+}
+
+function varies(lines: Lines, name: 'concurrency' | 'rate' | 'read_share' | 'read_from'): boolean {
+  return new Set(lines.map(({ conditions }) => conditions?.[name])).size > 1;
+}

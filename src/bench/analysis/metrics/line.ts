@@ -1,0 +1,48 @@
+/**
+ * A line is what a figure is read from: a row, a phase of a load, the reads of a `stale-reads` step at one time, or the account of a run.
+ * A member that is absent was not measured.
+ */
+import type { Conditions } from '../conditions.ts';
+import { withBatchInterval } from '../figure-limits.ts';
+import { greatestLag } from '../lag.ts';
+import { lostIn } from '../loads.ts';
+import type { LossCount, Phase, RowFigures } from '../result-schema.ts';
+
+type Counts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
+
+export interface Line extends Counts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag'>> {
+  readonly isMeanUnreliable?: boolean;
+  /** The longest time without an acknowledged write, or the one that had not ended. */
+  readonly outage?: { readonly ms: number; readonly is_over: boolean } | null | undefined;
+  /** True if the outages of its load account for its failed writes. */
+  readonly isInLoadWithOutage?: boolean;
+  readonly lost?: LossCount | undefined;
+  /** For the figures that only a whole row has, such as its rate. */
+  readonly wholeRow?: RowFigures | undefined;
+  /** Those with which its load began. */
+  readonly conditions?: Conditions;
+  /** True if its reads went to followers, so that fresh reads are a result, too. */
+  readonly readsAtFollowers?: boolean;
+}
+
+export const NO_REQUESTS: Line = { writes: 0, failed: 0, reads: 0, reads_failed: 0 };
+
+export function lineOfRow(row: RowFigures): Line & Required<Pick<Phase, 'quorum' | 'mean_ms'>> {
+  return {
+    quorum: row.quorum,
+    writes: row.requests,
+    failed: row.fails,
+    mean_ms: row.avg_latency_ms,
+    ci95_ms: withBatchInterval(row).ci95_ms,
+    isMeanUnreliable: row.verdict !== 'ok',
+    ...readCounts(row.reads),
+    lag: greatestLag(row.lag),
+    outage: row.gap,
+    lost: lostIn(row),
+    wholeRow: row,
+  };
+}
+
+export function readCounts(reads: RowFigures['reads']): Omit<Counts, 'writes' | 'failed'> {
+  return { reads: reads?.requests ?? 0, reads_failed: reads?.fails ?? 0, reads_stale: reads?.stale, reads_unjudged: reads?.unjudged };
+}

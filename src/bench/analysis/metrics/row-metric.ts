@@ -1,0 +1,56 @@
+/** What an entry of row-metrics.ts or figures.ts consists of, and the members that several entries share. */
+import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
+import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+import type { Trials } from '../../stats/confidence-intervals.ts';
+import type { RowFigures } from '../result-schema.ts';
+import { foundFewValues } from '../staleness.ts';
+import type { Metric } from './metric.ts';
+
+/** A row, and the raw data that only its thresholds get. */
+export interface RowEvidence {
+  readonly row: RowFigures;
+  /** How long each successful write took, and each failed one, in ms and in any order. */
+  readonly latencies: readonly number[];
+  readonly failures?: readonly number[];
+  /** The replicas when the last write was acknowledged, and after they had time to catch up. */
+  readonly atLastAck: readonly ParityRow[];
+  readonly settled: readonly ParityRow[];
+  /** Has the simulated delays of the single writes, if they are known. */
+  readonly trace?: readonly WriteTrace[];
+  /** The requests per second of an open loop. */
+  readonly offeredRate?: number | null;
+}
+
+/** `compare` needs an interval of each change, which it can compute for a latency of the writes, and for a share of the requests. */
+export interface RowMetric extends Metric<RowEvidence> {
+  /** Its name in CSV and NDJSON, which are made from stored rows: `value` may then use only `row`. */
+  readonly column?: string;
+  /**
+   * Set if the clients measure it alone: by counting their writes, or by timing commits that really waited. An existing database has
+   * rows with nothing else, to which only limits on such metrics apply.
+   */
+  readonly source?: 'counts' | 'commits';
+  /** `figure` is the name in `compare`, and `statistic` the mean or a percentile. Its interval needs `minWrites` successful writes. */
+  readonly comparedLatencies?: readonly { readonly figure: string; readonly statistic: 'mean' | number; readonly minWrites: number }[];
+  /** `noun` completes "run b has more …". `count` gets the requests of a row, and the row unless the run ended before it had one. */
+  readonly comparedShare?: { readonly noun: string; readonly count: (requests: readonly Sample[], row?: RowFigures) => Trials };
+}
+
+export const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
+export const LATENCY = { isLatency: true, omitsFailed: 'writes', whenSlow: 'higher' } as const;
+export const READ_LATENCY = { isLatency: true, omitsFailed: 'reads', whenSlow: 'higher' } as const;
+export const READ_FAILURES = {
+  covers: 'failed_reads',
+  isMeasured: ({ row }) => row.reads !== null || row.requests > 0,
+  whyPartial: ({ rows }) => (rows.length > 0 && rows.every(({ reads }) => reads === null) ? 'is met because the load has no reads' : null),
+} satisfies Partial<RowMetric>;
+export const STALE_READS = {
+  needs: 'successful reads',
+  omitsFailed: 'reads',
+  whyPartial: ({ rows }) => (rows.some(foundFewValues) ? 'says little, because most reads found no value, and so count as fresh' : null),
+} satisfies Partial<RowMetric>;
+
+export function hasWrites({ row }: RowEvidence): boolean {
+  return row.requests > 0;
+}

@@ -1,0 +1,33 @@
+/** The value of a figure as tables and sentences show it. */
+import { percent } from '../../lib/units.ts';
+import { type Bound, withBound } from '../analysis/bound.ts';
+import { FIGURES, type Figure } from '../analysis/metrics/figures.ts';
+import { type Line, NO_REQUESTS, readCounts } from '../analysis/metrics/line.ts';
+import type { ReadResult } from '../analysis/result-schema.ts';
+import { durationText, figure, latencyText } from './format.ts';
+
+interface ShownValue {
+  readonly value: number;
+  readonly bound: Pick<Bound, 'side'> | null;
+}
+
+/** `percent` would round a smaller share to 0, and so deny a harm. */
+const LEAST_SHARE = 0.001;
+
+/** Returns the value with its unit, and with the mark of a bound. */
+export function valueText({ unit, isLatency }: Figure, { value, bound }: ShownValue): string {
+  if (unit === 'share' && value > 0 && value < LEAST_SHARE) return bound === null ? '<0.1 %' : '>0 %';
+  if (unit === 'share') return withBound(percent(value), bound);
+  if (unit === 'ms') return withBound(isLatency ? latencyText(value) : durationText(value), bound);
+  return withBound(unit === 'count' ? `${value}` : `${figure(value)} ${unit}`, bound);
+}
+
+/** Returns null if the line did not measure the figure. */
+export function figureCell(entry: Figure, line: Line): string | null {
+  const reading = entry.read(line);
+  return reading === null ? null : valueText(entry, reading);
+}
+
+export function staleShare(reads: ReadResult): string | null {
+  return figureCell(FIGURES.stale, { ...NO_REQUESTS, ...readCounts(reads) });
+}

@@ -1,0 +1,115 @@
+/** Laws of the sentences about a figure, on random lines whose truth is known: chance is no difference, and a bound is not ranked. */
+import { expect, test } from 'vitest';
+import type { FigureName } from '../../../src/bench/analysis/metrics/figures.ts';
+import { type Line, NO_REQUESTS } from '../../../src/bench/analysis/metrics/line.ts';
+import { explainFigure } from '../../../src/bench/report/scenario/changes.ts';
+import { mean, meanInterval95 } from '../../../src/bench/stats/statistics.ts';
+import { Prng } from '../../../src/lib/prng.ts';
+import { FIRST_SEED } from '../../support/seeds.ts';
+
+const COMPARISONS = 400;
+const CHANGE = / (rises|falls|ranges) from .* at (\d+) to .* at (\d+)\./;
+
+function textOf(name: FigureName, lines: readonly Line[]): string {
+  const placed = lines.map((line, index) => ({ ...line, where: ` at ${index}`, when: '' }));
+  return explainFigure(name, { lines: placed, loads: [], step: '', isOrdered: true }).join(' ');
+}
+
+function randomOf(name: string) {
+  const prng = new Prng(FIRST_SEED).fork(name);
+  return {
+    next: () => prng.next(),
+    pick: <Item>(items: readonly Item[]): Item => items[prng.int(items.length)]!,
+    hits: (trials: number, share: number): number => Array.from({ length: trials }).filter(() => prng.next() < share).length,
+  };
+}
+
+type Random = ReturnType<typeof randomOf>;
+
+const SIZES = [3, 5, 10, 20, 50, 200];
+
+function latencyLine({ pick, next }: Random, scale: number): Line {
+  const latencies = Array.from({ length: pick(SIZES) }, () => scale * next());
+  return { ...NO_REQUESTS, quorum: 1, writes: latencies.length, mean_ms: mean(latencies), ci95_ms: meanInterval95(latencies) };
+}
+
+/** Each draws a line from a distribution with this share, or with latencies of up to a thousand times as many ms. */
+const DRAWS: Readonly<Partial<Record<FigureName, (random: Random, share: number) => Line>>> = {
+  stale: ({ pick, hits }, share) => {
+    const reads = pick(SIZES);
+    return { ...NO_REQUESTS, reads, reads_stale: hits(reads, share) };
+  },
+  failed: ({ pick, hits }, share) => {
+    const writes = pick(SIZES);
+    return { ...NO_REQUESTS, writes, failed: hits(writes, share) };
+  },
+  failedReads: ({ pick, hits }, share) => {
+    const reads = pick(SIZES);
+    return { ...NO_REQUESTS, reads, reads_failed: hits(reads, share) };
+  },
+  latency: (random, share) => latencyLine(random, 1000 * share),
+};
+
+const CASES = Object.entries(DRAWS).flatMap(([name, draw]) => [2, 3, 8].map((lines) => ({ name: name as FigureName, draw, lines })));
+
+test.each(CASES)('at most 1 in 20 comparisons of $name in $lines equal lines claims a difference', ({ name, draw, lines }) => {
+  const random = randomOf(`${name} ${lines}`);
+  for (const share of [0, 0.02, 0.14, 0.5]) {
+    const drawLines = (): Line[] => Array.from({ length: lines }, () => draw(random, share));
+    const claims = Array.from({ length: COMPARISONS }, drawLines).filter((drawn) => CHANGE.test(textOf(name, drawn)));
+    expect(claims.length, `at the share ${share}`).toBeLessThanOrEqual(COMPARISONS / 20);
+  }
+});
+
+test.each([
+  [[0, 5], [7, 50], '7 of 55 reads were stale.'],
+  [[0, 5], [0, 50], 'No read was stale.'],
+  [[0, 50], [15, 50], 'The share of stale reads rises from 0 % at 0 to 30 % at 1.'],
+])('%j and %j stale reads: %s', (first, second, sentence) => {
+  const lines = [first, second].map(([stale = 0, reads = 0]) => ({ ...NO_REQUESTS, reads, reads_stale: stale }));
+  expect(textOf('stale', lines)).toBe(sentence);
+});
+
+/** A line, and the least and the greatest value that it allows. */
+interface Bounded {
+  readonly line: Line;
+  readonly least: number;
+  readonly most: number;
+}
+
+const BOUNDED: Readonly<Partial<Record<FigureName, (random: Random) => Bounded>>> = {
+  lag: ({ pick }) => {
+    const least = pick([10, 60, 100, 300, 900]);
+    const { more, ...marks } = pick([{ more: 0 }, { more: 0 }, { more: 100, poll_ms: 100 }, { more: Infinity, has_gaps: true }]);
+    return { line: { ...NO_REQUESTS, lag: { node: 'n2', max_ms: least, has_gaps: false, ...marks } }, least, most: least + more };
+  },
+  stale: ({ pick }) => {
+    const [least, unjudged] = [pick([0, 5, 30, 60]), pick([0, 0, 3, 40])];
+    return { line: { ...NO_REQUESTS, reads: 100, reads_stale: least, reads_unjudged: unjudged }, least, most: least + unjudged };
+  },
+};
+
+test.each(Object.entries(BOUNDED))('no sentence about %s contradicts a value that a bound allows', (name, draw) => {
+  const random = randomOf(name);
+  const verbs = new Set<string>();
+  for (let round = 0; round < 2 * COMPARISONS; round++) {
+    const all = Array.from({ length: random.pick([2, 3, 4]) }, () => draw(random));
+    const text = textOf(
+      name as FigureName,
+      all.map(({ line }) => line),
+    );
+    const account = `${text} ${JSON.stringify(all.map(({ least, most }) => [least, most]))}`;
+    const [, verb, from = '', to = ''] = CHANGE.exec(text) ?? [];
+    verbs.add(verb ?? 'none');
+    if (verb === undefined) {
+      if (all.some(({ least, most }) => most > least)) expect(account).toMatch(/^At least | reaches | is ≥.* in each of /);
+      continue;
+    }
+    const [low, high] = (verb === 'falls' ? [to, from] : [from, to]).map((index) => all[Number(index)]) as [Bounded, Bounded];
+    expect(low.most, account).toBeLessThan(high.least);
+    if (verb !== 'ranges') continue;
+    for (const other of all.filter((each) => each !== high)) expect(other.most, account).toBeLessThanOrEqual(high.least);
+    for (const other of all.filter((each) => each !== low)) expect(other.least, account).toBeGreaterThanOrEqual(low.most);
+  }
+  expect([...verbs].sort()).toEqual(['falls', 'none', 'ranges', 'rises']);
+});
