@@ -122,7 +122,7 @@ export class Candidacies {
 
 /**
  * Returns the smallest quorum for which the new leader certainly knows every acknowledged write: N - R + 1 for R nodes that answered, or 0
- * if the leader of the previous epoch is among them. See docs/protocol.md, "Opening an epoch".
+ * if the leader of the previous epoch is among them. See INTERNALS.md, "Opening an epoch".
  */
 export function needKeptBy({ base }: EpochHistory, { responders, own, isOutdated }: Support, nodes: number): number {
   if (base === null) return 0;

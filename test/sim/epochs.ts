@@ -1,6 +1,6 @@
 /**
  * Checks whether nodes keep their promises: what every disk promised, which epochs were begun and opened, and who knows the smallest
- * quorum of all writes. See docs/protocol.md, "Opening an epoch".
+ * quorum of all writes. See INTERNALS.md, "Opening an epoch".
  *
  * Only what is on disk counts. What a node promised before it lost its disk is remembered here, because others may have counted it.
  */

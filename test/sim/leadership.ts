@@ -95,7 +95,7 @@ export class Leadership {
 
   /**
    * `kMin` must not be higher than the quorum in force, or than that which the cluster had for any write
-   * above the lowest durable watermark. See docs/protocol.md, "Opening an epoch".
+   * above the lowest durable watermark. See INTERNALS.md, "Opening an epoch".
    */
   #checkSmallestNeed(node: SimNode, { kMin, quorum }: ReplicateRequest): void {
     must(kMin <= quorum.quorum, 'k_min', () => `${node.id} tells k_min ${kMin} with a quorum of ${quorum.quorum}`);

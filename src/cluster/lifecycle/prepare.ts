@@ -2,7 +2,7 @@
  * Prepares the start of a cluster: finds out whether there is data to continue with, chooses the ports, and writes the state file.
  *
  * Invariant: data that may hold acknowledged writes is never removed here. The nodes of a cluster are fixed at its first start
- * (docs/protocol.md, "Opening an epoch"), so existing data fixes the number of nodes and the store. Quorum, delay, seed and settings
+ * (INTERNALS.md, "Opening an epoch"), so existing data fixes the number of nodes and the store. Quorum, delay, seed and settings
  * may change with each start, and so may the ports, except those of etcd, whose members store each other's addresses.
  */
 

@@ -115,7 +115,7 @@ function contradictsWatermark({ leader, follower }: RowPair, circumstances: Circ
   const order = compareRowVersions(follower, leader);
   if (order === 0) return true;
   if (order < 0) return leader !== undefined && !isNewer(leader.version, watermark);
-  // A follower that is still in an older epoch has writes that it will roll back (docs/protocol.md, "Opening an epoch").
+  // A follower that is still in an older epoch has writes that it will roll back (INTERNALS.md, "Opening an epoch").
   return !isWrittenSinceCheckpoint(follower, circumstances) && watermark.epoch >= checkpoint.epoch;
 }
 

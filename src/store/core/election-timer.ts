@@ -4,7 +4,7 @@
  *
  * Time counts only while this node runs and waits. A paused or busy process has not read what the leader sent, and a leader sends little
  * to a follower whose disk is still at work. Safety does not depend on this timer: if it fires too early, that costs a pre-vote, and at
- * most an unnecessary change of leader. See docs/protocol.md, "Automatic failover".
+ * most an unnecessary change of leader. See INTERNALS.md, "Automatic failover".
  */
 import { Prng } from '../../lib/prng.ts';
 import type { Ms } from '../../lib/units.ts';

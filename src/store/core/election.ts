@@ -11,7 +11,7 @@
  *
  * The safety rules are in responders.ts. They are checked twice: with the pre-vote, to give up early, and with the votes, which decide.
  *
- * Terms (see also docs/protocol.md, "Opening an epoch"):
+ * Terms (see also INTERNALS.md, "Opening an epoch"):
  *
  * - An *epoch* is Raft's term, and a *promise* is Raft's vote. A node has *reached* an epoch when its data include the start of that epoch.
  * - A *position* says how much a node has stored. Nodes respond to both `look` and `fence` with it, in the message `standing`.

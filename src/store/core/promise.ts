@@ -3,7 +3,7 @@
  *
  * As long as a node keeps its data, a promised epoch never goes down, and it is promised to one node. There is one exception: if two
  * candidates want the same epoch, only one can get a majority and lead it. A node that promised the epoch to the other one then promises it
- * to the leader, unless it has reached the epoch already. See docs/protocol.md, "Opening an epoch".
+ * to the leader, unless it has reached the epoch already. See INTERNALS.md, "Opening an epoch".
  *
  * The request `fence` asks for a promise (Raft: RequestVote). A request names its receiver by two random ids: the `incarnation` of its
  * data directory, and the `start` of its process. Either is null if the sender does not know it.

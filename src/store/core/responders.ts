@@ -6,7 +6,7 @@
  * The last rule is needed because the write quorum may be less than a majority. With N followers, a write with quorum k is on at least
  * k + 1 of the N + 1 nodes. With R responders, the candidate included, N + 1 - R nodes are missing, so the write is on a responder if
  * R >= N - k + 1. The leader of the newest epoch has all writes by itself. BookKeeper fences by the same rule, and Flexible Paxos
- * explains it. See docs/protocol.md, "Opening an epoch".
+ * explains it. See INTERNALS.md, "Opening an epoch".
  */
 import { majorityOf } from '../../lib/majority.ts';
 import { keepsAllWrites, losslessQuorum } from './durability.ts';
