@@ -82,7 +82,8 @@ async function fetchProgram({ name, version, integrity }, directory, signal) {
   const unpack = ['install', `./${basename(archive)}`, ...UNPACK_OPTIONS, ...NPM_OPTIONS];
   await run('npm could not unpack the downloaded one', ...system.npmCommand(unpack), options);
   const program = join(directory, 'node_modules', name, 'bin', system.nodeFile);
-  await run('the downloaded one does not start', program, ['--version'], options);
+  const needs = system.nodeNeeds === undefined ? '' : `, which needs ${system.nodeNeeds} or newer,`;
+  await run(`the downloaded one${needs} does not start`, program, ['--version'], options);
   return program;
 }
 

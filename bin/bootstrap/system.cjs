@@ -9,6 +9,7 @@ const { dirname, isAbsolute, join, relative } = require('node:path');
  * @property {string} oldestNode the oldest version that runs kvctl
  * @property {number[]} brokenMajors newer major versions that do not
  * @property {Record<string, string>} variables set for every command
+ * @property {string} [nodeNeeds] the oldest version of the system on which the downloaded Node starts
  * @property {string} nodeFile the name of Node's program
  * @property {string} typedNpm how a user starts npm
  * @property {boolean} hasSignals true if a process can replace its program, and forward signals
@@ -32,6 +33,9 @@ const POSIX = {
   npmCommand: (args) => ['npm', args],
   linkProgram: (program, link) => symlinkSync(relative(dirname(link), program), link),
 };
+
+/** @type {System} */
+const UNIX = process.platform === 'darwin' ? { ...POSIX, nodeNeeds: 'macOS 13.5' } : POSIX;
 
 /** @type {System} */
 const WINDOWS = {
@@ -101,4 +105,4 @@ function npmEnvironment() {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_config_allow[-_]scripts$/i.test(name)));
 }
 
-module.exports = { linkOrCopy, moveInPlace, npmEnvironment, system: process.platform === 'win32' ? WINDOWS : POSIX };
+module.exports = { linkOrCopy, moveInPlace, npmEnvironment, system: process.platform === 'win32' ? WINDOWS : UNIX };
