@@ -7,7 +7,9 @@ import { filesLike, textOf } from './project-files.ts';
 
 export function incompleteLists(): string[] {
   const delayKinds = wordsOf(DELAY_KINDS).filter((word) => DELAY_KINDS.includes(`${word}:`));
-  const manual = filesLike('README.md', 'docs/*.md').map(textOf).join('\n');
+  // The generated page has every command anyway.
+  const pages = filesLike('README.md', 'docs/*.md').filter((page) => page !== 'docs/commands.md');
+  const manual = pages.map(textOf).join('\n');
   const code = manual.match(/`[^`\n]*`/g) ?? [];
   return [
     ...missingOn('docs/histories.md', 'fault', FAULT_KINDS),

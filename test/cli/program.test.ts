@@ -1,4 +1,5 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { printText } from '../../src/cli/output/terminal.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { SHORT_HELP, shortenHelp, usualUse } from '../../src/cli/short-help.ts';
 import { COMMANDS } from '../../src/commands.ts';
@@ -17,14 +18,30 @@ async function helpOf(name: string | null, columns: number, isShort = false): Pr
   return help;
 }
 
-test('docs/help.txt has the help of every command', async () => {
-  const pages: string[] = [];
+/** GitHub shows a block of this width without scrolling. */
+const PAGE_COLUMNS = 100;
+const COMMANDS_PAGE = `# Commands
+
+<!-- made from the help of each command by \`npm run test:update\` -->
+
+This page has the text of \`kvctl COMMAND --help\` for every command. [Command line](command-line.md) describes what they have in common.
+`;
+
+function wrapped(text: string): string {
+  let printed = '';
+  printText({ write: (lines: string) => (printed = lines) } as never, text, { width: PAGE_COLUMNS });
+  return printed;
+}
+
+test('docs/commands.md has the help of every command', async () => {
+  const sections = [COMMANDS_PAGE];
   for (const name of [null, ...Object.keys(COMMANDS)]) {
+    const help = await helpOf(name, 10_000);
     // Every command has these lines.
-    const text = (await helpOf(name, 10_000)).replace(/ +-h, --help .*\n|\nEvery command also takes .*\n/g, '').replace(/Options:\n\n/, '');
-    pages.push(`$ kvctl ${name === null ? '' : `${name} `}--help\n${text.trimEnd()}\n`);
+    const text = help.replace(/ +-h, --help .*\n|\nEvery command also takes .*\n/g, '').replace(/Options:\n\n/, '');
+    sections.push(`## ${name === null ? 'kvctl' : `kvctl ${name}`}\n\n\`\`\`text\n${wrapped(text.trimEnd())}\n\`\`\`\n`);
   }
-  await expect(pages.join('\n\n')).toMatchFileSnapshot('../../docs/help.txt');
+  await expect(sections.join('\n')).toMatchFileSnapshot('../../docs/commands.md');
 });
 
 test.each(Object.entries(SHORT_HELP))('-h of %s fits a screen, and shows only options that exist', async (name, [options, ...lines]) => {

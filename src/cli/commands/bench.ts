@@ -32,7 +32,7 @@ export function describe(command: Command): void {
       '\nWith --durability, it always uses a temporary cluster.' +
       '\nCtrl-C ends it early, and reports what was measured until then.' +
       '\nA running cluster gets its quorum and delays back at the end. If the run was killed, --restore does that.' +
-      `\n${exitCodes({ 0: 'ok', 1: 'an error, or failed requests that no limit allows', 3: 'a replica is wrong, or a safe promotion lost a write', 5: 'dropped requests or, without a limit, an unreliable mean', 99: 'a limit of --expect or --fail-on was broken', 105: 'interrupted' })}`,
+      `\n${exitCodes({ 0: 'ok', 1: 'an error, or failed requests that no limit allows', 3: 'a replica is wrong, or a safe promotion lost a write', 4: 'the nodes did not start, or --database cannot be measured', 5: 'dropped requests or, without a limit, an unreliable mean', 99: 'a limit of --expect or --fail-on was broken', 105: 'interrupted' })}`,
   );
 }
 

@@ -43,7 +43,7 @@ export function describe(command: Command): void {
       'after',
       `${examples('kvctl get greeting', 'kvctl get greeting --node all', 'kvctl get greeting --node n4 --min-version 1.1', 'kvctl get user:1 -o json')}
 
-A string is printed without quotes, so that "1" looks like 1; -o json tells them apart.
+A string is printed without quotes, so that "1" looks like 1; -o json tells them apart. An empty string prints nothing, not even a line feed.
 The version, for \`kvctl put --if-version\`, is shown on a terminal and by -o json.`,
     );
 }

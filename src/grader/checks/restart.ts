@@ -13,7 +13,8 @@ export const RESTART: Check = {
   id: 'restart',
   part: 'beyond',
   title: 'A restart keeps the data',
-  about: 'If a program stores its data on a disk, every key is still there after a restart, and can be written again.',
+  about:
+    'If a program stores its data on a disk, every key is still there after a restart, and can be written again. This check runs only if a volume keeps the data, or with --durable.',
   needs: ['writes', 'reads', 'control'],
   run: async ({ subject }) => {
     const { api, leader, peers, followers, pace } = subject;

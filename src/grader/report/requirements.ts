@@ -11,7 +11,7 @@ export function checksIn(part: Check['part']): readonly Check[] {
 /** Returns the list as a page of Markdown, which is also docs/requirements.md. */
 export function requirementsPage(): string {
   return [
-    '# What is checked',
+    '# The checks of `kvctl check`',
     '`kvctl check my-lab` starts the servers of the directory `my-lab`, and makes these checks. Only the checks that the assignment requires decide whether it passes.',
     ...partOf('task'),
     'The Compose file needs:',
