@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
-import { judgeRow } from '../../src/bench/analysis/row-reliability.ts';
+import { judgeRow } from '../../src/bench/analysis/rows/row-reliability.ts';
 import { thisProcess } from '../../src/io/process.ts';
 import { withCluster } from '../bench/report/bench-fixture.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';

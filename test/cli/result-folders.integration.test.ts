@@ -3,8 +3,8 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, r
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { reliabilityOf } from '../../src/bench/analysis/caveats.ts';
-import type { QuorumResult } from '../../src/bench/analysis/result-schema.ts';
+import { reliabilityOf } from '../../src/bench/analysis/rows/caveats.ts';
+import type { QuorumResult } from '../../src/bench/analysis/schemas/result-schema.ts';
 import type { Spread } from '../../src/bench/report/series-rows.ts';
 import { cellText } from '../../src/lib/csv.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';

@@ -2,8 +2,8 @@
 
 import type { z } from 'zod';
 import { trialSchema } from '../../src/bench/analysis/durability.ts';
-import { lagSampleSchema } from '../../src/bench/analysis/lag.ts';
-import type { StaleRead } from '../../src/bench/analysis/stale-reads.ts';
+import { lagSampleSchema } from '../../src/bench/analysis/followers/lag.ts';
+import type { StaleRead } from '../../src/bench/analysis/followers/stale-reads.ts';
 import { REQUEST_COLUMNS } from '../../src/bench/report/csv.ts';
 import type { WriteTrace } from '../../src/cluster/model/write-trace.ts';
 import { sampleSchema } from '../../src/store/client/sample.ts';
@@ -37,7 +37,7 @@ export function runFileTables(): { name: string; source: string; table: string[]
     { name: 'samples', source: 'src/store/client/sample.ts', table: schemaTable(sampleSchema.shape) },
     { name: 'requests', source: 'src/bench/report/csv.ts', table: requestTable() },
     { name: 'trace', source: thisFile, table: fieldTable(Object.entries(TRACE)) },
-    { name: 'lag', source: 'src/bench/analysis/lag.ts', table: schemaTable(lagSampleSchema.shape) },
+    { name: 'lag', source: 'src/bench/analysis/followers/lag.ts', table: schemaTable(lagSampleSchema.shape) },
     { name: 'stale-reads', source: thisFile, table: fieldTable(Object.entries(STALE_READ)) },
     { name: 'trials', source: 'src/bench/analysis/durability.ts', table: schemaTable(trialSchema.shape) },
   ];

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { QuorumResult, RunResult } from '../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult, RunResult } from '../../src/bench/analysis/schemas/result-schema.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { homeOfTest } from './home-per-test.ts';
 import { IS_TIMED } from './scenario-result.ts';

@@ -1,6 +1,6 @@
 /** Judges one run of a scenario that ships with kvctl. A run is never repeated. */
 import { expect, type TestContext } from 'vitest';
-import type { RunResult } from '../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../src/bench/analysis/schemas/result-schema.ts';
 import type { Ran } from '../cli/kvctl.ts';
 
 /** Set where a test has the machine for itself, as in `npm run test:timing`. */

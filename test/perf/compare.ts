@@ -7,7 +7,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { type Change, type ComparedRowData, compareRuns, rowsOfSamples } from '../../src/bench/analysis/compare-runs.ts';
+import { type Change, type ComparedRowData, compareRuns, rowsOfSamples } from '../../src/bench/analysis/compare/runs.ts';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
 import { EXIT } from '../../src/lib/errors.ts';
 import { kvctl } from './command.ts';

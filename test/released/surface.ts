@@ -11,7 +11,7 @@ import { Command } from 'commander';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
 import { trialSchema } from '../../src/bench/analysis/durability.ts';
-import { runSchema } from '../../src/bench/analysis/result-schema.ts';
+import { runSchema } from '../../src/bench/analysis/schemas/result-schema.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { SETTINGS } from '../../src/cluster/spec/spec.ts';
 import { COMMANDS } from '../../src/commands.ts';

@@ -14,7 +14,7 @@ import { percent } from '../../lib/units.ts';
 import { type Interval, wilson } from '../stats/confidence-intervals.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
-import type { DurabilityResult, DurabilityRow, LossRow } from './result-schema.ts';
+import type { DurabilityResult, DurabilityRow, LossRow } from './schemas/result-schema.ts';
 
 /**
  * One line of trials.ndjson: a write was acknowledged, its leader died, a follower was promoted, and the write was there or not.

@@ -14,7 +14,7 @@ import {
   type RowFigures,
   type RunResult,
   type Timeline,
-} from './result-schema.ts';
+} from './schemas/result-schema.ts';
 
 export interface Load extends LoadFacts {
   readonly sweep: BenchResult;

@@ -5,12 +5,12 @@
 import { levelNameOf } from '../../databases/traits.ts';
 import { type Interval, wilson } from '../stats/confidence-intervals.ts';
 import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
-import { reliabilityOf } from './caveats.ts';
 import { sharedConditions } from './conditions.ts';
 import { totalOf } from './loads.ts';
-import { type BenchResult, INTERRUPTED, type QuorumResult, type ReadResult, type RunResult } from './result-schema.ts';
-import { isFragment } from './row-figures.ts';
-import { NO_PERCENTILES } from './row-reliability.ts';
+import { reliabilityOf } from './rows/caveats.ts';
+import { isFragment } from './rows/row-figures.ts';
+import { NO_PERCENTILES } from './rows/row-reliability.ts';
+import { type BenchResult, INTERRUPTED, type QuorumResult, type ReadResult, type RunResult } from './schemas/result-schema.ts';
 
 export interface PooledRuns {
   /** The runs without the rows that were left out. */

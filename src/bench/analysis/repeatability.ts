@@ -1,7 +1,7 @@
 /** What the command that repeats a run can say about a running cluster, and what it cannot. */
 import { describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { type DelayPlan, delaysByNode, formatDelayMap, formatDelays, recordedDelays } from '../../lib/delay-plan.ts';
-import type { BenchCluster } from './result-schema.ts';
+import type { BenchCluster } from './schemas/result-schema.ts';
 
 /**
  * Returns a value of `--delay` that fits both this cluster and a new one, in which n1 leads: the present leader takes the delay of n1.

@@ -10,13 +10,13 @@ import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { meanInterval95, summarise } from '../stats/statistics.ts';
-import { withAway } from './away-followers.ts';
 import { partAt } from './boundary.ts';
-import { greatestLag, type LagSamples, lagInPart, peakLags } from './lag.ts';
+import { withAway } from './followers/away-followers.ts';
+import { greatestLag, type LagSamples, lagInPart, peakLags } from './followers/lag.ts';
+import { countStale, countUnjudged } from './followers/staleness.ts';
 import { type Load, withLoads } from './loads.ts';
-import type { Mark, Phase, RunResult, Timeline } from './result-schema.ts';
-import { judgePhase } from './row-reliability.ts';
-import { countStale, countUnjudged } from './staleness.ts';
+import { judgePhase } from './rows/row-reliability.ts';
+import type { Mark, Phase, RunResult, Timeline } from './schemas/result-schema.ts';
 import { outagesOf } from './write-outage.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;

@@ -9,7 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { summarise } from '../stats/statistics.ts';
 import { partAt } from './boundary.ts';
-import type { Outage, Phase, QuorumResult } from './result-schema.ts';
+import type { Outage, Phase, QuorumResult } from './schemas/result-schema.ts';
 
 /** The time until the next success. Its times count from the beginning of the load. */
 interface Gap {

@@ -1,10 +1,10 @@
 /** Adds what became of the writes to the result of a run, and judges the thresholds on the account. */
 import { boundOfLeft, lookupOf } from '../analysis/metrics/metric.ts';
 import { ACCOUNT_METRICS } from '../analysis/metrics/step-metrics.ts';
-import type { ExpectationResult, LossAccount, QuorumResult } from '../analysis/result-schema.ts';
-import type { Unconcluded } from '../analysis/run-verdict.ts';
-import { judge, type Threshold } from '../analysis/threshold.ts';
+import { judge, type Threshold } from '../analysis/metrics/threshold.ts';
+import type { ExpectationResult, LossAccount, QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
+import type { Unconcluded } from '../analysis/verdict/run-verdict.ts';
 import { type Audit, accountOf, isSettled, lossesByStep, withDoubts } from '../analysis/writes/account.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';
 

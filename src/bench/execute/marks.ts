@@ -3,7 +3,7 @@ import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.t
 import type { Pair } from '../../cluster/spec/runtime-settings.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Mark } from '../analysis/result-schema.ts';
+import type { Mark } from '../analysis/schemas/result-schema.ts';
 
 const PARTITION_KINDS: readonly MarkKind[] = ['partition', 'one-way'];
 

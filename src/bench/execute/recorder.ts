@@ -10,14 +10,24 @@ import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
-import { reliabilityOf } from '../analysis/caveats.ts';
 import type { Conditions } from '../analysis/conditions.ts';
-import { counterfactual } from '../analysis/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
 import { boundOfLeft, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
 import type { RowEvidence } from '../analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
+import { judge, termsIn } from '../analysis/metrics/threshold.ts';
+import { counterfactual } from '../analysis/programs/counterfactual.ts';
+import { reliabilityOf } from '../analysis/rows/caveats.ts';
+import {
+  actionsCondition,
+  clusterConditions,
+  foundConditions,
+  injectedFaults,
+  settingsCondition,
+  workloadConditions,
+} from '../analysis/rows/row-conditions.ts';
+import { overlappingQuorums } from '../analysis/rows/row-reliability.ts';
 import {
   type BenchCluster,
   type BenchResult,
@@ -34,20 +44,10 @@ import {
   type StaleReads,
   type StepResult,
   type Workload,
-} from '../analysis/result-schema.ts';
-import {
-  actionsCondition,
-  clusterConditions,
-  foundConditions,
-  injectedFaults,
-  settingsCondition,
-  workloadConditions,
-} from '../analysis/row-conditions.ts';
-import { overlappingQuorums } from '../analysis/row-reliability.ts';
-import { conclude, type Ending } from '../analysis/run-verdict.ts';
-import type { OlderValues } from '../analysis/sweep-schema.ts';
-import { judge, termsIn } from '../analysis/threshold.ts';
+} from '../analysis/schemas/result-schema.ts';
+import type { OlderValues } from '../analysis/schemas/sweep-schema.ts';
 import { type Finding, failedRequests, findingAt, WHOLE_RUN, wholeStep } from '../analysis/verdict/finding.ts';
+import { conclude, type Ending } from '../analysis/verdict/run-verdict.ts';
 import type { Audit } from '../analysis/writes/account.ts';
 import { describeStages, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import {

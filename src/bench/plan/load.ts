@@ -8,7 +8,7 @@
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { exactPercent, formatMs, type Ms } from '../../lib/units.ts';
-import { AT_LEADER } from '../analysis/sweep-schema.ts';
+import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';
 import { type Ramp, rampDuration, rampPeak } from './pacer.ts';
 
 export const EXECUTORS = [

@@ -5,7 +5,7 @@ import type { Advice, ConfigLine, Evaluation, Topology } from '../../databases/a
 import { descriptorOf, traitsOf } from '../../databases/traits.ts';
 import { count, list } from '../../lib/text.ts';
 import type { MeasuredStore } from '../../store/api/store.ts';
-import type { QuorumTradeoffs } from '../analysis/result-schema.ts';
+import type { QuorumTradeoffs } from '../analysis/schemas/result-schema.ts';
 import { decimalsFor } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 

@@ -9,7 +9,7 @@ import {
   pickConditions,
   sharedConditions,
 } from '../analysis/conditions.ts';
-import type { BenchResult } from '../analysis/result-schema.ts';
+import type { BenchResult } from '../analysis/schemas/result-schema.ts';
 import { nameRows, rowsInAxisOrder } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 

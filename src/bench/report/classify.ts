@@ -1,4 +1,4 @@
-import type { ChaosResult, DatabaseResult, DurabilityResult, LabResult, RunResult } from '../analysis/result-schema.ts';
+import type { ChaosResult, DatabaseResult, DurabilityResult, LabResult, RunResult } from '../analysis/schemas/result-schema.ts';
 
 export type ClassifiedRun =
   | { readonly kind: 'bench' | 'scenario' }

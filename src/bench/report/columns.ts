@@ -1,12 +1,12 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
 
 import { percent } from '../../lib/units.ts';
-import { withBound } from '../analysis/bound.ts';
-import { greatestLag } from '../analysis/lag.ts';
+import { greatestLag } from '../analysis/followers/lag.ts';
 import { lostIn } from '../analysis/loads.ts';
+import { withBound } from '../analysis/metrics/bound.ts';
 import type { FigureName } from '../analysis/metrics/figures.ts';
-import type { LossCount, QuorumTradeoffs, ReadResult } from '../analysis/result-schema.ts';
-import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../analysis/row-figures.ts';
+import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../analysis/rows/row-figures.ts';
+import type { LossCount, QuorumTradeoffs, ReadResult } from '../analysis/schemas/result-schema.ts';
 import { awayNotes } from './figure-notes.ts';
 import { staleShare } from './figure-text.ts';
 import { lagText, lagWithNode, latencyCell, signed } from './format.ts';

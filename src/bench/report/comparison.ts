@@ -1,9 +1,9 @@
-/** The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare-runs.ts decides what counts as a change. */
+/** The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare/runs.ts decides what counts as a change. */
 import { capitalised, count, list } from '../../lib/text.ts';
-import type { LimitResult } from '../analysis/compare-limits.ts';
-import { OBSERVED_FIGURES, type Observed, type ObservedDifference } from '../analysis/compare-observations.ts';
-import type { FollowerCounts, ParityChange } from '../analysis/compare-parity.ts';
-import { type Change, SHARE_FIGURES } from '../analysis/compare-runs.ts';
+import type { LimitResult } from '../analysis/compare/limits.ts';
+import { OBSERVED_FIGURES, type Observed, type ObservedDifference } from '../analysis/compare/observations.ts';
+import type { FollowerCounts, ParityChange } from '../analysis/compare/parity.ts';
+import { type Change, SHARE_FIGURES } from '../analysis/compare/runs.ts';
 import type { Figure } from '../analysis/metrics/figures.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { valueText } from './figure-text.ts';

@@ -1,5 +1,5 @@
 import { columnsOf } from '../../lib/csv.ts';
-import type { BenchResult, Parameter, QuorumResult, RunResult } from '../analysis/result-schema.ts';
+import type { BenchResult, Parameter, QuorumResult, RunResult } from '../analysis/schemas/result-schema.ts';
 import { accountCells, cellsOf, type FlatRow, lastColumns, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
 import type { RawRequest } from './input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';

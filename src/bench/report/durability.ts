@@ -8,7 +8,7 @@
 import { count } from '../../lib/text.ts';
 import { percent } from '../../lib/units.ts';
 import { describeStore } from '../../store/api/store.ts';
-import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/result-schema.ts';
+import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/schemas/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
 import { intervalBars, labelsBeside, lines, namesBeside, type Series } from './charts/series.ts';

@@ -2,8 +2,8 @@
 
 import { driveCacheCaveat } from '../../databases/traits.ts';
 import { capitalised } from '../../lib/text.ts';
-import type { BenchResult } from '../analysis/result-schema.ts';
-import { mayHaveStaleReads } from '../analysis/row-figures.ts';
+import { mayHaveStaleReads } from '../analysis/rows/row-figures.ts';
+import type { BenchResult } from '../analysis/schemas/result-schema.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainCaveats, explainFailures } from './explain/load.ts';
 import { staleShare } from './figure-text.ts';

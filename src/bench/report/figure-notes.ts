@@ -1,7 +1,7 @@
-/** The notes for the figures that analysis/figure-limits.ts and analysis/away-followers.ts have marked. */
+/** The notes for the figures that analysis/rows/figure-limits.ts and analysis/followers/away-followers.ts have marked. */
 import { list } from '../../lib/text.ts';
-import type { PeakLag } from '../analysis/lag.ts';
-import type { QuorumResult } from '../analysis/result-schema.ts';
+import type { PeakLag } from '../analysis/followers/lag.ts';
+import type { QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { lagText } from './format.ts';
 
 const MAX_LISTED = 3;

@@ -1,9 +1,9 @@
 /** The value of a figure as tables and sentences show it. */
 import { percent } from '../../lib/units.ts';
-import { type Bound, withBound } from '../analysis/bound.ts';
+import { type Bound, withBound } from '../analysis/metrics/bound.ts';
 import { FIGURES, type Figure } from '../analysis/metrics/figures.ts';
 import { type Line, NO_REQUESTS, readCounts } from '../analysis/metrics/line.ts';
-import type { ReadResult } from '../analysis/result-schema.ts';
+import type { ReadResult } from '../analysis/schemas/result-schema.ts';
 import { durationText, figure, latencyText } from './format.ts';
 
 interface ShownValue {

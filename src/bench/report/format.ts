@@ -2,10 +2,10 @@
 
 import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import { BOUND_MARKS, withBound } from '../analysis/bound.ts';
-import { lagBound, type PeakLag } from '../analysis/lag.ts';
-import type { LossCount } from '../analysis/result-schema.ts';
-import { staleBound } from '../analysis/staleness.ts';
+import { lagBound, type PeakLag } from '../analysis/followers/lag.ts';
+import { staleBound } from '../analysis/followers/staleness.ts';
+import { BOUND_MARKS, withBound } from '../analysis/metrics/bound.ts';
+import type { LossCount } from '../analysis/schemas/result-schema.ts';
 
 /** Formats a number with three significant digits and no unit. */
 export function figure(value: number): string {

@@ -3,9 +3,9 @@
  */
 
 import type { Sample } from '../../store/client/sample.ts';
-import type { LagSamples } from '../analysis/lag.ts';
+import type { LagSamples } from '../analysis/followers/lag.ts';
 import type { Run } from '../analysis/loads.ts';
-import type { RunResult } from '../analysis/result-schema.ts';
+import type { RunResult } from '../analysis/schemas/result-schema.ts';
 
 export interface ReportInput {
   readonly result: RunResult;

@@ -8,7 +8,7 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { differingConditions } from '../analysis/conditions.ts';
 import { readMetric } from '../analysis/metrics/row-metrics.ts';
-import type { BenchResult, Mark, QuorumResult } from '../analysis/result-schema.ts';
+import type { BenchResult, Mark, QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { conditionColumn, titleWithWorkload } from './captions.ts';
 import { columnsOf, lagNotes, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
 import { explainRowLocks } from './explain/engine.ts';

@@ -3,7 +3,7 @@
  * (testbeds/program/cause-experiment.ts). Otherwise the possible causes are listed.
  */
 import { capitalised, visible } from '../../lib/text.ts';
-import type { LabResult, QuorumResult } from '../analysis/result-schema.ts';
+import type { LabResult, QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { ms } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 

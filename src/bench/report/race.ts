@@ -1,5 +1,5 @@
-/** Shows the race between the messages of one key, which analysis/reordering.ts has counted: as sentences, a table and a chart. */
-import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
+/** Shows the race between the messages of one key, which analysis/followers/reordering.ts has counted: as sentences, a table and a chart. */
+import type { BenchResult, QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { sweepCaption } from './captions.ts';
 import { barChart } from './charts/bars.ts';
 import { type Chart, COLORS, chart } from './charts/chart.ts';

@@ -1,10 +1,10 @@
 /** Notes on loads whose design distorts the figures of their reads. Each is one sentence: the reason, and what to change. */
-import { greatestLag } from '../analysis/lag.ts';
+import { greatestLag } from '../analysis/followers/lag.ts';
+import { foundFewValues } from '../analysis/followers/staleness.ts';
 import { isDisturbed } from '../analysis/loads.ts';
-import type { QuorumResult, RunResult, Workload } from '../analysis/result-schema.ts';
-import { followersOf, hasOnlyReads } from '../analysis/row-figures.ts';
-import { foundFewValues } from '../analysis/staleness.ts';
-import { AT_LEADER, type OlderValues } from '../analysis/sweep-schema.ts';
+import { followersOf, hasOnlyReads } from '../analysis/rows/row-figures.ts';
+import type { QuorumResult, RunResult, Workload } from '../analysis/schemas/result-schema.ts';
+import { AT_LEADER, type OlderValues } from '../analysis/schemas/sweep-schema.ts';
 import { explainCaveats } from './explain/load.ts';
 import { factsOf } from './sweep-analysis.ts';
 

@@ -1,7 +1,7 @@
 /** What every report says about its method, its machine, and how to repeat it. */
 
 import { describeUnrepeated } from '../analysis/repeatability.ts';
-import type { RunResult } from '../analysis/result-schema.ts';
+import type { RunResult } from '../analysis/schemas/result-schema.ts';
 import { type Block, type Section, type Terms, textBlocks } from './document.ts';
 import type { ReportInput } from './input.ts';
 

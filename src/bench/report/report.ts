@@ -1,7 +1,7 @@
 /** Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has. */
 
 import { type Run, withLoads } from '../analysis/loads.ts';
-import type { RunResult } from '../analysis/result-schema.ts';
+import type { RunResult } from '../analysis/schemas/result-schema.ts';
 import { classify } from './classify.ts';
 import { type Headline, type ReportDocument, type Section, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';

@@ -11,8 +11,8 @@ import type {
   StalePoint,
   StaleReads,
   StepResult,
-} from '../analysis/result-schema.ts';
-import { describeGot } from '../analysis/run-verdict.ts';
+} from '../analysis/schemas/result-schema.ts';
+import { describeGot } from '../analysis/verdict/run-verdict.ts';
 import { marksInOrder } from './charts/time-marks.ts';
 import { type Block, tableBlock } from './document.ts';
 import { figure, short } from './format.ts';

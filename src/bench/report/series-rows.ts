@@ -1,9 +1,9 @@
 /** The rows of a series in CSV, NDJSON and JSON. Programs read columns by their position, so a new member goes to the end. */
 
-import { greatestLag, lagBound } from '../analysis/lag.ts';
+import { greatestLag, lagBound } from '../analysis/followers/lag.ts';
+import { staleBound } from '../analysis/followers/staleness.ts';
 import { withLoads } from '../analysis/loads.ts';
 import type { PooledRow, PooledRuns } from '../analysis/pool-runs.ts';
-import { staleBound } from '../analysis/staleness.ts';
 import type { Interval } from '../stats/confidence-intervals.ts';
 import { parityOfRuns, type RepeatedParity } from './parity-table.ts';
 

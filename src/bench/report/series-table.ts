@@ -3,8 +3,8 @@
 import { list } from '../../lib/text.ts';
 import { percent } from '../../lib/units.ts';
 import type { PooledRow, PooledRuns } from '../analysis/pool-runs.ts';
-import type { RunResult } from '../analysis/result-schema.ts';
-import { halfInterval, hasOnlyReads } from '../analysis/row-figures.ts';
+import { halfInterval, hasOnlyReads } from '../analysis/rows/row-figures.ts';
+import type { RunResult } from '../analysis/schemas/result-schema.ts';
 import { titleWithWorkload } from './captions.ts';
 import { columnsOf, lagNotes, type TableLine } from './columns.ts';
 import { estimatedQuorums } from './existing-database.ts';

@@ -5,10 +5,10 @@
  * A rise or a fall is claimed only if it is larger than the noise of the two means that are compared.
  */
 
-import { withBatchInterval } from '../analysis/figure-limits.ts';
-import { NEARLY_EQUAL } from '../analysis/noise.ts';
-import type { BenchResult, QuorumResult } from '../analysis/result-schema.ts';
-import { followersOf, halfInterval } from '../analysis/row-figures.ts';
+import { NEARLY_EQUAL } from '../analysis/metrics/noise.ts';
+import { withBatchInterval } from '../analysis/rows/figure-limits.ts';
+import { followersOf, halfInterval } from '../analysis/rows/row-figures.ts';
+import type { BenchResult, QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 
 /** A row in which at least one write succeeded. */

@@ -9,7 +9,7 @@ import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { list } from '../../lib/text.ts';
 import { CONDITIONS } from '../analysis/conditions.ts';
 import type { Load } from '../analysis/loads.ts';
-import type { BenchResult, Parameter, QuorumResult } from '../analysis/result-schema.ts';
+import type { BenchResult, Parameter, QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { quorums } from './format.ts';
 import type { TableColumn } from './table.ts';
 

@@ -2,11 +2,11 @@
 import { count } from '../../lib/text.ts';
 import { type Load, withLoads } from '../analysis/loads.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
-import type { RunResult } from '../analysis/result-schema.ts';
-import { resolveThreshold } from '../analysis/run-verdict.ts';
-import { describeMet, statedExpectations } from '../analysis/step-checks.ts';
+import type { RunResult } from '../analysis/schemas/result-schema.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
+import { resolveThreshold } from '../analysis/verdict/run-verdict.ts';
+import { describeMet, statedExpectations } from '../analysis/verdict/step-checks.ts';
 import type { Block, Headline, Line } from './document.ts';
 
 export const VERDICT_TONES = {

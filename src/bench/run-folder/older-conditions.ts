@@ -5,8 +5,8 @@
 
 import { exactPercent } from '../../lib/units.ts';
 import type { Conditions } from '../analysis/conditions.ts';
-import type { BenchResult, Mark, QuorumResult, RunResult } from '../analysis/result-schema.ts';
-import { clusterConditions, delayCondition, foundConditions, injectedFaults, workloadConditions } from '../analysis/row-conditions.ts';
+import { clusterConditions, delayCondition, foundConditions, injectedFaults, workloadConditions } from '../analysis/rows/row-conditions.ts';
+import type { BenchResult, Mark, QuorumResult, RunResult } from '../analysis/schemas/result-schema.ts';
 
 type OlderRow = Pick<QuorumResult, 'quorum' | 'delay' | 'value' | 'began_ms'>;
 type OlderSweep = Pick<BenchResult, 'sweep' | 'workload' | 'cluster' | 'seed'> & {

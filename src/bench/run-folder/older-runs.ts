@@ -6,15 +6,22 @@ import { z } from 'zod';
 import { descriptorOf, traitsOf } from '../../databases/traits.ts';
 import type { Document } from '../../lib/document.ts';
 import { survivedFailures } from '../../lib/majority.ts';
-import { placementOf } from '../analysis/add-tradeoffs.ts';
-import type { Placement } from '../analysis/advice.ts';
-import type { Caveat } from '../analysis/caveats.ts';
-import { staleReadsSchema } from '../analysis/kind-schemas.ts';
 import { withLoads } from '../analysis/loads.ts';
-import { withRecommendation } from '../analysis/quorum-tradeoffs.ts';
-import { type BenchResult, type LoadFacts, type Mark, type QuorumTradeoffs, type RunResult, runSchema } from '../analysis/result-schema.ts';
-import { followersOf } from '../analysis/row-figures.ts';
-import { sweepSchema } from '../analysis/sweep-schema.ts';
+import { placementOf } from '../analysis/quorums/add-tradeoffs.ts';
+import type { Placement } from '../analysis/quorums/advice.ts';
+import { withRecommendation } from '../analysis/quorums/quorum-tradeoffs.ts';
+import type { Caveat } from '../analysis/rows/caveats.ts';
+import { followersOf } from '../analysis/rows/row-figures.ts';
+import { staleReadsSchema } from '../analysis/schemas/kind-schemas.ts';
+import {
+  type BenchResult,
+  type LoadFacts,
+  type Mark,
+  type QuorumTradeoffs,
+  type RunResult,
+  runSchema,
+} from '../analysis/schemas/result-schema.ts';
+import { sweepSchema } from '../analysis/schemas/sweep-schema.ts';
 import { inferConditions } from './older-conditions.ts';
 
 const storedRow = sweepSchema.shape.results.element.partial({ value: true, load: true, conditions: true });

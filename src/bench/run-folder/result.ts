@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { list } from '../../lib/text.ts';
-import { differencesWithin } from '../analysis/compare-conditions.ts';
+import { differencesWithin } from '../analysis/compare/conditions.ts';
 import { contentsOf, currentSeries, type FoundRun, type FoundSeries, seriesFolderOf } from './contents.ts';
 import { RUN_FILES } from './layout.ts';
 import { hasSeriesReport } from './overwrite-guard.ts';

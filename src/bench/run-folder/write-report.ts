@@ -5,9 +5,9 @@
 import { join } from 'node:path';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
-import { withQuorumsInForce } from '../analysis/quorum-in-force.ts';
-import type { QuorumResult, RunResult } from '../analysis/result-schema.ts';
-import { followersOf } from '../analysis/row-figures.ts';
+import { withQuorumsInForce } from '../analysis/quorums/quorum-in-force.ts';
+import { followersOf } from '../analysis/rows/row-figures.ts';
+import type { QuorumResult, RunResult } from '../analysis/schemas/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
 import { chartPrefix, mainChartName } from '../report/charts/sweep.ts';
 import { chartsOf } from '../report/document.ts';

@@ -5,7 +5,7 @@
  * `all` does not bind it with a lower limit, or with a limit on the amount of writes. All other limits, such as `ok==n`, bind both.
  */
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
-import { judge, namesIn, type Threshold, termsIn } from '../analysis/threshold.ts';
+import { judge, namesIn, type Threshold, termsIn } from '../analysis/metrics/threshold.ts';
 
 const AMOUNTS = ['n', 'ok', 'rate'];
 

@@ -16,8 +16,8 @@ import { count, list, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
-import { parseThreshold } from '../analysis/threshold.ts';
-import { withoutUnits } from '../analysis/threshold-units.ts';
+import { parseThreshold } from '../analysis/metrics/threshold.ts';
+import { withoutUnits } from '../analysis/metrics/threshold-units.ts';
 import { type Condition, kindsBetween } from '../plan/condition.ts';
 import { isOpenLoop, type LoadOptions, sharedClientWarnings, unreachedConcurrencyWarnings, WHY_NO_CONCURRENCY } from '../plan/load.ts';
 import {

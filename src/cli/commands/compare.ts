@@ -1,12 +1,12 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 
 import { type Command, Option } from 'commander';
-import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare-bounds.ts';
-import { compareConditions, describeDifference } from '../../bench/analysis/compare-conditions.ts';
-import { LATENCY_FIGURES } from '../../bench/analysis/compare-latencies.ts';
-import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare-limits.ts';
-import { compareAccounts, compareObservations, hasOlderStaleMethod } from '../../bench/analysis/compare-observations.ts';
-import { compareParity } from '../../bench/analysis/compare-parity.ts';
+import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare/bounds.ts';
+import { compareConditions, describeDifference } from '../../bench/analysis/compare/conditions.ts';
+import { LATENCY_FIGURES } from '../../bench/analysis/compare/latencies.ts';
+import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare/limits.ts';
+import { compareAccounts, compareObservations, hasOlderStaleMethod } from '../../bench/analysis/compare/observations.ts';
+import { compareParity } from '../../bench/analysis/compare/parity.ts';
 import {
   type Change,
   type ComparedRowData,
@@ -14,11 +14,11 @@ import {
   ROW_SHARES,
   rowsOfSamples,
   rowsOfTrials,
-} from '../../bench/analysis/compare-runs.ts';
+} from '../../bench/analysis/compare/runs.ts';
 import { withLoads } from '../../bench/analysis/loads.ts';
 import { fragmentsToLeaveOut, withoutRows } from '../../bench/analysis/pool-runs.ts';
-import type { QuorumResult } from '../../bench/analysis/result-schema.ts';
-import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/row-figures.ts';
+import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/rows/row-figures.ts';
+import type { QuorumResult } from '../../bench/analysis/schemas/result-schema.ts';
 import { missingNumberText } from '../../bench/analysis/verdict/series.ts';
 import { classify } from '../../bench/report/classify.ts';
 import {

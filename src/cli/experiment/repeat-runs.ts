@@ -7,7 +7,7 @@
 
 import { join, resolve } from 'node:path';
 import { poolRuns } from '../../bench/analysis/pool-runs.ts';
-import { hasMeasurements } from '../../bench/analysis/run-verdict.ts';
+import { hasMeasurements } from '../../bench/analysis/verdict/run-verdict.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { afterEarlierRun } from '../../bench/plan/warm-up.ts';
 import { type FinishedRun, runExperiment } from '../../bench/run-experiment.ts';

@@ -13,8 +13,8 @@ import {
   parseThreshold,
   type Threshold,
   termNamed,
-} from '../../bench/analysis/threshold.ts';
-import { scaleWarnings, withoutUnits } from '../../bench/analysis/threshold-units.ts';
+} from '../../bench/analysis/metrics/threshold.ts';
+import { scaleWarnings, withoutUnits } from '../../bench/analysis/metrics/threshold-units.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
 import { host } from '../../io/host/host.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';

@@ -1,9 +1,9 @@
 /** What the simulated delays alone will cost, by the same model that measured figures are held against. Nothing is started for it. */
 
-import type { Placement } from '../../bench/analysis/advice.ts';
-import { computeTradeoffs } from '../../bench/analysis/quorum-tradeoffs.ts';
-import type { QuorumTradeoffs } from '../../bench/analysis/result-schema.ts';
-import { slowFollower } from '../../bench/analysis/slow-follower.ts';
+import type { Placement } from '../../bench/analysis/quorums/advice.ts';
+import { computeTradeoffs } from '../../bench/analysis/quorums/quorum-tradeoffs.ts';
+import { slowFollower } from '../../bench/analysis/quorums/slow-follower.ts';
+import type { QuorumTradeoffs } from '../../bench/analysis/schemas/result-schema.ts';
 import { isOpenLoop } from '../../bench/plan/load.ts';
 import { type ClusterExperiment, followerCount, rowsOf } from '../../bench/plan/plan.ts';
 import { hasSettingsTable } from '../../bench/report/advice-tables.ts';

@@ -1,9 +1,9 @@
 /** The result of a benchmark, a scenario or a chaos run in each format of the command line. */
 
 import { join } from 'node:path';
-import type { RunResult } from '../../bench/analysis/result-schema.ts';
-import { hasMeasurements } from '../../bench/analysis/run-verdict.ts';
+import type { RunResult } from '../../bench/analysis/schemas/result-schema.ts';
 import { describeFinding } from '../../bench/analysis/verdict/finding.ts';
+import { hasMeasurements } from '../../bench/analysis/verdict/run-verdict.ts';
 import { runRecords, runRows } from '../../bench/report/csv.ts';
 import type { ReportDocument } from '../../bench/report/document.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';

@@ -1,5 +1,5 @@
 /** Words the line of progress of a step: before it begins, while it runs, and when it has ended. */
-import type { QuorumResult } from '../../bench/analysis/result-schema.ts';
+import type { QuorumResult } from '../../bench/analysis/schemas/result-schema.ts';
 import type { StepProgress } from '../../bench/execute/execute-plan.ts';
 import { totalWrites } from '../../bench/plan/load.ts';
 import type { ExperimentPlan, Step as PlannedStep } from '../../bench/plan/plan.ts';

@@ -1,8 +1,8 @@
 /** False alarms, power and coverage of `compare`, against simulated runs whose true change is known. */
 import { expect, test } from 'vitest';
-import { type Doubt, doubtOf, NO_DOUBT } from '../../../src/bench/analysis/compare-bounds.ts';
-import { type Change, type ComparedRowData, compareRuns } from '../../../src/bench/analysis/compare-runs.ts';
-import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import { type Doubt, doubtOf, NO_DOUBT } from '../../../src/bench/analysis/compare/bounds.ts';
+import { type Change, type ComparedRowData, compareRuns } from '../../../src/bench/analysis/compare/runs.ts';
+import type { QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 import { exponential, type Random, seeded, shareOf, times } from '../simulated-latencies.ts';
 

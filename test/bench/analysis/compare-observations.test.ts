@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { compareObservations } from '../../../src/bench/analysis/compare-observations.ts';
-import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import { compareObservations } from '../../../src/bench/analysis/compare/observations.ts';
+import type { QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { observationSentences } from '../../../src/bench/report/comparison.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 

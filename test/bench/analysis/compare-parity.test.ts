@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { compareParity } from '../../../src/bench/analysis/compare-parity.ts';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { compareParity } from '../../../src/bench/analysis/compare/parity.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { parityComparisonSentence, parityComparisonTable } from '../../../src/bench/report/comparison.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { parityRow } from '../../support/parity-row.ts';

@@ -1,9 +1,9 @@
 /** The comparison of two benchmarks or two durability runs, and the limits of `--fail-on`. */
 
 import { expect, test } from 'vitest';
-import { NO_DOUBT } from '../../../src/bench/analysis/compare-bounds.ts';
-import { judgeLimit, parseLimit } from '../../../src/bench/analysis/compare-limits.ts';
-import { type ComparedRowData, compareRuns, rowsOfSamples, rowsOfTrials } from '../../../src/bench/analysis/compare-runs.ts';
+import { NO_DOUBT } from '../../../src/bench/analysis/compare/bounds.ts';
+import { judgeLimit, parseLimit } from '../../../src/bench/analysis/compare/limits.ts';
+import { type ComparedRowData, compareRuns, rowsOfSamples, rowsOfTrials } from '../../../src/bench/analysis/compare/runs.ts';
 import { comparisonSentence, comparisonTable } from '../../../src/bench/report/comparison.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';

@@ -1,6 +1,6 @@
 /** The words for conditions. test/e2e/processes/conditions.slow.test.ts tests that a run records them. */
 import { expect, test } from 'vitest';
-import { compareConditions } from '../../../src/bench/analysis/compare-conditions.ts';
+import { compareConditions } from '../../../src/bench/analysis/compare/conditions.ts';
 import {
   CONDITION_NAMES,
   CONDITIONS,
@@ -8,7 +8,7 @@ import {
   type Conditions,
   describeConditions,
 } from '../../../src/bench/analysis/conditions.ts';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
 import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
 import { lossInForce } from '../../../src/cluster/model/settings-in-force.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { forecast, heldAt, type ObservedWrite, traceFromLag } from '../../../src/bench/analysis/forecast-from-lag.ts';
+import { forecast, heldAt, type ObservedWrite, traceFromLag } from '../../../src/bench/analysis/quorums/forecast-from-lag.ts';
 import { responseTime } from '../../../src/cluster/model/write-trace.ts';
 
 /** A write that took 2 ms alone, and these times to reach n2 and n3. */

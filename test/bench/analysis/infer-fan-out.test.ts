@@ -1,6 +1,6 @@
 /** Leaders that send their writes in each usual way are simulated write by write, on idle and on busy machines. */
 import { expect, test } from 'vitest';
-import { type FanOutEvidence, type FanOutStrategy, inferFanOut } from '../../../src/bench/analysis/infer-fan-out.ts';
+import { type FanOutEvidence, type FanOutStrategy, inferFanOut } from '../../../src/bench/analysis/programs/infer-fan-out.ts';
 import type { Distribution } from '../../../src/lib/distribution.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { greatestLag, type LagSample, lagInPart, peakLags, thinLag } from '../../../src/bench/analysis/lag.ts';
+import { greatestLag, type LagSample, lagInPart, peakLags, thinLag } from '../../../src/bench/analysis/followers/lag.ts';
 
 test('a gap of any follower makes the greatest lag a lower bound, and only gaps give none', () => {
   const unknown = { node: 'n2', atMs: 100, lagMs: null };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
-import { INTERRUPTED, type QuorumResult, type RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
+import { INTERRUPTED, type QuorumResult, type RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { type Spread, spreadOf } from '../../../src/bench/report/series-rows.ts';
 import { makeBenchRun } from '../report/run-fixture.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { greatestLag, lagBound, lagInPart, peakLags } from '../../../src/bench/analysis/lag.ts';
-import { type LagPoll, provenLag } from '../../../src/bench/analysis/proven-lag.ts';
+import { greatestLag, lagBound, lagInPart, peakLags } from '../../../src/bench/analysis/followers/lag.ts';
+import { type LagPoll, provenLag } from '../../../src/bench/analysis/followers/proven-lag.ts';
 
 /** The second phase lies between two polls. */
 const STARTS_MS = [0, 2_020, 2_060];

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { addTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
-import { computeTradeoffs, databaseSettings, type MeasuredCost } from '../../../src/bench/analysis/quorum-tradeoffs.ts';
-import { recommend } from '../../../src/bench/analysis/recommendation.ts';
-import type { QuorumTradeoffs, RunResult } from '../../../src/bench/analysis/result-schema.ts';
-import { slowFollower } from '../../../src/bench/analysis/slow-follower.ts';
+import { addTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.ts';
+import { computeTradeoffs, databaseSettings, type MeasuredCost } from '../../../src/bench/analysis/quorums/quorum-tradeoffs.ts';
+import { recommend } from '../../../src/bench/analysis/quorums/recommendation.ts';
+import { slowFollower } from '../../../src/bench/analysis/quorums/slow-follower.ts';
+import type { QuorumTradeoffs, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { recordedDelays } from '../../../src/lib/delay-plan.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reorderingOf } from '../../../src/bench/analysis/reordering.ts';
+import { reorderingOf } from '../../../src/bench/analysis/followers/reordering.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 

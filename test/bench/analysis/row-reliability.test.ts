@@ -1,6 +1,6 @@
 /** Which rows can be trusted. test/bench/report/golden/sentences has the same reasons below a table. */
 import { expect, test } from 'vitest';
-import { judgeRow, thinFields } from '../../../src/bench/analysis/row-reliability.ts';
+import { judgeRow, thinFields } from '../../../src/bench/analysis/rows/row-reliability.ts';
 
 const HEALTHY: Parameters<typeof judgeRow>[0] = {
   quorum: 3,

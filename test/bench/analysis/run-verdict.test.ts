@@ -1,12 +1,12 @@
 // Tests the verdict of a run and its reason, which follow one rule for benchmarks, scenarios, durability runs and chaos.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { stalePoints } from '../../../src/bench/analysis/followers/stale-reads.ts';
 import { lookupOf } from '../../../src/bench/analysis/metrics/metric.ts';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
-import type { ChaosResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
-import { conclude, type Ending, withLateInterrupt } from '../../../src/bench/analysis/run-verdict.ts';
-import { stalePoints } from '../../../src/bench/analysis/stale-reads.ts';
-import { judge } from '../../../src/bench/analysis/threshold.ts';
+import { judge } from '../../../src/bench/analysis/metrics/threshold.ts';
+import type { ChaosResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { conclude, type Ending, withLateInterrupt } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { staleFindings } from '../../../src/bench/analysis/verdict/stale-findings.ts';
 import { parseRowLimit } from '../../../src/cli/options/fail-on.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';

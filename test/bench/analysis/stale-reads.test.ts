@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type StaleRead, stalePoints } from '../../../src/bench/analysis/stale-reads.ts';
+import { type StaleRead, stalePoints } from '../../../src/bench/analysis/followers/stale-reads.ts';
 import { wilson } from '../../../src/bench/stats/confidence-intervals.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type AcknowledgedWrite, ReadJudge } from '../../../src/bench/analysis/staleness.ts';
+import { type AcknowledgedWrite, ReadJudge } from '../../../src/bench/analysis/followers/staleness.ts';
 import { versionOf } from '../../../src/cluster/model/key-verdict.ts';
 import { Story } from './writes/story.ts';
 

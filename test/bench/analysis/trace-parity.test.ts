@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parityFromTrace } from '../../../src/bench/analysis/trace-parity.ts';
+import { parityFromTrace } from '../../../src/bench/analysis/followers/trace-parity.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { type ClusterFacts, Recorder, type RowMeasurements, type SegmentEvidence } from '../../../src/bench/execute/recorder.ts';
 import type { ExperimentPlan, MeasureStep } from '../../../src/bench/plan/plan.ts';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';

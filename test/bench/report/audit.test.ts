@@ -1,7 +1,7 @@
 /** Generates random runs, and holds every general sentence of their reports against their raw data. audit.ts has the checks. */
 
 import { expect, test } from 'vitest';
-import type { Mark } from '../../../src/bench/analysis/result-schema.ts';
+import type { Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';

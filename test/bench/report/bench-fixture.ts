@@ -1,9 +1,12 @@
 // Benchmarks for tests of the report. A small simulation of clients, delays and acks produces samples and traces, and analysis/
 // summarises them as it does for real runs. `override` changes single figures for cases that are hard to simulate.
 
-import { addSweepTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
 import type { Conditions } from '../../../src/bench/analysis/conditions.ts';
-import { counterfactual } from '../../../src/bench/analysis/counterfactual.ts';
+import { counterfactual } from '../../../src/bench/analysis/programs/counterfactual.ts';
+import { addSweepTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.ts';
+import { clusterConditions, downCondition, workloadConditions } from '../../../src/bench/analysis/rows/row-conditions.ts';
+import { overlappingQuorums } from '../../../src/bench/analysis/rows/row-reliability.ts';
+import { summarizeRow } from '../../../src/bench/analysis/rows/summarize-row.ts';
 import type {
   BenchCluster,
   BenchResult,
@@ -13,10 +16,7 @@ import type {
   QuorumResult,
   RowFigures,
   Workload,
-} from '../../../src/bench/analysis/result-schema.ts';
-import { clusterConditions, downCondition, workloadConditions } from '../../../src/bench/analysis/row-conditions.ts';
-import { overlappingQuorums } from '../../../src/bench/analysis/row-reliability.ts';
-import { summarizeRow } from '../../../src/bench/analysis/summarize-row.ts';
+} from '../../../src/bench/analysis/schemas/result-schema.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
 import { cdfKth } from '../../../src/bench/stats/order-statistic.ts';

@@ -1,7 +1,7 @@
 /** The headline, the optional columns and the first plot of a scenario follow from the figures that differ between its rows. */
 import { expect, test } from 'vitest';
-import { addAwayFollowers } from '../../../src/bench/analysis/away-followers.ts';
-import type { Mark, Parameter, QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import { addAwayFollowers } from '../../../src/bench/analysis/followers/away-followers.ts';
+import type { Mark, Parameter, QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
 import { screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
-import type { Mark } from '../../../src/bench/analysis/result-schema.ts';
+import type { Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { roundUp, spreadLabels } from '../../../src/bench/report/charts/axes.ts';
 import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts';
 import { sweptAxis } from '../../../src/bench/report/charts/swept-axis.ts';

@@ -1,6 +1,6 @@
 // Durability runs with exactly the expected results, except for what a test changes.
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../../../src/bench/analysis/durability.ts';
-import type { DurabilityResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { DurabilityResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 
 export interface DurabilityLab {
   readonly followers?: number;

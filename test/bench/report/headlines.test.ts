@@ -3,8 +3,8 @@
  * scenario.test.ts has those about failures, changes.test.ts those about the figures that differ, and golden/sentences/headlines.txt those of benchmarks.
  */
 import { expect, test } from 'vitest';
-import { computeTradeoffs, type QuorumCost } from '../../../src/bench/analysis/quorum-tradeoffs.ts';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { computeTradeoffs, type QuorumCost } from '../../../src/bench/analysis/quorums/quorum-tradeoffs.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { reportHtml } from '../../../src/bench/report/files.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf, headlineOf, withHeadline } from '../../../src/bench/report/report.ts';

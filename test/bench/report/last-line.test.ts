@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ExpectationResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
-import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
+import type { ExpectationResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
 import { verdictLine } from '../../../src/bench/report/verdict.ts';
 import { makeBenchRun } from './run-fixture.ts';

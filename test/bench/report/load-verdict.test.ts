@@ -1,6 +1,6 @@
 /** The last line of a run whose rows have caveats. */
 import { expect, test } from 'vitest';
-import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
+import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { loadVerdict } from '../../../src/bench/report/verdict.ts';
 import { makeBenchRun } from './run-fixture.ts';
 

@@ -1,7 +1,7 @@
 /** The cells of the parity table for each state of a follower. test/e2e/processes/first-screen.slow.test.ts checks its numbers on real nodes. */
 import { expect, test } from 'vitest';
 import { type Run, withLoads } from '../../../src/bench/analysis/loads.ts';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/parity-table.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { wholeTableText } from '../../../src/cli/views/parity.ts';

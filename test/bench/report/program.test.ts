@@ -1,8 +1,8 @@
 /** What the report says of users' own programs. The figures are those that the delays predict, with 5 ms for the program. */
 
 import { expect, test } from 'vitest';
-import { judgedByCurve } from '../../../src/bench/analysis/program-curve.ts';
-import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { judgedByCurve } from '../../../src/bench/analysis/programs/program-curve.ts';
+import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { checkCommand, programsText } from '../../../src/bench/report/program.ts';
 import { exampleOfDifference, explainDifferences } from '../../../src/bench/report/program-differences.ts';

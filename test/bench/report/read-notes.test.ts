@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ReadResult, Workload } from '../../../src/bench/analysis/result-schema.ts';
+import type { ReadResult, Workload } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { readNotes } from '../../../src/bench/report/read-notes.ts';
 import { makeBenchRun } from './run-fixture.ts';
 

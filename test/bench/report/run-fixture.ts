@@ -1,5 +1,6 @@
 // Scenario runs for tests of the report. Their sweeps come from the bench fixture, one after the other on one time axis.
 
+import { type StaleRead, stalePoints } from '../../../src/bench/analysis/followers/stale-reads.ts';
 import type {
   ExpectationResult,
   Mark,
@@ -8,8 +9,7 @@ import type {
   RunResult,
   StaleReads,
   StepResult,
-} from '../../../src/bench/analysis/result-schema.ts';
-import { type StaleRead, stalePoints } from '../../../src/bench/analysis/stale-reads.ts';
+} from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { addTimelines } from '../../../src/bench/analysis/timeline.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';

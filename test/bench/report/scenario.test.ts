@@ -6,9 +6,9 @@
  * The indented lines below it are its events, each with its time in ms.
  */
 import { z } from 'zod';
-import type { Mark, QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
-import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
+import type { Mark, QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { addTimelines } from '../../../src/bench/analysis/timeline.ts';
+import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';

@@ -2,8 +2,8 @@
 
 import { expect } from 'vitest';
 import { z } from 'zod';
-import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/analysis/add-tradeoffs.ts';
-import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.ts';
+import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { candidatesTable, changesOf, linesText } from '../../../src/bench/report/advice-tables.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
+import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { chartsOf, type ReportDocument } from '../../../src/bench/report/document.ts';
 import { reportMarkdown, screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { seriesDocument } from '../../../src/bench/report/kinds/series.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { BenchResult, Mark } from '../../../src/bench/analysis/result-schema.ts';
+import type { BenchResult, Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
 import { latencyTable } from '../../../src/bench/report/latency-tables.ts';
 import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';

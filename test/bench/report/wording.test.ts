@@ -1,9 +1,9 @@
 /** No decision of a report may depend on kvctl's own sentences: with other words in them, a run gives the same report with those words. */
 import { expect, test } from 'vitest';
-import { type Caveat, caveatSchema, reliabilityOf } from '../../../src/bench/analysis/caveats.ts';
-import { labCurveOf } from '../../../src/bench/analysis/program-curve.ts';
-import type { Mark, QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
-import { conclude } from '../../../src/bench/analysis/run-verdict.ts';
+import { labCurveOf } from '../../../src/bench/analysis/programs/program-curve.ts';
+import { type Caveat, caveatSchema, reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
+import type { Mark, QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
 import { makeBenchRun, makeRun, quorumSweep, singleLoad } from './run-fixture.ts';

@@ -1,7 +1,7 @@
 // Writes run directories as `bench` and `run` do, but from the fixtures of the report's tests, which saves minutes of measuring.
 
 import type { DurabilityTrial } from '../../../src/bench/analysis/durability.ts';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { RUN_FILES, RUN_FORMAT, RunDirectory } from '../../../src/bench/run-folder/layout.ts';
 
 interface Kept {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { onTestFinished, vi } from 'vitest';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { CLUSTER_MODE } from '../../../src/cli/bench/cluster.ts';
 import { DURABILITY_MODE } from '../../../src/cli/bench/durability.ts';
 import type { BenchOptions } from '../../../src/cli/bench/options.ts';

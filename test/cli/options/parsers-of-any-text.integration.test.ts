@@ -1,7 +1,7 @@
 /** Every parser of an option's value ends with a value or a message, for damaged and for very long text. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseLimit } from '../../../src/bench/analysis/compare-limits.ts';
+import { parseLimit } from '../../../src/bench/analysis/compare/limits.ts';
 import { parseQuorums } from '../../../src/bench/plan/command-plans.ts';
 import { parseEngines } from '../../../src/cli/options/engine.ts';
 import { parsePeers } from '../../../src/cli/options/external-servers.ts';

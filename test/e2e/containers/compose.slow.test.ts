@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
-import type { BenchResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { BenchResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { imageName } from '../../../src/cluster/drivers/compose/image.ts';
 import { kill, pause, resume } from '../../../src/cluster/faults/process-faults.ts';
 import { type ClusterStatus, clusterStatus } from '../../../src/cluster/inspect/status.ts';

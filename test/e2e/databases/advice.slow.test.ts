@@ -6,7 +6,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { createClient } from '@redis/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { computeTradeoffs } from '../../../src/bench/analysis/quorum-tradeoffs.ts';
+import { computeTradeoffs } from '../../../src/bench/analysis/quorums/quorum-tradeoffs.ts';
 import { parseAddress } from '../../../src/databases/address.ts';
 import { openExisting } from '../../../src/databases/databases.ts';
 import type { ProxyLink } from '../../../src/databases/gateway/link.ts';

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { DurabilityResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { DurabilityResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { kill } from '../../../src/cluster/faults/process-faults.ts';
 import { down } from '../../../src/cluster/lifecycle/down.ts';
 import { restart } from '../../../src/cluster/lifecycle/restart.ts';

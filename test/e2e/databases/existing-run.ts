@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import type { Ran } from '../../cli/kvctl.ts';
 import { home } from '../home-per-test.ts';
 

@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, type TestContext, test } from 'vitest';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { databasePortOf } from '../../../src/cluster/spec/node-plan.ts';
 import { ENGINES, isEngine, type StoreName } from '../../../src/store/api/store.ts';
 import { latencyOf, type Sample } from '../../../src/store/client/sample.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { succeed } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { requireEngine } from '../../support/require.ts';

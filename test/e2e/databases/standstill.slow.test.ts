@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, type TestContext, test } from 'vitest';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { listNames, loadState } from '../../../src/cluster/state/state-file.ts';
 import type { GradeReport } from '../../../src/grader/report/document.ts';
 import { StoredResults } from '../../../src/grader/report/stored-results.ts';

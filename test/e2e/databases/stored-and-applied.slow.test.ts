@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { MEASURED } from '../../cli/kvctl.ts';
 import { PASSWORD, startPostgres } from '../../databases/existing-postgres.ts';

@@ -4,7 +4,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { BenchResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { BenchResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { listNames, loadState } from '../../../src/cluster/state/state-file.ts';
 import { isListening } from '../../../src/io/listening.ts';
 import { changeClusterState, writeClusterState } from '../../cli/cluster-state.ts';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { ChaosResult, RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { ChaosResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { listNames } from '../../../src/cluster/state/state-file.ts';
 import { runHere } from '../../cli/here.ts';

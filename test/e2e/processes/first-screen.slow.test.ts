@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { MEASURED, NODE } from '../../cli/kvctl.ts';
 import { killAtExit } from '../../support/kill-at-exit.ts';
 import { homeOfTest } from '../home-per-test.ts';

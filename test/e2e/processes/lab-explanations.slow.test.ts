@@ -7,7 +7,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type ExpectStatic, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { QuorumResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { finished, Home, type Ran } from '../../cli/kvctl.ts';
 import { DockerStandIn } from '../../support/docker-stand-in.ts';
 

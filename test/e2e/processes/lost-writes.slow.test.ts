@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { runHere } from '../../cli/here.ts';
 import { home, homePerTest } from '../home-per-test.ts';
 

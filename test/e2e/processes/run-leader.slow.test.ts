@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { planChaos } from '../../../src/bench/plan/command-plans.ts';
 import { type ExperimentCluster, type OpenOptions, startTemporaryCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from '../../../src/bench/testbeds/cluster/testbed.ts';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { listNames, loadState } from '../../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../../src/io/process.ts';
 import { finished } from '../../cli/kvctl.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { listNames } from '../../../src/cluster/state/state-file.ts';
 import { runHere } from '../../cli/here.ts';
 import type { Home, Ran } from '../../cli/kvctl.ts';

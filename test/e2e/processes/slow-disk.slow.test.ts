@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
-import type { BenchResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { BenchResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { accessTo } from '../../../src/cluster/inspect/cluster-ref.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
 const VERDICTS: Readonly<Record<number, string>> = { 0: 'ok', 3: 'violation', 5: 'inconclusive', 99: 'threshold' };

@@ -3,7 +3,7 @@
  * of the machine, except where `isMeasured` says so.
  */
 import { parse } from 'csv-parse/sync';
-import type { RunResult } from '../../../src/bench/analysis/result-schema.ts';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { parseJson } from '../../../src/lib/text.ts';
 import type { Answer } from '../../support/raw-http.ts';
 import { type Case, type ParsedStep, parseStep } from './cases.ts';

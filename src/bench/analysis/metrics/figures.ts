@@ -4,13 +4,13 @@
  */
 import { count } from '../../../lib/text.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
-import type { Bound } from '../bound.ts';
-import { greatestLag, lagBound } from '../lag.ts';
+import { greatestLag, lagBound } from '../followers/lag.ts';
+import { staleBound } from '../followers/staleness.ts';
 import { totalOf } from '../loads.ts';
-import { isClosedLoop, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency, isHigherShare } from '../noise.ts';
-import { requestsPerSecond, throughputIn } from '../row-figures.ts';
-import { staleBound } from '../staleness.ts';
+import { requestsPerSecond, throughputIn } from '../rows/row-figures.ts';
+import type { Bound } from './bound.ts';
 import { type Line, lineOfRow } from './line.ts';
+import { isClosedLoop, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency, isHigherShare } from './noise.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
 
 /** The value of a figure in one line. */

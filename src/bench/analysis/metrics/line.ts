@@ -3,10 +3,10 @@
  * A member that is absent was not measured.
  */
 import type { Conditions } from '../conditions.ts';
-import { withBatchInterval } from '../figure-limits.ts';
-import { greatestLag } from '../lag.ts';
+import { greatestLag } from '../followers/lag.ts';
 import { lostIn } from '../loads.ts';
-import type { LossCount, Phase, RowFigures } from '../result-schema.ts';
+import { withBatchInterval } from '../rows/figure-limits.ts';
+import type { LossCount, Phase, RowFigures } from '../schemas/result-schema.ts';
 
 type Counts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 

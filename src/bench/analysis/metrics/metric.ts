@@ -2,10 +2,11 @@
  * A metric is one entry in row-metrics.ts or step-metrics.ts. Thresholds, the verdict, `compare`, the CSV files and the tables of
  * docs/scenario-reference.md read that entry, and have no list of their own.
  */
-import type { Bound } from '../bound.ts';
-import type { ParityColumn, QuorumResult } from '../result-schema.ts';
-import { judge, type Lookup, type Term, type Threshold, termNamed, termsIn, type Value } from '../threshold.ts';
+
+import type { ParityColumn, QuorumResult } from '../schemas/result-schema.ts';
 import type { FindingKind } from '../verdict/finding.ts';
+import type { Bound } from './bound.ts';
+import { judge, type Lookup, type Term, type Threshold, termNamed, termsIn, type Value } from './threshold.ts';
 
 /** `Data` is what a step has measured. */
 export interface Metric<Data = never> extends Term {

@@ -3,8 +3,8 @@ import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
-import type { RowFigures } from '../result-schema.ts';
-import { foundFewValues } from '../staleness.ts';
+import { foundFewValues } from '../followers/staleness.ts';
+import type { RowFigures } from '../schemas/result-schema.ts';
 import type { Metric } from './metric.ts';
 
 /** A row, and the raw data that only its thresholds get. */

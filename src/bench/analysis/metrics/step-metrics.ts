@@ -2,11 +2,11 @@
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { list } from '../../../lib/text.ts';
-import type { Bound } from '../bound.ts';
-import type { LossAccount, ParityColumn, StalePoint, StaleReads } from '../result-schema.ts';
-import { isCompared } from '../row-figures.ts';
-import type { Value } from '../threshold.ts';
+import { isCompared } from '../rows/row-figures.ts';
+import type { LossAccount, ParityColumn, StalePoint, StaleReads } from '../schemas/result-schema.ts';
+import type { Bound } from './bound.ts';
 import type { Metric, Scope } from './metric.ts';
+import type { Value } from './threshold.ts';
 
 const MODEL = 'successful reads, and neither simulated loss nor a slow disk';
 

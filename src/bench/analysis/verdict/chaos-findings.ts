@@ -1,7 +1,7 @@
 /** The findings in the history and the faults of `chaos`. */
 import type { Judgement } from '../../../history/judgement.ts';
 import { formatMs } from '../../../lib/units.ts';
-import type { ChaosResult } from '../result-schema.ts';
+import type { ChaosResult } from '../schemas/result-schema.ts';
 import { type Finding, runFinding } from './finding.ts';
 
 export function chaosFindings(chaos: ChaosResult): Finding[] {

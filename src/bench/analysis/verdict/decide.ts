@@ -1,6 +1,6 @@
 import type { Metric } from '../metrics/metric.ts';
-import type { RunResult } from '../result-schema.ts';
-import { MAX_FAILED_SHARE } from '../row-reliability.ts';
+import { MAX_FAILED_SHARE } from '../rows/row-reliability.ts';
+import type { RunResult } from '../schemas/result-schema.ts';
 import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, findingAt, type Place, WHOLE_RUN } from './finding.ts';
 
 export type Verdict = RunResult['verdict'];

@@ -1,9 +1,9 @@
 /** The findings of a load. Failed requests and unreliable means belong to a row, and the other findings to the whole load. */
 import { count } from '../../../lib/text.ts';
-import { type Caveat, reasonsWhere } from '../caveats.ts';
+import { staleBound } from '../followers/staleness.ts';
 import type { Load } from '../loads.ts';
-import type { QuorumResult } from '../result-schema.ts';
-import { staleBound } from '../staleness.ts';
+import { type Caveat, reasonsWhere } from '../rows/caveats.ts';
+import type { QuorumResult } from '../schemas/result-schema.ts';
 import { type Finding, failedRequests, findingAt, type Place, wholeStep } from './finding.ts';
 
 /** These caveats are findings of their own kind. */

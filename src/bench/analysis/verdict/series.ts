@@ -1,6 +1,6 @@
 /** The verdict of `--runs`, which is that of the worst run. */
 import { EXIT, type KvctlError } from '../../../lib/errors.ts';
-import type { RunResult } from '../result-schema.ts';
+import type { RunResult } from '../schemas/result-schema.ts';
 import { type Decision, worstRuns } from './decide.ts';
 import { runFinding } from './finding.ts';
 

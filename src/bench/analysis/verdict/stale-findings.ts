@@ -1,7 +1,7 @@
 /** The findings of a `stale-reads` step. */
 import { list } from '../../../lib/text.ts';
-import type { StaleReads } from '../result-schema.ts';
-import type { StaleRead } from '../stale-reads.ts';
+import type { StaleRead } from '../followers/stale-reads.ts';
+import type { StaleReads } from '../schemas/result-schema.ts';
 import { type Finding, failedRequests, findingAt, wholeStep } from './finding.ts';
 
 /** `down` has the nodes that the scenario has stopped. Their reads do not count, provided that the step also read at other followers. */

@@ -2,7 +2,7 @@
 import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
 import { MORE_LOST } from '../metrics/figures.ts';
-import type { Contradiction, LoadLosses, LossAccount, Mark } from '../result-schema.ts';
+import type { Contradiction, LoadLosses, LossAccount, Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
 import { type Finding, runFinding } from '../verdict/finding.ts';
 import type { StepTally } from './entry.ts';

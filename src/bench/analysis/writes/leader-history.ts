@@ -1,7 +1,7 @@
 /** What has happened to the leader of one cluster, and what that means for a write. Each query is a bisection. */
 import { countBefore } from '../../../lib/bisection.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { Mark } from '../result-schema.ts';
+import type { Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
 import type { StepTally, Write } from './entry.ts';
 

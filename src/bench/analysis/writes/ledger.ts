@@ -6,7 +6,7 @@
  */
 import { compareDumpedVersions, isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { Contradiction, Mark } from '../result-schema.ts';
+import type { Contradiction, Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
 import type { Entry, StepTally, Version, Write } from './entry.ts';
 import { LeaderHistory, threatTo } from './leader-history.ts';

@@ -4,7 +4,7 @@
  */
 import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { AcknowledgedWrite } from '../staleness.ts';
+import type { AcknowledgedWrite } from '../followers/staleness.ts';
 import { beginningOf } from '../timeline.ts';
 import type { Entry } from './entry.ts';
 import { threatTo } from './leader-history.ts';

@@ -2,7 +2,7 @@
 
 import { capitalised } from '../../../lib/text.ts';
 import type { Figure } from '../../analysis/metrics/figures.ts';
-import { followersOf, hasOnlyFailures } from '../../analysis/row-figures.ts';
+import { followersOf, hasOnlyFailures } from '../../analysis/rows/row-figures.ts';
 import { sweepCaption } from '../captions.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';

@@ -1,7 +1,7 @@
 /** The chart of a run that measured the same quorums on different databases: a line for each, and what the delays alone take. */
 
 import { list } from '../../../lib/text.ts';
-import type { BenchResult } from '../../analysis/result-schema.ts';
+import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepsCaptionParts } from '../captions.ts';
 import { engineFinding } from '../explain/engine.ts';
 import { ms } from '../format.ts';

@@ -2,7 +2,7 @@
 
 import { list } from '../../../lib/text.ts';
 import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
-import type { BenchResult } from '../../analysis/result-schema.ts';
+import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';

@@ -1,6 +1,6 @@
 /** The charts of stale reads: the share of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum. */
 import { list } from '../../../lib/text.ts';
-import type { StalePoint, StaleReads } from '../../analysis/result-schema.ts';
+import type { StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { figure, ms, slug } from '../format.ts';
 import { shortLabels } from '../short-labels.ts';
 import { roundUp } from './axes.ts';

@@ -1,7 +1,7 @@
 /** The charts of a sweep: an overview, and each of its panels as a chart of its own. */
 
 import { FIGURES } from '../../analysis/metrics/figures.ts';
-import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import { slug } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';

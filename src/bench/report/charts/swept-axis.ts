@@ -1,5 +1,5 @@
 /** The horizontal axis of a sweep: where its values lie, and which of them get a label. */
-import type { Parameter } from '../../analysis/result-schema.ts';
+import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 import { shortLabels } from '../short-labels.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import { type ChartSpec, fitted, SIZE } from './chart.ts';

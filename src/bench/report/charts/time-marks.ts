@@ -7,7 +7,7 @@
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import type { Run } from '../../analysis/loads.ts';
-import type { Mark } from '../../analysis/result-schema.ts';
+import type { Mark } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { short } from '../format.ts';
 import { firstRowOf, nameRows } from '../sweep.ts';

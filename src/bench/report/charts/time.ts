@@ -7,7 +7,7 @@
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import type { LossCount } from '../../analysis/result-schema.ts';
+import type { LossCount } from '../../analysis/schemas/result-schema.ts';
 import { lostClause, ms } from '../format.ts';
 import type { RawRequest as TimePoint } from '../input.ts';
 import { roundUp, ticksTo } from './axes.ts';

@@ -7,7 +7,7 @@ import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../dat
 import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { count, list } from '../../../lib/text.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
-import type { QuorumTradeoffs } from '../../analysis/result-schema.ts';
+import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { ms } from '../format.ts';
 
 const FAILOVER = 'Keeping these writes when the primary fails is the job of your failover procedure: see docs/choose-a-quorum.md#failover.';

@@ -2,7 +2,7 @@
 
 import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
-import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { ms, msRange } from '../format.ts';
 import type { Facts } from '../sweep-analysis.ts';
 

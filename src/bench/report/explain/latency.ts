@@ -2,7 +2,7 @@
 
 import { capitalised, count } from '../../../lib/text.ts';
 import { totalOf } from '../../analysis/loads.ts';
-import { NEARLY_EQUAL } from '../../analysis/noise.ts';
+import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { latencyText, ms, msRange } from '../format.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';

@@ -1,9 +1,9 @@
 /** Sentences about the load: why writes failed, and which rows cannot be trusted. */
 import { capitalised, count, list, oneLine } from '../../../lib/text.ts';
-import { shownReasons } from '../../analysis/caveats.ts';
 import { isDisturbed, totalOf } from '../../analysis/loads.ts';
-import type { QuorumResult } from '../../analysis/result-schema.ts';
-import { followersOf } from '../../analysis/row-figures.ts';
+import { shownReasons } from '../../analysis/rows/caveats.ts';
+import { followersOf } from '../../analysis/rows/row-figures.ts';
+import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../table.ts';
 

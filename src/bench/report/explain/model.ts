@@ -1,6 +1,6 @@
 /** Sentences about the model: how far the measured latency is from it, and why. */
 import { capitalised } from '../../../lib/text.ts';
-import { lacksSlowWrites, samplingErrors } from '../../analysis/sampling.ts';
+import { lacksSlowWrites, samplingErrors } from '../../analysis/rows/sampling.ts';
 import { latencyText, ms, msRange } from '../format.ts';
 import type { Facts } from '../sweep-analysis.ts';
 

@@ -1,8 +1,8 @@
 /** The recommendation of a quorum (recommendation.ts) in words. The table beside it has the values of all quorums. */
 import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
-import { isSlower, quorumAgainstZone, type Recommendation, recommend, toleratedFailures } from '../../analysis/recommendation.ts';
-import type { BenchResult, QuorumResult, QuorumTradeoffs } from '../../analysis/result-schema.ts';
+import { isSlower, quorumAgainstZone, type Recommendation, recommend, toleratedFailures } from '../../analysis/quorums/recommendation.ts';
+import type { BenchResult, QuorumResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import type { Headline } from '../document.ts';
 import { explainChoice, explainObstacle } from './advice.ts';

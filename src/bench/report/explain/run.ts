@@ -1,6 +1,6 @@
 /** Explains the failed steps of a run, and collects the sentences about a sweep from the other files of this directory. */
 import { count, list } from '../../../lib/text.ts';
-import { type BenchResult, INTERRUPTED, type RunResult } from '../../analysis/result-schema.ts';
+import { type BenchResult, INTERRUPTED, type RunResult } from '../../analysis/schemas/result-schema.ts';
 import { type Facts, factsOf } from '../sweep-analysis.ts';
 import { explainSurprises } from './engine.ts';
 import { explainQuorumZero, explainReplication, explainRise } from './latency.ts';

@@ -2,8 +2,8 @@
 import { capitalised, count } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
 import { describeConditions } from '../../analysis/conditions.ts';
-import type { ChaosResult, RunResult } from '../../analysis/result-schema.ts';
-import { networkConditions } from '../../analysis/row-conditions.ts';
+import { networkConditions } from '../../analysis/rows/row-conditions.ts';
+import type { ChaosResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { timeChart } from '../charts/time.ts';
 import { type Block, chartBlocks, listBlocks, tableBlock, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';

@@ -1,9 +1,9 @@
 /** The report of `bench --database`. A terminal begins with its headline, because an outage of the database matters more than any table. */
 import type { Advice } from '../../../databases/advice/topology.ts';
-import { existingAdvice } from '../../analysis/advice.ts';
 import { withLoads } from '../../analysis/loads.ts';
-import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/result-schema.ts';
-import { hasOnlyReads, isUntimed } from '../../analysis/row-figures.ts';
+import { existingAdvice } from '../../analysis/quorums/advice.ts';
+import { hasOnlyReads, isUntimed } from '../../analysis/rows/row-figures.ts';
+import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { ESTIMATE_MARK, estimateNote } from '../advice-tables.ts';
 import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../document.ts';

@@ -1,7 +1,7 @@
 /** The report of `bench --durability`. A terminal begins with its headline, which introduces the chart. */
 import { describeStore } from '../../../store/api/store.ts';
-import type { DurabilityResult, RunResult } from '../../analysis/result-schema.ts';
-import { networkConditions } from '../../analysis/row-conditions.ts';
+import { networkConditions } from '../../analysis/rows/row-conditions.ts';
+import type { DurabilityResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { titleWithCluster } from '../captions.ts';
 import { chartBlocks, tableBlock, textBlocks } from '../document.ts';
 import { durabilityChart, durabilitySentence, durabilityTable, durabilityTerminalChart } from '../durability.ts';

@@ -2,9 +2,9 @@
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { Metric } from '../../analysis/metrics/metric.ts';
-import type { ExpectationResult, RunResult } from '../../analysis/result-schema.ts';
-import { describeGot, resolveThreshold, worstNodeOf } from '../../analysis/run-verdict.ts';
-import { statedExpectations } from '../../analysis/step-checks.ts';
+import type { ExpectationResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { describeGot, resolveThreshold, worstNodeOf } from '../../analysis/verdict/run-verdict.ts';
+import { statedExpectations } from '../../analysis/verdict/step-checks.ts';
 import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { expectationsTable } from '../run-tables.ts';

@@ -2,8 +2,8 @@
 
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { Run } from '../../analysis/loads.ts';
-import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
-import { mayHaveStaleReads } from '../../analysis/row-figures.ts';
+import { mayHaveStaleReads } from '../../analysis/rows/row-figures.ts';
+import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepsCaptionParts } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
 import { tradeoffChart } from '../charts/runs.ts';

@@ -2,8 +2,8 @@
 
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
-import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
-import { hasOnlyReads } from '../../analysis/row-figures.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
 import { timeChart } from '../charts/time.ts';

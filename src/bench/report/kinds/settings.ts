@@ -1,7 +1,7 @@
 /** The settings of a database as blocks of a report. */
 import type { Advice } from '../../../databases/advice/topology.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
-import type { QuorumTradeoffs } from '../../analysis/result-schema.ts';
+import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { candidatesTable, changesOf, hasSettingsTable, linesNotes, linesTable, linesText, UNLESS_MANAGED } from '../advice-tables.ts';
 import { type Block, type Section, tableBlock, textBlocks } from '../document.ts';
 

@@ -1,7 +1,7 @@
 /** Chooses the figures that the headline names about its lines, and words them. A sentence names no cause. */
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { FIGURES, type FigureName, type Reading } from '../../analysis/metrics/figures.ts';
-import { NEARLY_EQUAL } from '../../analysis/noise.ts';
+import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { valueText } from '../figure-text.ts';
 import { PARAMETERS } from '../sweep.ts';
 import { CAVEAT_MARK } from '../table.ts';

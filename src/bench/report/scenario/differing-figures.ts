@@ -6,7 +6,7 @@
  */
 import { FIGURE_NAMES, FIGURES, type FigureName, type Reading, readingsOf } from '../../analysis/metrics/figures.ts';
 import type { Line } from '../../analysis/metrics/line.ts';
-import { zAmong } from '../../analysis/noise.ts';
+import { zAmong } from '../../analysis/metrics/noise.ts';
 
 export interface NotableFigure<Of extends Line> {
   readonly name: FigureName;

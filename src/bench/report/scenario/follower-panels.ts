@@ -1,7 +1,7 @@
 /** The plots of a timeline that show the followers: their lag, and what the reads at each node returned. The time is in the field `s`. */
 import { compareNodeIds } from '../../../lib/node-order.ts';
-import { type LagSample, peakLags } from '../../analysis/lag.ts';
-import { countStale, countUnjudged } from '../../analysis/staleness.ts';
+import { type LagSample, peakLags } from '../../analysis/followers/lag.ts';
+import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, TEXT } from '../charts/chart.ts';
 import { thinOut } from '../charts/time.ts';
 import type { TimeScale } from '../charts/time-marks.ts';

@@ -6,7 +6,7 @@
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { FigureName } from '../../analysis/metrics/figures.ts';
-import { hasOnlyReads } from '../../analysis/row-figures.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
 import { type Headline, headlineFrom } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { explainUnreplicated } from '../explain/load.ts';

@@ -10,7 +10,7 @@ import {
   sharedConditions,
 } from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
-import type { BenchResult, Parameter, Phase } from '../../analysis/result-schema.ts';
+import type { BenchResult, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
 import { AMOUNTS, conditionColumn, describeDifferences } from '../captions.ts';
 import { firstRowOf, isSwept, nameValues, type SweptRow } from '../sweep.ts';
 import type { ColumnDefinition, TableColumn } from '../table.ts';

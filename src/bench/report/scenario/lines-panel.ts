@@ -1,7 +1,7 @@
 /** Draws one figure of several sweeps of the same parameter, with a line for each sweep. */
 
 import type { Figure } from '../../analysis/metrics/figures.ts';
-import { hasOnlyFailures } from '../../analysis/row-figures.ts';
+import { hasOnlyFailures } from '../../analysis/rows/row-figures.ts';
 import { fromZero } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import { formatOf, noteLegend, pointOf } from '../charts/figures.ts';

@@ -1,13 +1,13 @@
 /** The lines of a scenario's table. A line is a phase of a load, or a whole load with the figures of a phase. */
 
 import { partAt } from '../../analysis/boundary.ts';
-import { withoutFailureCaveat } from '../../analysis/caveats.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import { type Line, lineOfRow } from '../../analysis/metrics/line.ts';
-import type { Outage, Phase, Timeline } from '../../analysis/result-schema.ts';
-import { downCondition } from '../../analysis/row-conditions.ts';
-import { mayHaveStaleReads } from '../../analysis/row-figures.ts';
-import { MAX_FAILED_SHARE } from '../../analysis/row-reliability.ts';
+import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
+import { downCondition } from '../../analysis/rows/row-conditions.ts';
+import { mayHaveStaleReads } from '../../analysis/rows/row-figures.ts';
+import { MAX_FAILED_SHARE } from '../../analysis/rows/row-reliability.ts';
+import type { Outage, Phase, Timeline } from '../../analysis/schemas/result-schema.ts';
 import type { LabelledLoad } from './labels.ts';
 
 export interface LoadLine extends Omit<Phase, 'down' | 'leader'>, Omit<Line, keyof Phase> {

@@ -3,12 +3,12 @@
  * so a narrow terminal never leaves them out.
  */
 
-import { withoutFailureCaveat } from '../../analysis/caveats.ts';
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
 import { hasLost, lostIn } from '../../analysis/loads.ts';
 import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
-import type { LossCount, Outage, QuorumResult, RowFigures } from '../../analysis/result-schema.ts';
-import { isThinPercentile } from '../../analysis/row-reliability.ts';
+import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
+import { isThinPercentile } from '../../analysis/rows/row-reliability.ts';
+import type { LossCount, Outage, QuorumResult, RowFigures } from '../../analysis/schemas/result-schema.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
 import { lostCell, OPEN_MARK } from '../columns.ts';
 import { awayNotes } from '../figure-notes.ts';

@@ -1,7 +1,7 @@
 /** Words the account of a scenario's acknowledged writes. */
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import type { LossCount, RowFigures, RunResult } from '../../analysis/result-schema.ts';
+import type { LossCount, RowFigures, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { lostText } from '../format.ts';
 import { type LabelledLoad, whereOf } from './labels.ts';
 

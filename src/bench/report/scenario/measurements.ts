@@ -1,8 +1,8 @@
 /** Chooses the table and the charts with which the report of a scenario begins. */
 
 import type { Run } from '../../analysis/loads.ts';
-import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
-import { hasOnlyReads } from '../../analysis/row-figures.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { Chart } from '../charts/chart.ts';
 import { type Block, chartBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';

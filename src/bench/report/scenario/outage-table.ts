@@ -1,7 +1,7 @@
 /** The outages of a scenario's loads, with their times and events. */
 
 import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
-import type { Outage } from '../../analysis/result-schema.ts';
+import type { Outage } from '../../analysis/schemas/result-schema.ts';
 import { lostCell } from '../columns.ts';
 import { BOUND_NOTE, tenths } from '../format.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from '../table.ts';

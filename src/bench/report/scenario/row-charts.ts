@@ -3,7 +3,7 @@
 import { capitalised, list } from '../../../lib/text.ts';
 import { hasLost } from '../../analysis/loads.ts';
 import { FIGURES, type Figure, type FigureName } from '../../analysis/metrics/figures.ts';
-import type { BenchResult, RunResult } from '../../analysis/result-schema.ts';
+import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';

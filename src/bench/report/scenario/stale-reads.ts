@@ -3,8 +3,8 @@
 import { list } from '../../../lib/text.ts';
 import { type Conditions, describeConditions, differingConditions } from '../../analysis/conditions.ts';
 import { NO_REQUESTS } from '../../analysis/metrics/line.ts';
-import type { RunResult, StalePoint, StaleReads } from '../../analysis/result-schema.ts';
-import { injectedFaults, networkConditions } from '../../analysis/row-conditions.ts';
+import { injectedFaults, networkConditions } from '../../analysis/rows/row-conditions.ts';
+import type { RunResult, StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { clusterNote, conditionColumn } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
 import { staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';

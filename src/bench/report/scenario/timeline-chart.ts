@@ -1,9 +1,9 @@
 /** One small timeline for each load, with its events, its requests and the lag of its followers. All have the same axes, which begin with the load. */
 
-import { greatestLag, knownByLag, type LagSample, type LagSamples, peakLags } from '../../analysis/lag.ts';
+import { greatestLag, knownByLag, type LagSample, type LagSamples, peakLags } from '../../analysis/followers/lag.ts';
+import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import { countStale, countUnjudged } from '../../analysis/staleness.ts';
-import { AT_LEADER } from '../../analysis/sweep-schema.ts';
+import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import { roundUp } from '../charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, fitted, lineColor, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
 import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } from '../charts/time.ts';

@@ -1,11 +1,12 @@
 /** What a scenario's report says about its own success: failed steps, missed expectations, and failures that it does not expect. */
-import { withoutFailureCaveat } from '../../analysis/caveats.ts';
+
 import type { Run } from '../../analysis/loads.ts';
-import type { QuorumResult, RunResult } from '../../analysis/result-schema.ts';
-import { explainGot } from '../../analysis/run-verdict.ts';
-import { checkingStepOf } from '../../analysis/step-checks.ts';
+import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
+import type { QuorumResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { openFindings } from '../../analysis/verdict/decide.ts';
 import { WHOLE_RUN } from '../../analysis/verdict/finding.ts';
+import { explainGot } from '../../analysis/verdict/run-verdict.ts';
+import { checkingStepOf } from '../../analysis/verdict/step-checks.ts';
 import type { Line } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
 import { missedExpectations } from '../kinds/kind.ts';

@@ -14,7 +14,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { count } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { ChaosResult } from '../../analysis/result-schema.ts';
+import type { ChaosResult } from '../../analysis/schemas/result-schema.ts';
 import { judgeInThread } from '../../checker/judge-thread.ts';
 import type { ChaosStep } from '../../plan/plan.ts';
 import { RUN_FILES } from '../../run-folder/layout.ts';

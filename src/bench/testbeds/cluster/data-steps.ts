@@ -14,7 +14,7 @@ import { isStreaming, knownLagMs } from '../../../store/api/lag.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { lookupOf } from '../../analysis/metrics/metric.ts';
 import { WAIT_METRICS, type WaitMetrics } from '../../analysis/metrics/step-metrics.ts';
-import { judge } from '../../analysis/threshold.ts';
+import { judge } from '../../analysis/metrics/threshold.ts';
 import type { StepOutcome } from '../../execute/execute-plan.ts';
 import type { DataExpectation, DataStep, ParityStep, WaitStep } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';

@@ -2,9 +2,9 @@
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import { type LagSample, thinLag } from '../../analysis/lag.ts';
-import { type MissedWrite, provenLag, tracedWrites } from '../../analysis/proven-lag.ts';
-import { type AcknowledgedWrite, ReadJudge } from '../../analysis/staleness.ts';
+import { type LagSample, thinLag } from '../../analysis/followers/lag.ts';
+import { type MissedWrite, provenLag, tracedWrites } from '../../analysis/followers/proven-lag.ts';
+import { type AcknowledgedWrite, ReadJudge } from '../../analysis/followers/staleness.ts';
 import { eventTimes } from '../../analysis/timeline.ts';
 import type { LagObserver } from './lag-observer.ts';
 import type { StepContext } from './step-context.ts';

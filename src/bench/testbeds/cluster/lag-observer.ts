@@ -6,7 +6,7 @@ import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { knownLagMs } from '../../../store/api/lag.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
-import type { LagPoll } from '../../analysis/proven-lag.ts';
+import type { LagPoll } from '../../analysis/followers/proven-lag.ts';
 import { hasFault, type StepContext } from './step-context.ts';
 
 /** A gateway asks all its servers. So that this does not slow the load, the interval grows with the response time, within these limits. */

@@ -1,7 +1,7 @@
 /** The actions of `during` that were due after the last response of their load, which therefore shows nothing of them. */
 import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { formatMs, type Ms } from '../../../lib/units.ts';
-import type { Caveat } from '../../analysis/caveats.ts';
+import type { Caveat } from '../../analysis/rows/caveats.ts';
 import { type Finding, findingAt, wholeStep } from '../../analysis/verdict/finding.ts';
 import type { MeasureStep, TimedAction } from '../../plan/plan.ts';
 

@@ -8,7 +8,7 @@ import { host } from '../../../io/host/host.ts';
 import type { CpuQuota } from '../../../io/host/types.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NodeStatus } from '../../../store/api/api.ts';
-import type { Caveat } from '../../analysis/caveats.ts';
+import type { Caveat } from '../../analysis/rows/caveats.ts';
 
 export interface MachineTimes {
   readonly atMs: Ms;

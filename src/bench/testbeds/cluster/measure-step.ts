@@ -1,8 +1,8 @@
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import { withQuorumsInForce } from '../../analysis/quorum-in-force.ts';
-import type { RowFigures } from '../../analysis/result-schema.ts';
-import { parityFromTrace } from '../../analysis/trace-parity.ts';
+import { parityFromTrace } from '../../analysis/followers/trace-parity.ts';
+import { withQuorumsInForce } from '../../analysis/quorums/quorum-in-force.ts';
+import type { RowFigures } from '../../analysis/schemas/result-schema.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import type { Filling } from '../../plan/warm-up.ts';

@@ -15,7 +15,7 @@ import { stillMsBetween } from '../../../io/standstill.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { formatMs } from '../../../lib/units.ts';
-import type { ChaosFault } from '../../analysis/result-schema.ts';
+import type { ChaosFault } from '../../analysis/schemas/result-schema.ts';
 import { type ChaosSchedule, type Episode, type Fault, retargetFault } from '../../plan/chaos-schedule.ts';
 
 interface NemesisOptions {

@@ -8,7 +8,7 @@ import { quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { Caveat } from '../../analysis/caveats.ts';
+import type { Caveat } from '../../analysis/rows/caveats.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
 import { type MeasureStep, rowsOf } from '../../plan/plan.ts';
 import { quorums as quorumsText } from '../../report/format.ts';

@@ -14,7 +14,7 @@ import { sleep } from '../../../io/wait.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { OlderValues } from '../../analysis/sweep-schema.ts';
+import type { OlderValues } from '../../analysis/schemas/sweep-schema.ts';
 import type { LoadOptions } from '../../plan/load.ts';
 import type { Refill } from '../../plan/warm-up.ts';
 import { type Connect, connectorOf } from '../../workload/connect.ts';

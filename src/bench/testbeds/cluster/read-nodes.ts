@@ -9,7 +9,7 @@ import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { formatPlans } from '../../../lib/next-step-text.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { AT_LEADER } from '../../analysis/sweep-schema.ts';
+import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import type { LoadOptions } from '../../plan/load.ts';
 import { type ExperimentPlan, rowsOf } from '../../plan/plan.ts';
 import { type Connect, readConnectorOf } from '../../workload/connect.ts';

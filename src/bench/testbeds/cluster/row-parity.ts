@@ -11,10 +11,10 @@ import { hasCaughtUp, namedKeys, parityTotals } from '../../../cluster/model/rep
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { Mark, QuorumResult } from '../../analysis/result-schema.ts';
-import { isCompared } from '../../analysis/row-figures.ts';
+import type { LackedKey, TraceParity } from '../../analysis/followers/trace-parity.ts';
+import { isCompared } from '../../analysis/rows/row-figures.ts';
+import type { Mark, QuorumResult } from '../../analysis/schemas/result-schema.ts';
 import { downNodes, faultsAt } from '../../analysis/timeline.ts';
-import type { LackedKey, TraceParity } from '../../analysis/trace-parity.ts';
 import type { StepContext } from './step-context.ts';
 import type { TimedLoad } from './timed-load.ts';
 import type { WriteAudit } from './write-audit.ts';

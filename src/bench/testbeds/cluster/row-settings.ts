@@ -6,8 +6,8 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
-import type { Caveat } from '../../analysis/caveats.ts';
-import { downCondition } from '../../analysis/row-conditions.ts';
+import type { Caveat } from '../../analysis/rows/caveats.ts';
+import { downCondition } from '../../analysis/rows/row-conditions.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 

@@ -7,7 +7,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
-import type { Caveat } from '../../analysis/caveats.ts';
+import type { Caveat } from '../../analysis/rows/caveats.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';

@@ -7,7 +7,7 @@ import { host } from '../../../io/host/host.ts';
 import { environmentOf } from '../../../io/installation.ts';
 import { commandLine } from '../../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../../store/api/api.ts';
-import type { Caveat } from '../../analysis/caveats.ts';
+import type { Caveat } from '../../analysis/rows/caveats.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 

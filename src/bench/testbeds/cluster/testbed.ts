@@ -8,7 +8,7 @@ import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.
 import { assert } from '../../../lib/assert.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
-import { AT_LEADER } from '../../analysis/sweep-schema.ts';
+import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import type { Audit } from '../../analysis/writes/account.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { Condition } from '../../plan/condition.ts';

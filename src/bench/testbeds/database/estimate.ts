@@ -7,9 +7,9 @@ import type { Setting, SettingLatency } from '../../../databases/advice/topology
 import type { ExternalDatabase, FoundDatabase } from '../../../databases/existing.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf } from '../../../store/client/sample.ts';
-import { ackLags, type ObservedWrite, waitFor } from '../../analysis/forecast-from-lag.ts';
-import type { RowFigures } from '../../analysis/result-schema.ts';
-import { NO_PERCENTILES } from '../../analysis/row-reliability.ts';
+import { ackLags, type ObservedWrite, waitFor } from '../../analysis/quorums/forecast-from-lag.ts';
+import { NO_PERCENTILES } from '../../analysis/rows/row-reliability.ts';
+import type { RowFigures } from '../../analysis/schemas/result-schema.ts';
 import { mean } from '../../stats/statistics.ts';
 
 export interface Observation {

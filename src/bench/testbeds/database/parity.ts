@@ -10,8 +10,8 @@ import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-sche
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { type ExistingReplica, type Lags, WRITE_MS } from '../../../databases/existing.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { type ObservedWrite, storedAndAckedAt, waitFor } from '../../analysis/forecast-from-lag.ts';
-import type { QuorumResult } from '../../analysis/result-schema.ts';
+import { type ObservedWrite, storedAndAckedAt, waitFor } from '../../analysis/quorums/forecast-from-lag.ts';
+import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
 
 export interface DatabaseParity {
   readonly atLastAck: readonly ParityRow[];

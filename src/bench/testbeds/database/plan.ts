@@ -5,7 +5,7 @@ import { levelNameOf } from '../../../databases/traits.ts';
 import { count, visible } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
-import { type Threshold, termsIn } from '../../analysis/threshold.ts';
+import { type Threshold, termsIn } from '../../analysis/metrics/threshold.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../../plan/load.ts';
 import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../../plan/plan.ts';
 import { DEFAULT_WARM_UP_WRITES } from '../../plan/warm-up.ts';

@@ -11,7 +11,7 @@ import { sleep, until } from '../../../io/wait.ts';
 import { Api, shows } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LabNode } from '../../../labs/servers.ts';
-import type { LabResult } from '../../analysis/result-schema.ts';
+import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import { textOf } from './compare-replicas.ts';
 import { settle } from './settle.ts';
 import { freshPrefix, Writer } from './writes.ts';

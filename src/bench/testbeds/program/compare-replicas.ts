@@ -7,7 +7,7 @@ import { namedKeys } from '../../../cluster/model/replica-diff.ts';
 import { Api, type Reading } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LabNode } from '../../../labs/servers.ts';
-import type { LabResult } from '../../analysis/result-schema.ts';
+import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import type { LabWrite } from './writes.ts';
 
 export interface ComparedReplicas {

@@ -2,7 +2,7 @@
 import type { Reply } from '../../../labs/api/client.ts';
 import { wordsOf } from '../../../labs/api/exchange.ts';
 import type { Lab } from '../../../labs/lab.ts';
-import type { LabResult } from '../../analysis/result-schema.ts';
+import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 
 /** Has to be called before the next quorum is set, which removes the leader's log. */
 export async function failedWriteOf(lab: Lab, reply: Reply): Promise<LabResult['failed_write']> {

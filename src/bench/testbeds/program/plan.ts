@@ -2,7 +2,7 @@
 import type { DelayRange } from '../../../labs/submission/file-settings.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { count, list, visible } from '../../../lib/text.ts';
-import { MIN_ROWS } from '../../analysis/infer-fan-out.ts';
+import { MIN_ROWS } from '../../analysis/programs/infer-fan-out.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../../plan/load.ts';
 import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../../plan/plan.ts';
 import { quorums as quorumsText } from '../../report/format.ts';

@@ -5,7 +5,7 @@ import { stillMsBetween } from '../../../io/standstill.ts';
 import { pollFor } from '../../../io/wait.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { QuorumResult } from '../../analysis/result-schema.ts';
+import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
 import { type ComparedReplicas, compareFollowers } from './compare-replicas.ts';
 import type { LabWrite } from './writes.ts';
 

@@ -1,10 +1,10 @@
 /**
  * Writes to the user's own program with a single client, and reads each write at all followers after its acknowledgement. Several ways of
- * sending give similar latencies under load, and these writes tell them apart (analysis/infer-fan-out.ts).
+ * sending give similar latencies under load, and these writes tell them apart (analysis/programs/infer-fan-out.ts).
  */
 import { Api, shows } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
-import type { SingleWrites } from '../../analysis/infer-fan-out.ts';
+import type { SingleWrites } from '../../analysis/programs/infer-fan-out.ts';
 import { freshPrefix, Writer } from './writes.ts';
 
 export const SINGLE_WRITES = 12;

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ROW_METRICS } from '../../../../src/bench/analysis/metrics/row-metrics.ts';
-import { termsIn } from '../../../../src/bench/analysis/threshold.ts';
+import { termsIn } from '../../../../src/bench/analysis/metrics/threshold.ts';
 import { type Decision, decide, type JudgedThreshold, type Policy } from '../../../../src/bench/analysis/verdict/decide.ts';
 import { FINDING_KINDS, type Finding, type FindingKind, type Place } from '../../../../src/bench/analysis/verdict/finding.ts';
 import { concludeSeries } from '../../../../src/bench/analysis/verdict/series.ts';

@@ -1,6 +1,7 @@
 /** Tells a ledger a story in words. */
-import type { Mark } from '../../../../src/bench/analysis/result-schema.ts';
-import type { AcknowledgedWrite } from '../../../../src/bench/analysis/staleness.ts';
+
+import type { AcknowledgedWrite } from '../../../../src/bench/analysis/followers/staleness.ts';
+import type { Mark } from '../../../../src/bench/analysis/schemas/result-schema.ts';
 import type { Audit } from '../../../../src/bench/analysis/writes/account.ts';
 import { type Entry, StepTally, type Write } from '../../../../src/bench/analysis/writes/entry.ts';
 import { WriteLedger } from '../../../../src/bench/analysis/writes/ledger.ts';

@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { QuorumResult } from '../../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult } from '../../../../src/bench/analysis/schemas/result-schema.ts';
 import { runHere } from '../../../cli/here.ts';
 import { finished, Home } from '../../../cli/kvctl.ts';
 import { until } from '../../../cluster/sandbox.ts';

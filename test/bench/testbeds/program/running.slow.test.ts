@@ -3,7 +3,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { QuorumResult } from '../../../../src/bench/analysis/result-schema.ts';
+import type { QuorumResult } from '../../../../src/bench/analysis/schemas/result-schema.ts';
 import { cliFixture } from '../../../cli/fixture.ts';
 import { runHere } from '../../../cli/here.ts';
 import { Home } from '../../../cli/kvctl.ts';

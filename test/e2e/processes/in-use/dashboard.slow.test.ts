@@ -9,7 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { BenchResult } from '../../../../src/bench/analysis/result-schema.ts';
+import type { BenchResult } from '../../../../src/bench/analysis/schemas/result-schema.ts';
 import { DashboardFeed } from '../../../../src/cluster/model/dashboard-feed.ts';
 import type { WriteTrace } from '../../../../src/cluster/model/write-trace.ts';
 import { loadState } from '../../../../src/cluster/state/state-file.ts';

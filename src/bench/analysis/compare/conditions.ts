@@ -1,0 +1,75 @@
+/** The conditions in which two runs, or two series, differ. Each of them alone may explain a change. */
+
+import { count, list } from '../../../lib/text.ts';
+import { CHANGING, CONDITION_NAMES, CONDITIONS, type ConditionName, type Conditions } from '../conditions.ts';
+import { clusterConditions } from '../rows/row-conditions.ts';
+import type { RunResult } from '../schemas/result-schema.ts';
+
+/** Takes the runs of each side. Returns a sentence for each condition that differs in one of these rows, and names them unless it is all. */
+export function compareConditions(a: readonly RunResult[], b: readonly RunResult[], rows: readonly string[]): string[] {
+  const differences = rows.flatMap((row) => {
+    const ofA = conditionsOfRuns(a, row);
+    const ofB = conditionsOfRuns(b, row);
+    return CONDITION_NAMES.flatMap((name) => {
+      const text = describeDifference(valuesOf(ofA, name), valuesOf(ofB, name));
+      return text === null ? [] : { row, text: `${CONDITIONS[name].noun}: ${text}` };
+    });
+  });
+  return [...Map.groupBy(differences, ({ text }) => text)].map(([text, own]) => {
+    const where = own.length === rows.length ? '' : ` (at ${list(own.map(({ row }) => row))})`;
+    return `The runs differ in ${text}${where}.`;
+  });
+}
+
+/** Returns a text like `delay (50 ms, 200 ms)` for each condition in which the rows of one name differ between the runs of a series. */
+export function differencesWithin(results: readonly RunResult[]): string[] {
+  const rows = new Set(results.flatMap(({ sweeps }) => sweeps.flatMap((sweep) => sweep.results.map(({ row }) => row))));
+  const ofRows = [...rows].map((row) => conditionsOfRuns(results, row));
+  return CONDITION_NAMES.flatMap((name) => {
+    const values = ofRows.map((runs) => new Set(valuesOf(runs, name))).find(({ size }) => size > 1);
+    return values === undefined ? [] : `${CONDITIONS[name].noun} (${[...values].join(', ')})`;
+  });
+}
+
+/**
+ * Takes a value for each run of each side. Returns a text like `none in a, n3 in b`; null if each value has the same share of the runs
+ * on both sides, or if a side has no value.
+ */
+export function describeDifference(a: readonly string[], b: readonly string[]): string | null {
+  if (a.length === 0 || b.length === 0) return null;
+  const shareIn = (values: readonly string[], value: string): number => values.filter((each) => each === value).length / values.length;
+  if (a.every((value) => shareIn(a, value) === shareIn(b, value))) return null;
+  return `${describeSide(a, 'a')}, ${describeSide(b, 'b')}`;
+}
+
+function describeSide(values: readonly string[], side: string): string {
+  const groups = [...Map.groupBy(values, (value) => value)];
+  if (groups.length === 1) return `${values[0]} in ${side}`;
+  return `${list(groups.map(([value, runs]) => `${value} in ${count(runs.length, 'run')}`))} of ${side}`;
+}
+
+/** The runs of a series have successive seeds, so each gets the first one. */
+function conditionsOfRuns(results: readonly RunResult[], row: string): Conditions[] {
+  const recorded = results.flatMap((result) => conditionsOfRow(result, row) ?? []);
+  const seed = `${results[0]?.seed}`;
+  if (recorded.length === 0) return [{ seed }];
+  return results.length === 1 ? recorded : recorded.map((conditions) => ({ ...conditions, seed }));
+}
+
+function conditionsOfRow({ sweeps, durability, seed }: RunResult, name: string): Conditions | undefined {
+  if (durability !== null) return { ...clusterConditions(durability.cluster), seed: `${seed}` };
+  return sweeps.flatMap(({ results }) => results).find((each) => each.row === name)?.conditions;
+}
+
+/** An unknown value is no difference, so it is left out. */
+function valuesOf(runs: readonly Conditions[], name: ConditionName): string[] {
+  return runs.filter((conditions) => conditions[name] !== undefined).map((conditions) => valueText(conditions, name));
+}
+
+function valueText(conditions: Conditions, name: ConditionName): string {
+  const value = conditions[name];
+  const { unit } = CONDITIONS[name];
+  if (value == null) return 'none';
+  if (unit === undefined || value === CHANGING) return value;
+  return unit.startsWith('/') ? value + unit : `${value} ${unit}`;
+}

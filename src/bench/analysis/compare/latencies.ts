@@ -1,0 +1,132 @@
+/**
+ * Computes by how much the latencies of one row differ between two sides: the baseline a, and b. A side is a run, or a series of runs.
+ *
+ * Two things make a change uncertain. Chance gives it a 95 % interval. A disturbance widens that interval, because an undisturbed side
+ * might have been faster (compare/bounds.ts).
+ */
+import { Prng } from '../../../lib/prng.ts';
+import { percentile } from '../../../lib/quantile.ts';
+import { bootstrap, type Interval, pairedInterval, welch } from '../../stats/confidence-intervals.ts';
+import { mean } from '../../stats/statistics.ts';
+import { ROW_METRICS } from '../metrics/row-metrics.ts';
+import type { Doubt } from './bounds.ts';
+import { haveSameRandomDelays } from './pairing.ts';
+
+export const LATENCY_FIGURES = ROW_METRICS.flatMap(({ comparedLatencies = [] }) => comparedLatencies);
+
+/** One row of one run. */
+export interface TimedRow {
+  /** The successful writes in the order in which the leader took them, with the simulated delay that each had to wait for. */
+  readonly writes: readonly { readonly latencyMs: number; readonly delayMs: number | null }[];
+  readonly doubt: Doubt;
+}
+
+/**
+ * The range of a change, for each of its three uses. An end is infinite if the runs set no bound.
+ *
+ * Example, without chance: on a busy machine, both sides measure 117 ms, with a floor of 100 ms. That is too little overhead for a `?`, but
+ * either side might have taken 100 ms, so `ci95` and `bounds` are -17 to +17. A limit refers to the 117 ms that a reported, so `atMost` is 0.
+ */
+interface Uncertainty {
+  /** For the table: covers chance and disturbances. Null if there are too few writes or runs. */
+  readonly ci95: Interval | null;
+  /** For the verdict, and to break a limit: `ci95`, without an end that missing writes or other conditions put in doubt. */
+  readonly bounds: Interval;
+  /** To meet a limit: the upper end of the change as measured. If a is marked with `?`, the upper end of `bounds` instead. */
+  readonly atMost: number;
+}
+
+export const NO_INTERVAL: Uncertainty = { ci95: null, bounds: [-Infinity, Infinity], atMost: Infinity };
+
+/** The change of one figure, b minus a. */
+export interface Difference extends Uncertainty {
+  readonly figure: string;
+  readonly a: number | null;
+  readonly b: number | null;
+  readonly isPaired: boolean;
+}
+
+/** What varies by chance: the writes within two single runs, or the runs of two series. */
+export type SamplingUnit = 'write' | 'run';
+
+/** The latencies of each run. */
+type Latencies = readonly (readonly number[])[];
+
+interface Side extends Omit<Doubt, 'overheadShare'> {
+  readonly measured: Latencies;
+  /** The latencies without the overhead that is in doubt; null if none is. */
+  readonly fastest: Latencies | null;
+}
+
+/** Each side gives the same row of each of its runs. */
+export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): Difference[] {
+  const a = sideOf(runsA);
+  const b = sideOf(runsB);
+  const writeCounts = [...a.measured, ...b.measured].map(({ length }) => length);
+  if (writeCounts.length === 0) return [];
+  const isPaired = runsA.length === runsB.length && runsA.every(({ writes }, i) => haveSameRandomDelays(writes, runsB[i]?.writes ?? []));
+
+  // Each of these lists has an interval for each of LATENCY_FIGURES.
+  const intervalsOf = unit === 'run' ? intervalsOfRuns : intervalsOfWrites;
+  const asMeasured = intervalsOf(a.measured, b.measured, isPaired);
+  const withFastestA = a.fastest === null ? asMeasured : intervalsOf(a.fastest, b.measured, isPaired);
+  const withFastestB = b.fastest === null ? asMeasured : intervalsOf(a.measured, b.fastest, isPaired);
+
+  return LATENCY_FIGURES.map(({ figure, statistic, minWrites }, i) => {
+    const values = { figure, a: averageOf(a, statistic), b: averageOf(b, statistic), isPaired };
+    const measured = asMeasured[i];
+    if (measured == null || Math.min(...writeCounts) < minWrites) return { ...values, ...NO_INTERVAL };
+    // The change is smallest if only b was disturbed, and largest if only a was.
+    const [smallest] = withFastestB[i] ?? measured;
+    const [, largest] = withFastestA[i] ?? measured;
+    const ci95: Interval = [Math.min(smallest, measured[0]), Math.max(largest, measured[1])];
+    const bounds = withOpenEnds(ci95, a, b);
+    const [, atMost] = a.isMarked ? bounds : withOpenEnds(measured, a, b);
+    return { ...values, ci95, bounds, atMost };
+  });
+}
+
+/** If a side may be slower or faster by any amount, b minus a has no bound in that direction. */
+function withOpenEnds([low, high]: Interval, a: Side, b: Side): Interval {
+  const mayBeLower = a.isOpenAbove || b.isOpenBelow;
+  const mayBeHigher = a.isOpenBelow || b.isOpenAbove;
+  return [mayBeLower ? -Infinity : low, mayBeHigher ? Infinity : high];
+}
+
+function averageOf({ measured }: Side, statistic: 'mean' | number): number | null {
+  return measured.length === 0 ? null : mean(ofEachRun(measured, statistic));
+}
+
+function sideOf(runs: readonly TimedRow[]): Side {
+  const timed = runs.filter(({ writes }) => writes.length > 0);
+  const measured = timed.map(({ writes }) => writes.map(({ latencyMs }) => latencyMs));
+  return {
+    measured,
+    fastest: timed.some(({ doubt }) => doubt.overheadShare > 0) ? timed.map(fastestLatencies) : null,
+    isOpenAbove: timed.length < runs.length || runs.some(({ doubt }) => doubt.isOpenAbove),
+    isOpenBelow: runs.some(({ doubt }) => doubt.isOpenBelow),
+    isMarked: runs.some(({ doubt }) => doubt.isMarked),
+  };
+}
+
+function fastestLatencies({ writes, doubt }: TimedRow): number[] {
+  return writes.map(({ latencyMs, delayMs }) => latencyMs - doubt.overheadShare * Math.max(0, latencyMs - (delayMs ?? 0)));
+}
+
+function ofEachRun(runs: Latencies, statistic: 'mean' | number): number[] {
+  return runs.map((latencies) => (statistic === 'mean' ? mean(latencies) : percentile(Float64Array.from(latencies).sort(), statistic)));
+}
+
+function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean): (Interval | undefined)[] {
+  if (a === undefined || b === undefined) return [];
+  const statistics = LATENCY_FIGURES.map(({ statistic }) => statistic);
+  const percentiles = statistics.filter((each) => each !== 'mean').sort((x, y) => x - y);
+  // The seed is fixed, so that the same two runs always compare alike.
+  const [ofMean, ...ofPercentiles] = bootstrap(a, b, { percentiles, isPaired, prng: new Prng(1) });
+  return statistics.map((each) => (each === 'mean' ? ofMean : ofPercentiles[percentiles.indexOf(each)]));
+}
+
+function intervalsOfRuns(a: Latencies, b: Latencies, isPaired: boolean): (Interval | null)[] {
+  const intervalOf = isPaired ? pairedInterval : welch;
+  return LATENCY_FIGURES.map(({ statistic }) => intervalOf(ofEachRun(a, statistic), ofEachRun(b, statistic)));
+}

@@ -1,0 +1,68 @@
+/** The limits of `kvctl compare`: how they are written, whether a change meets them, and the exit code that follows. */
+import { EXIT } from '../../../lib/errors.ts';
+import { fail, ok, type Result } from '../../../lib/result.ts';
+import { jsonStart } from '../../../lib/text.ts';
+import { LATENCY_FIGURES } from './latencies.ts';
+import { absoluteChange, type Change, SHARE_FIGURES } from './runs.ts';
+
+/** A limit of --fail-on or --expect: by how much a figure may grow. */
+export interface Limit {
+  readonly option: '--fail-on' | '--expect';
+  readonly text: string;
+  readonly figure: string;
+  /** The name of a row or the end of it; null for every row. */
+  readonly row: string | null;
+  readonly size: number;
+  readonly unit: '%' | 'ms';
+}
+
+/** FIGURE, an optional {ROW}, the operator, the size and its unit. */
+const LIMIT = /^([^\s{<>]+) *(?:\{([^{}]+)\} *)?([<>])=? *(\d+(?:\.\d+)?) *(%|ms)$/;
+
+/** Reads `p(95)>10%`, `mean>20ms` or `failed{quorum=3}>5%`, and for --expect the same with `<`. */
+export function parseLimit(text: string, option: Limit['option'] = '--fail-on'): Result<Limit> {
+  const [, name = '', row = null, operator, size, unit] = LIMIT.exec(text.trim()) ?? [];
+  const ownOperator = option === '--expect' ? '<' : '>';
+  const otherOption = option === '--expect' ? '--fail-on' : '--expect';
+  if (operator !== undefined && operator !== ownOperator)
+    return fail(`${option} takes a limit with ${ownOperator}; use ${otherOption} for one with ${operator}`);
+  const latency = LATENCY_FIGURES.find((each) => each.figure === name.replace(/^p(\d+)$/, 'p($1)'));
+  const share = SHARE_FIGURES.find((each) => unit === '%' && (each.name === name || each.figure === name));
+  const figure = (latency ?? share)?.figure;
+  if (figure !== undefined) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
+  const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map((each) => each.name)].join(', ');
+  const examples = `"p(95) ${ownOperator} 10%" or "mean{quorum=3} ${ownOperator} 20ms"`;
+  return fail(`expected a limit like ${examples}, of one of ${names} (shares in % only), got ${jsonStart(text)}`);
+}
+
+export interface LimitResult {
+  readonly limit: string;
+  readonly change: Change;
+  /** `failed` if the figure certainly grew by more than the limit, or b has no such figure; `ok` if it grew by at most the limit. */
+  readonly verdict: 'ok' | 'failed' | 'undecided';
+  /** As in a scenario, an expectation fails unless it is shown to hold. */
+  readonly fails: boolean;
+}
+
+export function judgeLimit({ option, text, figure, row, size, unit }: Limit, changes: readonly Change[]): LimitResult[] {
+  const matching = changes.filter((change) => change.figure === figure && (row === null || ` ${change.row}`.endsWith(` ${row}`)));
+  return matching.map((change) => {
+    const verdict = verdictOf(change, unit === 'ms' ? size : absoluteChange(size / 100, change));
+    const fails = option === '--expect' ? verdict !== 'ok' : verdict === 'failed';
+    return { limit: text, change, verdict, fails };
+  });
+}
+
+function verdictOf({ a, b, at_least: atLeast, at_most: atMost }: Change, maxChange: number): LimitResult['verdict'] {
+  // A run in which nothing succeeded must not pass.
+  if (a !== null && b === null) return 'failed';
+  if (atLeast !== null && atLeast > maxChange) return 'failed';
+  return atMost !== null && atMost <= maxChange ? 'ok' : 'undecided';
+}
+
+/** `areComplete` is false if one of the runs ended early. Such a run can break a limit, but cannot meet it. */
+export function exitCodeOfLimits(results: readonly LimitResult[], areComplete: boolean): number {
+  if (results.some(({ verdict }) => verdict === 'failed')) return EXIT.threshold;
+  if (results.length > 0 && !areComplete) return EXIT.inconclusive;
+  return results.some(({ fails }) => fails) ? EXIT.threshold : EXIT.ok;
+}

@@ -1,0 +1,87 @@
+/**
+ * The figures that `compare` names without a verdict. Stale and failed reads come in bursts, and lost writes and the lag may be bounds,
+ * so no interval describes their change.
+ */
+
+import { Z95 } from '../../stats/confidence-intervals.ts';
+import { greatestLag } from '../followers/lag.ts';
+import { lostIn } from '../loads.ts';
+import type { Bound } from '../metrics/bound.ts';
+import { FIGURES, type Figure, type Reading, readingsOf } from '../metrics/figures.ts';
+import { type Line, NO_REQUESTS, readCounts } from '../metrics/line.ts';
+import { poolReads } from '../pool-runs.ts';
+import type { LossCount, QuorumResult, RunResult } from '../schemas/result-schema.ts';
+import { WHOLE_RUN } from '../verdict/finding.ts';
+
+const LOST_TOTAL: Figure = { ...FIGURES.lost, observedAs: 'lost_total' };
+const ROW_FIGURES = Object.values(FIGURES).filter(({ observedAs }) => observedAs !== undefined);
+export const OBSERVED_FIGURES: readonly Figure[] = [LOST_TOTAL, ...ROW_FIGURES];
+
+export interface Observed {
+  readonly value: number;
+  readonly bound: Bound['side'] | null;
+}
+
+export interface ObservedDifference {
+  readonly row: string;
+  readonly figure: Figure['observedAs'];
+  readonly unit: Figure['unit'];
+  /** Null if the run did not measure it. */
+  readonly a: Observed | null;
+  readonly b: Observed | null;
+}
+
+/** Takes the rows of all runs of each side. */
+export function compareObservations(a: readonly QuorumResult[], b: readonly QuorumResult[]): ObservedDifference[] {
+  const rowsOfB = Map.groupBy(b, ({ row }) => row);
+  return ROW_FIGURES.flatMap((figure) =>
+    [...Map.groupBy(a, ({ row }) => row)].flatMap(([row, rowsOfA]) => {
+      const others = rowsOfB.get(row);
+      if (others === undefined) return [];
+      const [before] = readingsOf(figure, [pooledLine(rowsOfA)]);
+      const [after] = readingsOf(figure, [pooledLine(others)]);
+      return isNotable(figure, before, after) ? differenceOf(row, figure, before, after) : [];
+    }),
+  );
+}
+
+/** Names the lost writes of all steps if either side has any. A run without an account is unknown. */
+export function compareAccounts(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
+  const [before, after] = [a, b].map((runs) => {
+    const lost = greatestLoss(runs.map(({ lost_writes: account }) => account));
+    return readingsOf(LOST_TOTAL, [{ ...NO_REQUESTS, lost }])[0];
+  });
+  return before?.value || after?.value ? [differenceOf(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
+}
+
+/**
+ * Returns true if the stale reads of this row were counted by a release whose reads asked for the keys of earlier writes, and never
+ * fell between two writes of a rate. Such a release did not record the span of the reads.
+ */
+export function hasOlderStaleMethod({ reads }: QuorumResult): boolean {
+  return reads?.stale !== undefined && reads.span_ms === undefined;
+}
+
+/** A series has the shares of all its reads, and the greatest loss and lag of one run. */
+function pooledLine(rows: readonly QuorumResult[]): Line {
+  const peaks = rows.flatMap((row) => greatestLag(row.lag) ?? []);
+  return { ...NO_REQUESTS, ...readCounts(poolReads(rows)), lag: greatestLag(peaks), lost: greatestLoss(rows.map(lostIn)) };
+}
+
+function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | undefined {
+  const known = counts.filter((each) => each !== undefined);
+  if (known.length === 0) return undefined;
+  return { lost: Math.max(...known.map(({ lost }) => lost)), is_exact: counts.every((each) => each?.is_exact) };
+}
+
+/** A harm that only one run has is always named. */
+function isNotable({ isHarm, isBeyondNoise }: Figure, a: Reading | undefined, b: Reading | undefined): boolean {
+  if (isHarm && !(a?.value && b?.value)) return Boolean(a?.value || b?.value);
+  if (a === undefined || b === undefined || a.value === b.value) return false;
+  return a.value > b.value ? isBeyondNoise(a, b, Z95) : isBeyondNoise(b, a, Z95);
+}
+
+function differenceOf(row: string, { observedAs, unit }: Figure, ...sides: [Reading | undefined, Reading | undefined]): ObservedDifference {
+  const [a = null, b = null] = sides.map((reading) => reading && { value: reading.value, bound: reading.bound?.side ?? null });
+  return { row, figure: observedAs, unit, a, b };
+}

@@ -1,0 +1,33 @@
+/**
+ * Decides whether two runs can be compared write by write.
+ *
+ * Two runs of one seed draw the same random delays. If each write is compared with the same write of the other run, the noise of the
+ * delays cancels out, and a change of 1 ms is visible under delays of hundreds. The method is called common random numbers
+ * (A. M. Law, Simulation Modeling and Analysis, 5th ed., section 11.2).
+ */
+import { mean } from '../../stats/statistics.ts';
+
+type Writes = readonly { readonly delayMs: number | null }[];
+
+/** Delays that were drawn with the same seed correlate at least this much, even from different distributions. */
+const MIN_CORRELATION = 0.9;
+
+/**
+ * Returns true if write i met the same random numbers in both runs: the delays are equal, or rise and fall together. With
+ * simulated loss, the delays are unknown. Writes that wait for no delay (quorum 0, existing databases) have drawn none.
+ */
+export function haveSameRandomDelays(a: Writes, b: Writes): boolean {
+  if (a.length !== b.length || a.length === 0) return false;
+  const pairs = a.map(({ delayMs }, i) => [delayMs, b[i]?.delayMs ?? null] as const);
+  const known = pairs.flatMap(([x, y]) => (x === null || y === null ? [] : [[x, y] as const]));
+  if (known.length < pairs.length || known.every(([x]) => x === 0)) return false;
+  return known.every(([x, y]) => x === y) || correlation(known) >= MIN_CORRELATION;
+}
+
+/** Returns Pearson's coefficient; 0 if one of the two does not vary. */
+function correlation(pairs: readonly (readonly [number, number])[]): number {
+  const [meanX, meanY] = [mean(pairs.map(([x]) => x)), mean(pairs.map(([, y]) => y))];
+  const sum = (of: (x: number, y: number) => number) => pairs.reduce((total, [x, y]) => total + of(x - meanX, y - meanY), 0);
+  const spread = Math.sqrt(sum((x) => x * x) * sum((_, y) => y * y));
+  return spread === 0 ? 0 : sum((x, y) => x * y) / spread;
+}

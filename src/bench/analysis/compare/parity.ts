@@ -1,0 +1,43 @@
+/** Compares the replicas of two runs row by row. Only final comparisons count: earlier ones depend on when the replicas were read. */
+import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
+import type { RunResult } from '../schemas/result-schema.ts';
+
+/** The followers of one run after one row. */
+export interface FollowerCounts {
+  readonly in_sync: number;
+  readonly not_in_sync: number;
+  /** Nodes that could not be read. If the leader is one, no follower was compared. */
+  readonly unread: number;
+}
+
+export interface ParityChange {
+  readonly row: string;
+  readonly a: FollowerCounts;
+  readonly b: FollowerCounts;
+}
+
+type Runs = readonly Pick<RunResult, 'parity'>[];
+
+/** Returns the rows after which both sides compared their replicas, in the order of a. The followers of several runs are added up. */
+export function compareParity(a: Runs, b: Runs): ParityChange[] {
+  const ofB = finalCounts(b);
+  return [...finalCounts(a)].flatMap(([row, counts]) => {
+    const other = ofB.get(row);
+    return other === undefined ? [] : [{ row, a: counts, b: other }];
+  });
+}
+
+function finalCounts(runs: Runs): Map<string, FollowerCounts> {
+  const byStep = Map.groupBy(runs.flatMap(finalComparisons), ({ step }) => step);
+  return new Map([...byStep].map(([step, columns]) => [step, countsOf(columns.flatMap(({ rows }) => rows))]));
+}
+
+function finalComparisons({ parity }: Runs[number]): RunResult['parity'] {
+  const final = parity.filter(({ moment, rows }) => moment !== 'last ack' && rows.length > 0);
+  return [...new Map(final.map((column) => [column.step, column])).values()];
+}
+
+function countsOf(rows: readonly ParityRow[]): FollowerCounts {
+  const counted = (...statuses: readonly ParityRow['status'][]): number => rows.filter(({ status }) => statuses.includes(status)).length;
+  return { in_sync: counted('match'), not_in_sync: counted('lag', 'mismatch'), unread: counted('unreachable', 'unknown') };
+}

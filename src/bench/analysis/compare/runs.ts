@@ -1,0 +1,184 @@
+/** Compares two runs, or two series of runs, row by row: which changes of latency, failures and lost writes are more than noise. */
+import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
+import { type Interval, newcombe, type Trials, welch } from '../../stats/confidence-intervals.ts';
+import type { DurabilityTrial } from '../durability.ts';
+import type { Load } from '../loads.ts';
+import { ROW_METRICS } from '../metrics/row-metrics.ts';
+import { termNamed } from '../metrics/threshold.ts';
+import { doubtOf, NO_DOUBT } from './bounds.ts';
+import { compareLatencies, type Difference, NO_INTERVAL, type SamplingUnit, type TimedRow } from './latencies.ts';
+
+export const ROW_SHARES = ROW_METRICS.flatMap(({ names: [name], comparedShare }) =>
+  comparedShare ? { figure: name, name, ...comparedShare } : [],
+);
+
+/** The shares of a row, and those of `bench --durability`. Files have the `figure`, and tables and limits the `name`. */
+export const SHARE_FIGURES = [
+  ...ROW_SHARES,
+  { figure: 'lost_alone', name: 'lost_unsafely', noun: 'writes lost in an unsafe promotion' },
+  { figure: 'lost_safely', name: 'lost_safely', noun: 'writes lost in a safe promotion' },
+];
+
+/** How one figure of one row differs between run a and run b. */
+export interface Change {
+  readonly row: string;
+  readonly figure: string;
+  /** Latencies are in milliseconds, shares from 0 to 1. */
+  readonly unit: 'ms' | 'share';
+  /** Null if the run has nothing to compute it from, for example because no write succeeded. */
+  readonly a: number | null;
+  readonly b: number | null;
+  /** b minus a. */
+  readonly change: number | null;
+  /** Ends of the 95 % interval of the change, which also covers disturbances; null if there are too few writes or runs for one. */
+  readonly ci95_low: number | null;
+  readonly ci95_high: number | null;
+  readonly verdict: 'better' | 'worse' | 'same' | 'inconclusive';
+  /** True if one of the runs marked the latencies of this row as unreliable. */
+  readonly is_doubted: boolean;
+  /** The run whose latencies are unreliable; null unless `is_doubted`. */
+  readonly doubted_run: 'a' | 'b' | 'both' | null;
+  /** True if write i met the same random numbers in both runs, so that their writes were compared pair by pair. */
+  readonly is_paired: boolean;
+  /** A limit below `at_least` is broken, and one from `at_most` on is met. Null if the runs set no such bound. */
+  readonly at_least: number | null;
+  readonly at_most: number | null;
+}
+
+export interface ComparedRowData extends TimedRow {
+  /** For example `quorum=3`; rows of the same name are compared. */
+  readonly row: string;
+  readonly shares: Readonly<Partial<Record<string, Trials>>>;
+}
+
+/** Returns the rows of a run from its requests by row. */
+export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, loads: readonly Load[]): ComparedRowData[] {
+  const results = loads.flatMap(({ rows }) => rows);
+  return [...samples].map(([row, requests]) => {
+    const result = results.find((each) => each.row === row);
+    const writes = measured(requests, 'put');
+    const successes = writes.filter((sample) => sample.ok).sort((x, y) => sequenceOf(x) - sequenceOf(y));
+    return {
+      row,
+      writes: successes.map((sample) => ({ latencyMs: latencyOf(sample), delayMs: sample.floorMs })),
+      shares: Object.fromEntries(ROW_SHARES.map(({ figure, count }) => [figure, count(requests, result)])),
+      doubt: result === undefined ? NO_DOUBT : doubtOf(result),
+    };
+  });
+}
+
+/** Returns the rows of a run of `bench --durability`. A promotion that was refused lost nothing and proves nothing, so it is left out. */
+export function rowsOfTrials(trials: readonly DurabilityTrial[]): ComparedRowData[] {
+  return [...Map.groupBy(trials, ({ quorum }) => `quorum=${quorum}`)].map(([row, quorumTrials]) => {
+    const lossesOf = (mode: DurabilityTrial['way']): Trials => {
+      const promotions = quorumTrials.filter((trial) => trial.way === mode && trial.fate !== 'refused');
+      return { hits: promotions.filter(({ fate }) => fate === 'lost').length, trials: promotions.length };
+    };
+    return { row, writes: [], doubt: NO_DOUBT, shares: { lost_alone: lossesOf('alone'), lost_safely: lossesOf('safe') } };
+  });
+}
+
+/** The rows of each run of a series. A single run is a series of one. */
+type ComparedRuns = readonly (readonly ComparedRowData[])[];
+
+/**
+ * Returns the changes of the rows that both sides have, in the order of a. `minChange` is the smallest change that counts, from 0 to 1:
+ * 0.01 is 1 % of a latency, and one percentage point of a share.
+ */
+export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number): Change[] {
+  const unit = a.length === 1 && b.length === 1 ? 'write' : 'run';
+  const rowsOfB = Map.groupBy(b.flat(), ({ row }) => row);
+  return [...Map.groupBy(a.flat(), ({ row }) => row)].flatMap(([row, before]) => {
+    const after = rowsOfB.get(row);
+    if (after === undefined) return [];
+    const latency = { row, unit: 'ms', doubted_run: markedRun(before, after) } as const;
+    const share = { row, unit: 'share', doubted_run: null } as const;
+    return [
+      ...compareLatencies(before, after, unit).map((difference) => changeOf(latency, difference, minChange)),
+      ...compareShares(before, after, unit).map((difference) => changeOf(share, difference, minChange)),
+    ];
+  });
+}
+
+/** The order of the members is that of the columns of CSV. */
+function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, difference: Difference, minChange: number): Change {
+  const { row, unit, doubted_run } = subject;
+  const { figure, a, b, isPaired, ci95, bounds, atMost } = difference;
+  return {
+    row,
+    figure,
+    unit,
+    a,
+    b,
+    is_paired: isPaired,
+    change: a === null || b === null ? null : b - a,
+    ci95_low: ci95?.[0] ?? null,
+    ci95_high: ci95?.[1] ?? null,
+    verdict: verdictOf(figure, bounds, absoluteChange(minChange, { unit, a })),
+    is_doubted: doubted_run !== null,
+    doubted_run,
+    at_least: Number.isFinite(bounds[0]) ? bounds[0] : null,
+    at_most: Number.isFinite(atMost) ? atMost : null,
+  };
+}
+
+function markedRun(a: readonly TimedRow[], b: readonly TimedRow[]): Change['doubted_run'] {
+  const isMarked = ({ doubt }: TimedRow): boolean => doubt.isMarked;
+  if (a.some(isMarked)) return b.some(isMarked) ? 'both' : 'a';
+  return b.some(isMarked) ? 'b' : null;
+}
+
+function compareShares(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): Difference[] {
+  return SHARE_FIGURES.flatMap(({ figure }): Difference[] => {
+    const trialsOf = (runs: readonly ComparedRowData[]): Trials[] =>
+      runs.flatMap(({ shares }) => shares[figure] ?? []).filter(({ trials }) => trials > 0);
+    const before = trialsOf(a);
+    const after = trialsOf(b);
+    if (before.length + after.length === 0) return [];
+    const from = before.length === 0 ? null : shareOf(total(before));
+    const to = after.length === 0 ? null : shareOf(total(after));
+    const ci95 = from === null || to === null ? null : intervalOfChange(before, after, unit);
+    const bounds = ci95 ?? NO_INTERVAL.bounds;
+    // A share of 0 has not grown, whatever it was before.
+    const atMost = to === 0 ? Math.min(0, bounds[1]) : bounds[1];
+    return [{ figure, a: from, b: to, isPaired: false, ci95, bounds, atMost }];
+  });
+}
+
+/** Returns null if a series has too few runs. */
+function intervalOfChange(before: readonly Trials[], after: readonly Trials[], unit: SamplingUnit): Interval | null {
+  const ofWrites = intervalOfShares(total(before), total(after));
+  // Failures come in bursts, so runs can differ by more than independent writes would.
+  const ofRuns = unit === 'run' ? welch(before.map(shareOf), after.map(shareOf)) : ofWrites;
+  if (ofRuns === null) return null;
+  return [Math.max(-1, Math.min(ofWrites[0], ofRuns[0])), Math.min(1, Math.max(ofWrites[1], ofRuns[1]))];
+}
+
+function total(runs: readonly Trials[]): Trials {
+  return runs.reduce((sum, { hits, trials }) => ({ hits: sum.hits + hits, trials: sum.trials + trials }));
+}
+
+function shareOf({ hits, trials }: Trials): number {
+  return hits / trials;
+}
+
+/** Returns the 95 % interval of the change. If both shares are 0, or both are 1, that counts as no change even with few trials. */
+function intervalOfShares(before: Trials, after: Trials): readonly [number, number] {
+  const areSame = [before, after].every(({ hits }) => hits === 0) || [before, after].every(({ hits, trials }) => hits === trials);
+  return areSame ? [0, 0] : newcombe(before, after);
+}
+
+/**
+ * Returns a change of `fraction` (0.1 for 10 %) in the unit of the figure: 10 % of the latency in a, but ten percentage points of a share.
+ */
+export function absoluteChange(fraction: number, { unit, a }: Pick<Change, 'unit' | 'a'>): number {
+  return unit === 'share' ? fraction : fraction * (a ?? 0);
+}
+
+/** A change counts only if the whole interval lies beyond the smallest change that matters. */
+function verdictOf(figure: string, [low, high]: Interval, minChange: number): Change['verdict'] {
+  const isMoreBetter = termNamed(ROW_METRICS, figure)?.better === 'more';
+  if (low > minChange) return isMoreBetter ? 'better' : 'worse';
+  if (high < -minChange) return isMoreBetter ? 'worse' : 'better';
+  return low >= -minChange && high <= minChange ? 'same' : 'inconclusive';
+}

@@ -1,0 +1,90 @@
+/**
+ * The lag of the followers during a load (proven-lag.ts): the age of the oldest write that each one lacks. A time without
+ * an observation is a gap, and never 0. Rows, phases and the timeline all read these samples.
+ */
+
+import { z } from 'zod';
+import type { Document } from '../../../lib/document.ts';
+import { compareNodeIds } from '../../../lib/node-order.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { partAt } from '../boundary.ts';
+import type { Bound } from '../metrics/bound.ts';
+
+/** A line of lag.ndjson without the name of its load. The descriptions appear in the manual. */
+export const lagSampleSchema = z.object({
+  node: z.string().describe('the follower'),
+  atMs: z.number().describe('when its lag was observed, counted from the start of the whole load'),
+  lagMs: z.number().nullable().describe('the age of the oldest write that it lacked; null in a gap'),
+  isBound: z.literal(true).optional().describe('present if the leader had not reached the follower, so that the lag may be greater'),
+  pollMs: z.number().optional().describe('the longest time between two polls; absent if no peak can lie between them'),
+});
+export type LagSample = Document<z.infer<typeof lagSampleSchema>>;
+
+/** By the names of the loads, each in the order of the times. */
+export type LagSamples = ReadonlyMap<string, readonly LagSample[]>;
+
+/** The greatest lag of a follower in some time; null if it was never observed. It has `poll_ms` if a peak may lie between two polls. */
+export const peakLagSchema = z.object({
+  node: z.string(),
+  max_ms: z.number().nullable(),
+  has_gaps: z.boolean(),
+  poll_ms: z.number().optional(),
+  /** Present if a fault kept the follower from the leader in this time. */
+  away: z.enum(['down', 'paused', 'cut off']).optional(),
+});
+export type PeakLag = Document<z.infer<typeof peakLagSchema>>;
+
+/** A stored load is divided into this many intervals, and further at its events. */
+const INTERVALS = 200;
+
+/** Returns the greatest lag of each follower, in the order of the nodes. */
+export function peakLags(samples: readonly LagSample[]): PeakLag[] {
+  const byNode = [...Map.groupBy(samples, ({ node }) => node)].sort(([a], [b]) => compareNodeIds(a, b));
+  return byNode.map(([node, own]) => ({
+    node,
+    max_ms: knownByLag(own).at(-1)?.lagMs ?? null,
+    has_gaps: own.some(({ lagMs, isBound }) => lagMs === null || isBound),
+    ...(own[0]?.pollMs !== undefined && { poll_ms: own[0].pollMs }),
+  }));
+}
+
+/** Returns the greatest of them, which has gaps if any follower has; undefined if no lag was observed. */
+export function greatestLag(peaks: readonly PeakLag[] = []): (PeakLag & { readonly max_ms: Ms }) | undefined {
+  const [greatest] = peaks.toSorted((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
+  if (greatest?.max_ms == null) return undefined;
+  return { ...greatest, max_ms: greatest.max_ms, has_gaps: peaks.some((peak) => peak.has_gaps) };
+}
+
+/** Returns null if a greatest lag is exact. */
+export function lagBound(peak: PeakLag | undefined): Bound | null {
+  if (peak?.has_gaps) return { side: 'lower', doubt: 'the lag of a follower while no leader reported it' };
+  if (peak?.poll_ms === undefined) return null;
+  return { side: 'lower', within: peak.poll_ms, doubt: 'whether the lag passed its limit between two polls, which are 0.1 to 0.5 s apart' };
+}
+
+/** Returns the samples of one of the parts of a load that begin at `startsMs`. */
+export function lagInPart(samples: readonly LagSample[], startsMs: readonly Ms[], part: number): LagSample[] {
+  return samples.filter(({ atMs }) => partAt(startsMs, atMs) === part);
+}
+
+/**
+ * Limits the samples of a long load. Each follower keeps its least lag, its greatest lag and one gap in each interval, so the peaks of
+ * the load and of its phases stay as they were observed.
+ */
+export function thinLag(samples: readonly LagSample[], eventsMs: readonly Ms[]): LagSample[] {
+  const intervalMs = (samples.at(-1)?.atMs ?? 0) / INTERVALS;
+  const startsMs = [0, ...eventsMs].sort((a, b) => a - b);
+  const groups = Map.groupBy(samples, ({ node, atMs }) => `${node} ${Math.floor(atMs / intervalMs)} ${partAt(startsMs, atMs)}`);
+  const extremes = [...groups.values()].flatMap((group) => {
+    const known = knownByLag(group);
+    return [known.at(0), known.at(-1), group.find(({ lagMs }) => lagMs === null)];
+  });
+  const kept = new Set(extremes);
+  return samples.filter((sample) => kept.has(sample));
+}
+
+/** Returns the samples outside the gaps, from the least lag to the greatest. */
+export function knownByLag(samples: readonly LagSample[]): (LagSample & { readonly lagMs: Ms })[] {
+  const known = samples.filter((sample): sample is LagSample & { lagMs: Ms } => sample.lagMs !== null);
+  return known.sort((a, b) => a.lagMs - b.lagMs);
+}

@@ -1,0 +1,150 @@
+/**
+ * Computes the lag of the followers in each phase of a load. All times count from the beginning of the load.
+ *
+ * Each kind of evidence proves that a follower lacked a write for some time: a poll, a stale read, and the leader's trace. The lag of a
+ * phase is the greatest that these times reach in it. It is exact if the evidence is complete (`isComplete`), and else a lower bound.
+ */
+import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+import { knownByLag, type LagSample, lagInPart } from './lag.ts';
+import type { AcknowledgedWrite } from './staleness.ts';
+
+export interface LagPoll extends LagSample {
+  /** The epoch of the leader, if it has not reached the follower yet, and so cannot report its lag. */
+  readonly unreachedIn?: number | undefined;
+}
+
+/** A follower lacked a write from `fromMs` to `toMs`. The leader had that write at `writtenMs`, or earlier. */
+export interface MissedWrite {
+  readonly node: string;
+  readonly writtenMs: Ms;
+  readonly fromMs: Ms;
+  readonly toMs: Ms;
+  /** True if the follower may have lacked an older write, too. */
+  readonly isBound?: true | undefined;
+}
+
+/** A write of the trace, for one follower. */
+interface TracedWrite {
+  readonly node: string;
+  readonly writtenMs: Ms;
+  /** Null if the trace has no confirmation, because the follower still lacks the write, or got it by catching up. */
+  readonly confirmedMs: Ms | null;
+}
+
+interface Traced {
+  readonly writes: readonly TracedWrite[];
+  /** True if the trace has every write of the load. */
+  readonly coversLoad: boolean;
+}
+
+interface LagEvidence {
+  readonly polls: readonly LagPoll[];
+  /** The longest time between two polls. */
+  readonly pollMs: Ms;
+  /** What the stale reads have missed. */
+  readonly missedByReads: readonly MissedWrite[];
+  readonly traced: Traced;
+  readonly writes: readonly AcknowledgedWrite[];
+  /** When each phase of the load begins, in ascending order. */
+  readonly startsMs: readonly Ms[];
+}
+
+/** A poll has the time of its response, so it dates a write later than the trace does. */
+const RESPONSE_MS: Ms = 100;
+
+/** Returns the polls, and a further sample wherever they missed the peak of a follower in a phase. */
+export function provenLag({ polls, pollMs, missedByReads, traced, writes, startsMs }: LagEvidence): LagSample[] {
+  const missedByNode = Map.groupBy([...missedByReads, ...traced.writes.flatMap(missedUntilConfirmed)], ({ node }) => node);
+  const samples = [...Map.groupBy(polls, ({ node }) => node)].flatMap(([node, ownPolls]) => {
+    const ownMissed = missedByNode.get(node) ?? [];
+    const polled = withUnreached(ownPolls, ownMissed, writes);
+    const missed = [...ownMissed, ...polled.flatMap(missedBeforePoll)];
+    const lastPollMs = ownPolls.at(-1)?.atMs ?? 0;
+    const peaks = startsMs.flatMap((startMs, phase) => {
+      const endMs = Math.min(lastPollMs, Math.ceil(startsMs[phase + 1] ?? Number.POSITIVE_INFINITY) - 1);
+      const peak = peakBetween(Math.ceil(startMs), endMs, missed);
+      const polledMs = knownByLag(lagInPart(polled, startsMs, phase)).at(-1)?.lagMs ?? 0;
+      return peak.lagMs > polledMs ? [{ node, ...peak }] : [];
+    });
+    return [...polled, ...peaks];
+  });
+  samples.sort((a, b) => a.atMs - b.atMs);
+  return isComplete(traced, samples) ? samples : samples.map((sample) => ({ ...sample, pollMs }));
+}
+
+/**
+ * The evidence is complete if it shows for every write how long each follower lacked it: until its confirmation, or until the follower
+ * was last observed. Otherwise, a peak may lie between two polls.
+ */
+function isComplete({ writes, coversLoad }: Traced, samples: readonly LagSample[]): boolean {
+  const lastByNode = new Map(samples.map((sample) => [sample.node, sample]));
+  const isLackedToTheEnd = ({ node, writtenMs }: TracedWrite): boolean => {
+    const last = lastByNode.get(node);
+    return last !== undefined && missedBeforePoll(last).some((oldest) => oldest.writtenMs <= writtenMs + RESPONSE_MS);
+  };
+  return coversLoad && writes.every((write) => write.confirmedMs !== null || isLackedToTheEnd(write));
+}
+
+function missedUntilConfirmed({ node, writtenMs, confirmedMs }: TracedWrite): MissedWrite[] {
+  return confirmedMs === null ? [] : [{ node, writtenMs, fromMs: writtenMs, toMs: confirmedMs }];
+}
+
+/** A follower with a lag has lacked its oldest missing write ever since that was written. */
+function missedBeforePoll({ node, atMs, lagMs, isBound }: LagSample): MissedWrite[] {
+  if (lagMs === null || lagMs === 0) return [];
+  const writtenMs = atMs - lagMs;
+  return [{ node, writtenMs, fromMs: writtenMs, toMs: atMs, isBound }];
+}
+
+type Peak = Pick<LagSample, 'atMs' | 'isBound'> & { readonly lagMs: Ms };
+
+function peakBetween(startMs: Ms, endMs: Ms, missed: readonly MissedWrite[]): Peak {
+  let peak: Peak = { atMs: startMs, lagMs: 0 };
+  for (const { writtenMs, fromMs, toMs, isBound } of missed) {
+    const atMs = Math.min(toMs, endMs);
+    const lagMs = Math.round(atMs - writtenMs);
+    if (atMs >= Math.max(fromMs, startMs) && lagMs > peak.lagMs) peak = { atMs: Math.round(atMs), lagMs, ...(isBound && { isBound }) };
+  }
+  return peak;
+}
+
+/** Until a leader has reached a follower, the follower lacks all writes of that leader, and those that its reads miss meanwhile. */
+function withUnreached(polls: readonly LagPoll[], missed: readonly MissedWrite[], writes: readonly AcknowledgedWrite[]): LagSample[] {
+  return [...Map.groupBy(polls, ({ unreachedIn }) => unreachedIn)].flatMap(([epoch, own]): LagSample[] => {
+    if (epoch === undefined) return own.map(({ node, atMs, lagMs }) => ({ node, atMs, lagMs }));
+    const firstMs = own[0]?.atMs ?? 0;
+    const lastMs = own.at(-1)?.atMs ?? 0;
+    const ofLeader = writes.filter(({ version, loss }) => version.epoch === epoch && loss === undefined);
+    const meanwhile = missed.filter(({ toMs }) => firstMs <= toMs && toMs <= lastMs);
+    const times = [...ofLeader.map(({ acknowledgedMs }) => acknowledgedMs), ...meanwhile.map(({ writtenMs }) => writtenMs)];
+    const oldestMs = times.reduce((oldest, ms) => Math.min(oldest, ms), Number.POSITIVE_INFINITY);
+    return own.map(({ node, atMs }) => {
+      if (atMs <= oldestMs) return { node, atMs, lagMs: null };
+      return { node, atMs, lagMs: Math.round(atMs - oldestMs), isBound: true };
+    });
+  });
+}
+
+/** Moves the writes of the trace to the clock of the load. */
+export function tracedWrites(trace: readonly WriteTrace[], samples: readonly Sample[]): Traced {
+  const admissions = new Map(trace.map(({ version, admittedAtMs }) => [version, admittedAtMs]));
+  const writes = samples.filter(({ op }) => op === 'put');
+  const acknowledged = writes.filter(({ ok }) => ok);
+  const offsets = acknowledged.flatMap(({ version, startMs }) => {
+    const admittedAtMs = admissions.get(version ?? '');
+    return admittedAtMs === undefined ? [] : startMs - admittedAtMs;
+  });
+  if (offsets.length === 0) return { writes: [], coversLoad: writes.length === 0 };
+  // The write that reached the leader fastest relates the two clocks best.
+  const offsetMs = offsets.reduce((greatest, ms) => Math.max(greatest, ms));
+  const traced = trace.flatMap(({ admittedAtMs = 0, followers }) => {
+    const writtenMs = admittedAtMs + offsetMs;
+    return Object.entries(followers).map(([node, { ackedMs }]) => {
+      const confirmedMs = ackedMs === null ? null : writtenMs + ackedMs;
+      return { node, writtenMs, confirmedMs };
+    });
+  });
+  return { writes: traced, coversLoad: offsets.length === acknowledged.length };
+}

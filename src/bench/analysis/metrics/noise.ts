@@ -1,0 +1,72 @@
+/**
+ * Decides whether a value of a figure exceeds another by more than noise: between two runs in `compare`, and between the lines of one run.
+ * `z` is the number of standard errors that count as chance.
+ */
+import { normalQuantile } from '../../../lib/normal.ts';
+import { newcombe, Z95 } from '../../stats/confidence-intervals.ts';
+import type { Reading } from './figures.ts';
+import type { Line } from './line.ts';
+
+/** Means and rates that differ by less than this share count as equal. */
+export const NEARLY_EQUAL = 0.1;
+
+/** The greatest lags of two equal runs differ by the scheduling of their processes. Less than both of these is noise. */
+const MIN_LAG_RATIO = 1.5;
+const MIN_LAG_CHANGE_MS = 50;
+/** The overhead differs between loads even on an idle machine, which one load cannot show. This allows for a factor of two. */
+export const VARYING_SHARE = 0.5;
+/** A read takes a few ms, all of which are overhead. A smaller change comes from the scheduling of the processes. */
+const MIN_READ_CHANGE_MS = 2;
+/** Less than 5 %, because the intervals of a few requests are too narrow, and because stale reads come in bursts. */
+const FALSE_DIFFERENCES = 0.02;
+
+/** Returns the `z` for comparing each of these lines with every other one. Each further pair is another chance of a false difference. */
+export function zAmong(lines: number): number {
+  const pairs = Math.max(1, (lines * (lines - 1)) / 2);
+  return normalQuantile(1 - FALSE_DIFFERENCES / pairs / 2);
+}
+
+/** Treats the requests as independent. */
+export function isHigherShare({ counts: high }: Reading, { counts: low }: Reading, z: number): boolean {
+  return high !== undefined && low !== undefined && newcombe(low, high, z)[0] > 0;
+}
+
+/** Treats the two means as independent, and allows for an overhead that varies by itself. */
+export function isHigherLatency(high: Reading, low: Reading, z: number): boolean {
+  const noiseMs = Math.hypot(chanceMs(high.line, z), chanceMs(low.line, z));
+  const varyingMs = VARYING_SHARE * Math.max(0, overheadMs(high.line) - noiseMs);
+  return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, noiseMs + varyingMs);
+}
+
+export function isHigherReadLatency(high: Reading, low: Reading): boolean {
+  return (1 - VARYING_SHARE) * high.value > low.value + MIN_READ_CHANGE_MS;
+}
+
+/** Clients that wait for their responses are as uncertain in their rate as in their mean latency. */
+export function isHigherRate(high: Reading, low: Reading, z: number): boolean {
+  const chanceOf = ({ line, value }: Reading): number => {
+    const share = chanceMs(line, z) / (line.mean_ms ?? 1);
+    return isClosedLoop(line) && Number.isFinite(share) ? share * value : 0;
+  };
+  return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, Math.hypot(chanceOf(high), chanceOf(low)));
+}
+
+/** A lag is no more precise than its polls. */
+export function isHigherLag(high: Reading, low: Reading): boolean {
+  const resolutionMs = Math.max(MIN_LAG_CHANGE_MS, high.line.lag?.poll_ms ?? 0, low.line.lag?.poll_ms ?? 0);
+  return high.value >= MIN_LAG_RATIO * low.value && high.value - low.value >= resolutionMs;
+}
+
+export function isClosedLoop({ conditions }: Line): boolean {
+  return conditions?.rate == null;
+}
+
+/** Returns how far the mean may be too low by chance. */
+function chanceMs({ ci95_ms: interval, mean_ms: meanMs }: Line, z: number): number {
+  return interval == null || meanMs == null ? Number.POSITIVE_INFINITY : ((interval[1] - meanMs) * z) / Z95;
+}
+
+/** At quorum 0, a write waits for no follower. Under a fault or with loss, the overhead is unknown, and small beside the waits. */
+function overheadMs({ quorum, mean_ms: meanMs, wholeRow }: Line): number {
+  return quorum === 0 ? (meanMs ?? 0) : Math.max(0, wholeRow?.overhead_ms?.mean ?? 0);
+}

@@ -1,0 +1,253 @@
+/**
+ * Parses and evaluates thresholds, the conditions that a run must meet to pass. The notation is that of k6 (`p(95)<900`,
+ * `rate>=10`), with arithmetic on both sides: `abs(mean-model)<50`. A word stands alone: `parity==match`. All of these are
+ * JavaScript expressions; other forms are refused.
+ *
+ * A figure that does not exist meets no threshold, not even one with `!=`. A figure with only a lower bound meets those that hold
+ * for every larger value: `gap>1000`, but never `gap<3000`.
+ * Source: https://grafana.com/docs/k6/latest/using-k6/thresholds/
+ */
+import { parseExpression } from 'vega-expression';
+import { fail, ok, type Result } from '../../../lib/result.ts';
+
+type Comparison = Extract<ReturnType<typeof parseExpression>, { readonly type: 'BinaryExpression' }>;
+type Expression = Comparison['left'];
+
+export interface Threshold {
+  readonly text: string;
+  readonly comparison: Comparison;
+}
+
+/** Something that a threshold can name. */
+export interface Term {
+  /** Its name, followed by its synonyms. */
+  readonly names: readonly [string, ...string[]];
+  /** True for `p`, as in `p(95)`. */
+  readonly hasArgument?: true;
+  /** Its possible values from the best to the worst, if it is a word and not a number. */
+  readonly words?: readonly string[];
+  /** A `share` is a fraction from 0 to 1. */
+  readonly unit?: string;
+  /** For a count, the name of its fraction, to which a limit with `%` applies. */
+  readonly share?: string;
+}
+
+export type Vocabulary = readonly Term[];
+
+export function termNamed<Entry extends Term>(vocabulary: readonly Entry[], name: string): Entry | undefined {
+  return vocabulary.find(({ names }) => names.includes(name));
+}
+
+/** A number that is at least this, and may be any greater one, or any up to `atMost`. */
+export interface AtLeast {
+  readonly atLeast: number;
+  readonly atMost?: number;
+}
+
+/** A word that stands in for an unknown one: a follower that is `unreachable` may also have wrong data. */
+export interface UncertainWord {
+  readonly word: string;
+  readonly mayHide: readonly string[];
+}
+
+export type Value = number | string | AtLeast | UncertainWord | null;
+
+/** Returns the value of a figure by its name and argument, or null if it does not exist. */
+export type Lookup = (name: string, argument: number | null) => Value;
+
+export interface ThresholdJudgement {
+  /** Value of the left side, `>1483` if only a bound of it is known; null if one of the two sides has no value. */
+  readonly got: number | string | null;
+  readonly isMet: boolean;
+}
+
+/** The least and the greatest number that something may be. They are the same for all that is known exactly. */
+type Range = readonly [least: number, most: number];
+
+/** True if it holds for whatever the two may be. */
+const COMPARISONS: Readonly<Record<string, (a: Range, b: Range) => boolean>> = {
+  '<': (a, b) => a[1] < b[0],
+  '<=': (a, b) => a[1] <= b[0],
+  '>': (a, b) => a[0] > b[1],
+  '>=': (a, b) => a[0] >= b[1],
+  '==': (a, b) => a[0] === b[1] && a[1] === b[0],
+  '!=': (a, b) => a[1] < b[0] || a[0] > b[1],
+};
+const ARITHMETIC: Readonly<Record<string, (a: Range, b: Range) => Range>> = {
+  '+': (a, b) => [a[0] + b[0], a[1] + b[1]],
+  '-': (a, b) => [a[0] - b[1], a[1] - b[0]],
+  // No number times infinity: nothing of something without an end is nothing.
+  '*': (a, b) => hullOf(a, b, (x, y) => ((x === 0 && !Number.isNaN(y)) || (y === 0 && !Number.isNaN(x)) ? 0 : x * y)),
+  '/': (a, b) => (b[0] <= 0 && b[1] >= 0 ? NOTHING : hullOf(a, b, (x, y) => x / y)),
+};
+const NOTHING: Range = [Number.NaN, Number.NaN];
+/** The longest text, in characters, so that no nesting can exhaust the stack. */
+export const MAX_THRESHOLD_LENGTH = 500;
+
+/** Returns the threshold, or a sentence that says what is wrong with the text. */
+export function parseThreshold(text: string, vocabulary: Vocabulary): Result<Threshold> {
+  if (text.length > MAX_THRESHOLD_LENGTH)
+    return fail(`expected a threshold of at most ${MAX_THRESHOLD_LENGTH} characters, got ${text.length}`);
+  const comparison = comparisonIn(text);
+  const expected = comparison === null ? 'a threshold like p(95)<900 or parity==match' : mistakeIn(comparison, vocabulary);
+  if (comparison !== null && expected === null) return ok({ text: text.trim(), comparison });
+  return fail(`expected ${expected}, got ${JSON.stringify(text)}`);
+}
+
+function comparisonIn(text: string): Comparison | null {
+  try {
+    const parsed = parseExpression(text);
+    return parsed.type === 'BinaryExpression' && Object.hasOwn(COMPARISONS, parsed.operator) ? parsed : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Returns what was expected instead; null if there is no mistake. */
+function mistakeIn({ left, operator, right }: Comparison, vocabulary: Vocabulary): string | null {
+  const allowed = termNamed(vocabulary, nameOf(left))?.words;
+  if (allowed === undefined) return mistakeOf(left, vocabulary) ?? mistakeOf(right, vocabulary);
+  const isRight = (operator === '==' || operator === '!=') && allowed.includes(nameOf(right));
+  return isRight ? null : `${nameOf(left)} == or != one of ${allowed.join(', ')}`;
+}
+
+/** Does the same for one side of a comparison of numbers. */
+function mistakeOf(expression: Expression, vocabulary: Vocabulary): string | null {
+  const figure = `a figure among ${describeVocabulary(vocabulary)}`;
+  switch (expression.type) {
+    case 'Literal':
+      return typeof expression.value === 'number' ? null : figure;
+    case 'Identifier': {
+      const term = termNamed(vocabulary, expression.name);
+      if (term?.words) return `${expression.name} alone on the left, because it is a word`;
+      return term === undefined || term.hasArgument ? figure : null;
+    }
+    case 'UnaryExpression':
+      return expression.operator === '-' ? mistakeOf(expression.argument, vocabulary) : figure;
+    case 'BinaryExpression':
+      if (!Object.hasOwn(ARITHMETIC, expression.operator)) return 'one comparison of sums and products';
+      return mistakeOf(expression.left, vocabulary) ?? mistakeOf(expression.right, vocabulary);
+    case 'CallExpression': {
+      const { name, argument } = callOf(expression);
+      if (name === 'abs' && argument !== undefined) return mistakeOf(argument, vocabulary);
+      if (!termNamed(vocabulary, name)?.hasArgument) return figure;
+      const value = argument?.type === 'Literal' ? Number(argument.value) : 0;
+      return value > 0 && value <= 100 ? null : `${name}(…) of a number above 0 and up to 100`;
+    }
+    default:
+      return figure;
+  }
+}
+
+function nameOf(expression: Expression): string {
+  return expression.type === 'Identifier' ? expression.name : '';
+}
+
+/** Returns name and argument of a call like `p(95)`. */
+function callOf({ callee, arguments: given }: Extract<Expression, { readonly type: 'CallExpression' }>) {
+  const [argument] = given.length === 1 ? given : [];
+  return { name: callee.type === 'Identifier' ? callee.name : '', argument: argument?.type === 'SpreadElement' ? undefined : argument };
+}
+
+export function judge({ comparison: { left, operator, right } }: Threshold, lookup: Lookup): ThresholdJudgement {
+  const found = left.type === 'Identifier' ? wordOf(lookup(left.name, null)) : null;
+  if (found !== null) {
+    const named = nameOf(right);
+    const isTrue = (named === found.word) === (operator === '==');
+    return { got: found.word, isMet: isTrue && !found.mayHide.includes(named) };
+  }
+  const got = evaluate(left, lookup);
+  const wanted = evaluate(right, lookup);
+  if (!isKnown(got) || !isKnown(wanted)) return { got: null, isMet: false };
+  return { got: textOf(got), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
+}
+
+function wordOf(value: Value): UncertainWord | null {
+  if (typeof value === 'string') return { word: value, mayHide: [] };
+  return typeof value === 'object' && value !== null && 'word' in value ? value : null;
+}
+
+/** Returns the terms that a threshold names. In `verdict==ok`, `ok` is a value and not a term. */
+export function termsIn<Entry extends Term>(text: string, vocabulary: readonly Entry[]): Entry[] {
+  const comparison = comparisonIn(text);
+  if (comparison === null) return [];
+  const left = termNamed(vocabulary, nameOf(comparison.left));
+  return left?.words ? [left] : namesIn(comparison).flatMap((name) => termNamed(vocabulary, name) ?? []);
+}
+
+export function namesIn(expression: Expression): string[] {
+  switch (expression.type) {
+    case 'Identifier':
+      return [expression.name];
+    case 'UnaryExpression':
+      return namesIn(expression.argument);
+    case 'BinaryExpression':
+      return [...namesIn(expression.left), ...namesIn(expression.right)];
+    case 'CallExpression': {
+      const { name, argument } = callOf(expression);
+      return name === 'abs' && argument !== undefined ? namesIn(argument) : [name];
+    }
+    default:
+      return [];
+  }
+}
+
+/** Drops the error of binary fractions, so that `0.1+0.2==0.3` holds. */
+function rounded([least, most]: Range): Range {
+  return [Number(least.toPrecision(14)), Number(most.toPrecision(14))];
+}
+
+/** Returns true if at least one end is a number. */
+function isKnown([least, most]: Range): boolean {
+  return !Number.isNaN(least) && !Number.isNaN(most) && (Number.isFinite(least) || Number.isFinite(most));
+}
+
+function textOf([least, most]: Range): number | string {
+  if (least === most) return least;
+  return Number.isFinite(least) ? `>${Math.floor(least)}` : `<${Math.ceil(most)}`;
+}
+
+/** Returns NOTHING if a figure does not exist, or if something is divided by zero. */
+function evaluate(expression: Expression, lookup: Lookup): Range {
+  switch (expression.type) {
+    case 'Literal':
+      return rangeOf(Number(expression.value));
+    case 'Identifier':
+      return rangeOf(lookup(expression.name, null));
+    case 'UnaryExpression': {
+      const [least, most] = evaluate(expression.argument, lookup);
+      return [0 - most, 0 - least];
+    }
+    case 'BinaryExpression':
+      return ARITHMETIC[expression.operator]?.(evaluate(expression.left, lookup), evaluate(expression.right, lookup)) ?? NOTHING;
+    case 'CallExpression': {
+      const { name, argument } = callOf(expression);
+      const value = argument === undefined ? NOTHING : evaluate(argument, lookup);
+      return name === 'abs' ? distanceFromZero(value) : rangeOf(lookup(name, value[0]));
+    }
+    default:
+      return NOTHING;
+  }
+}
+
+function rangeOf(value: Value): Range {
+  if (typeof value === 'object' && value !== null && 'atLeast' in value) return [value.atLeast, value.atMost ?? Infinity];
+  return typeof value === 'number' ? [value, value] : NOTHING;
+}
+
+function distanceFromZero([least, most]: Range): Range {
+  if (Number.isNaN(least)) return NOTHING;
+  const ends = [Math.abs(least), Math.abs(most)];
+  return [least <= 0 && most >= 0 ? 0 : Math.min(...ends), Math.max(...ends)];
+}
+
+/** Returns the range of all results of an operation that grows or falls with each of its operands. */
+function hullOf(a: Range, b: Range, operation: (x: number, y: number) => number): Range {
+  const ends = a.flatMap((x) => b.map((y) => operation(x, y)));
+  return [Math.min(...ends), Math.max(...ends)];
+}
+
+/** Returns all names for a message: `mean, p(…), parity`. */
+export function describeVocabulary(vocabulary: Vocabulary): string {
+  return vocabulary.flatMap(({ names, hasArgument }) => (hasArgument ? `${names[0]}(…)` : names)).join(', ');
+}

@@ -1,0 +1,236 @@
+/**
+ * Infers how a leader sends writes to its followers. Each common strategy predicts a curve of latency by quorum from the simulated delays.
+ * A strategy is reported only if its curve fits clearly better than the others, and the single writes do not contradict it. Single writes
+ * are sent one at a time, apart from the load, and all followers are read after each.
+ */
+import { type Distribution, meanOf } from '../../../lib/distribution.ts';
+import { expectedKth } from '../../stats/order-statistic.ts';
+import { mean, meanInterval95 } from '../../stats/statistics.ts';
+import type { LabResult } from '../schemas/result-schema.ts';
+
+/**
+ * What a write waits for.
+ * - `quorum`: as many followers as the quorum says, and all receive it at once
+ * - `one fewer`: the same with one follower fewer, because the leader counts itself
+ * - `all`: all followers, whatever the quorum is
+ * - `none`: no follower
+ * - `same followers`: as many as the quorum says, but always the same ones instead of the fastest
+ * - `one first`: a certain follower, and then the rest of the quorum, for which the others receive it at once
+ * - `in turn`: the quorum, and a follower receives the write only when the one before has acknowledged it
+ * - `all in turn`: the same for all followers, whatever the quorum is
+ */
+export type FanOutStrategy = 'quorum' | 'one fewer' | 'all' | 'none' | 'same followers' | 'one first' | 'in turn' | 'all in turn';
+
+export interface FanOut {
+  /** The strategy. */
+  readonly way: FanOutStrategy;
+  /** True if the leader handles one write at a time. */
+  readonly isQueued: boolean;
+}
+
+export interface MeasuredMean {
+  readonly quorum: number;
+  readonly meanMs: number;
+  /** True if the machine was busy before this load. */
+  readonly isBusy: boolean;
+}
+
+export type SingleWrites = NonNullable<LabResult['single_writes']>;
+
+export interface FanOutEvidence {
+  readonly means: readonly MeasuredMean[];
+  /** Those of all followers; none if they are unknown. */
+  readonly delays: readonly Distribution[];
+  /** The number of concurrent writes of the loads. */
+  readonly inFlight: number;
+  /** Null in runs of older versions, and in runs that ended before these writes. */
+  readonly single: SingleWrites | null;
+}
+
+const STRATEGIES: readonly FanOutStrategy[] = [
+  'quorum',
+  'one fewer',
+  'all',
+  'none',
+  'same followers',
+  'one first',
+  'in turn',
+  'all in turn',
+];
+
+/** With fewer rows, several strategies fit if the program itself takes some time. */
+export const MIN_ROWS = 3;
+
+/**
+ * The *distance* of a row is its measured latency minus the predicted wait, as a fraction of the mean delay, or of half the predicted wait
+ * if that is longer. The *misfit* of a strategy is its largest distance after a constant overhead is subtracted; see `misfitOf`.
+ */
+interface Tolerance {
+  /** A strategy fits if its misfit is at most this. */
+  readonly misfit: number;
+  /** The largest constant overhead of a write that is subtracted before the comparison. */
+  readonly overhead: number;
+}
+
+const IDLE_TOLERANCE: Tolerance = { misfit: 0.25, overhead: 0.3 };
+const BUSY_TOLERANCE: Tolerance = { misfit: 0.55, overhead: 0.7 };
+/** The share of that overhead that is added to the misfit, so that a strategy that needs less of it is preferred. */
+const OVERHEAD_WEIGHT = 0.5;
+/** By how much the misfit of all other strategies must be larger. */
+const MIN_MISFIT_MARGIN = 0.1;
+/** A single write is clearly faster if it takes at most this fraction of the time, and less by this fraction of the mean delay. */
+const SINGLE_WRITE_SPEEDUP = { fraction: 2 / 3, savedDelays: 0.3 };
+/** With fewer acknowledged single writes, they count as not made. */
+const MIN_SINGLE_WRITES = 5;
+
+/** Returns null if the latencies fit no strategy, or several. */
+export function inferFanOut(evidence: FanOutEvidence): FanOut | null {
+  const { means, single } = evidence;
+  // Without single writes nothing would contradict a curve that a busy machine has produced.
+  const mayBeDisturbed = acknowledgedOf(single).length > 0 && means.some(({ isBusy }) => isBusy);
+  const best = mayBeDisturbed ? (bestFit(evidence, BUSY_TOLERANCE) ?? fitWithoutOneRow(evidence)) : bestFit(evidence, IDLE_TOLERANCE);
+  return best !== null && isConsistent(best, evidence) ? best : null;
+}
+
+/** Returns the mean latency that a strategy predicts. */
+export function predictedLatencyMs({ way: strategy, isQueued }: FanOut, { delays, inFlight }: FanOutEvidence, quorum: number): number {
+  return (isQueued ? inFlight : 1) * predictedWaitMs(strategy, delays, quorum);
+}
+
+export function meanDelayOf({ delays }: Pick<FanOutEvidence, 'delays'>): number {
+  return mean(delays.map(meanOf));
+}
+
+/** The mean latency of one quorum with a single client, and under load. */
+export interface Queueing {
+  readonly quorum: number;
+  readonly singleMs: number;
+  readonly loadedMs: number;
+  readonly isBusy: boolean;
+}
+
+/** Returns null unless single writes were clearly faster than those of the load. */
+export function detectQueueing(evidence: FanOutEvidence): Queueing | null {
+  const { single, means } = evidence;
+  const latencies = acknowledgedOf(single).map(({ latency_ms: ms }) => ms);
+  const row = means.find(({ quorum }) => quorum === single?.quorum);
+  const [, upperBoundMs] = meanInterval95(latencies) ?? [];
+  if (row === undefined || upperBoundMs === undefined) return null;
+  const isFaster =
+    upperBoundMs <= SINGLE_WRITE_SPEEDUP.fraction * row.meanMs &&
+    row.meanMs - upperBoundMs >= SINGLE_WRITE_SPEEDUP.savedDelays * meanDelayOf(evidence);
+  return isFaster ? { quorum: row.quorum, singleMs: mean(latencies), loadedMs: row.meanMs, isBusy: row.isBusy } : null;
+}
+
+/** Returns for each acknowledged single write the followers that had it; writes with a follower that could not be read are left out. */
+export function holdersOf(single: SingleWrites | null): (readonly string[])[] {
+  const holders = acknowledgedOf(single).flatMap(({ stored_on: nodes }) => (nodes === null ? [] : [nodes]));
+  return holders.length < MIN_SINGLE_WRITES ? [] : holders;
+}
+
+/** Returns the followers that had every write of `holdersOf`. */
+export function constantHoldersOf(single: SingleWrites | null): string[] {
+  const holders = holdersOf(single);
+  return (holders[0] ?? []).filter((node) => holders.every((nodes) => nodes.includes(node)));
+}
+
+function acknowledgedOf(single: SingleWrites | null): SingleWrites['writes'] {
+  const acknowledged = single?.writes.filter(({ ok }) => ok) ?? [];
+  return acknowledged.length < MIN_SINGLE_WRITES ? [] : acknowledged;
+}
+
+function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null {
+  const { means, delays, inFlight } = evidence;
+  const scaleMs = meanDelayOf(evidence);
+  if (means.length < MIN_ROWS || !(scaleMs > 0)) return null;
+  const fitOf = (strategy: FanOutStrategy, isQueued: boolean) => {
+    const distances = means.map(({ quorum, meanMs }) => {
+      const waitMs = predictedWaitMs(strategy, delays, quorum);
+      return (meanMs / (isQueued ? inFlight : 1) - waitMs) / Math.max(scaleMs, waitMs / 2);
+    });
+    return { fanOut: { way: strategy, isQueued }, misfit: misfitOf(distances, tolerance) };
+  };
+  // A leader that waits for no follower needs almost no time, even for one write after the other.
+  const queued = STRATEGIES.filter((strategy) => inFlight > 1 && strategy !== 'none');
+  const fits = [...STRATEGIES.map((strategy) => fitOf(strategy, false)), ...queued.map((strategy) => fitOf(strategy, true))];
+  // This curve lies between others, so it would keep them from fitting clearly best even if the single writes rule it out.
+  const rivals = fits.filter(({ fanOut }) => fanOut.way !== 'same followers' || isConsistent(fanOut, evidence));
+  const [best, next] = rivals.sort((a, b) => a.misfit - b.misfit);
+  if (best === undefined || next === undefined) return null;
+  return best.misfit <= tolerance.misfit && next.misfit > best.misfit + MIN_MISFIT_MARGIN ? best.fanOut : null;
+}
+
+/** A busy machine can slow down a single load by any amount. Returns the strategy that fits the other rows, if there is exactly one. */
+function fitWithoutOneRow(evidence: FanOutEvidence): FanOut | null {
+  const found = evidence.means.flatMap((row) => {
+    const fanOut = row.isBusy ? bestFit({ ...evidence, means: evidence.means.filter((other) => other !== row) }, IDLE_TOLERANCE) : null;
+    return fanOut !== null && row.meanMs > predictedLatencyMs(fanOut, evidence, row.quorum) ? [fanOut] : [];
+  });
+  const [first = null] = found;
+  return found.every(({ way: strategy, isQueued }) => strategy === first?.way && isQueued === first.isQueued) ? first : null;
+}
+
+/**
+ * Returns false if the single writes contradict a strategy. Followers are read after the acknowledgement, so more of them may have a write.
+ */
+function isConsistent({ way: strategy, isQueued }: FanOut, evidence: FanOutEvidence): boolean {
+  const { single, delays } = evidence;
+  const queueing = detectQueueing(evidence);
+  const wouldShowQueue = single !== null && acknowledgedOf(single).length > 0 && predictedWaitMs(strategy, delays, single.quorum) > 0;
+  if (isQueued && wouldShowQueue && queueing === null) return false;
+  // On a busy machine, a load is slower than single writes whatever the leader does.
+  if (!isQueued && queueing?.isBusy === false) return false;
+  const holders = holdersOf(single);
+  // These curves are close to that of a slow leader that waits for its quorum.
+  if (single === null || holders.length === 0) return strategy !== 'one first' && strategy !== 'same followers';
+  const minHolders = Math.min(...holders.map(({ length }) => length));
+  const constantHolders = constantHoldersOf(single).length;
+  switch (strategy) {
+    case 'quorum':
+      return minHolders >= single.quorum;
+    case 'one fewer':
+      return minHolders === single.quorum - 1;
+    case 'none':
+      return minHolders < single.quorum;
+    case 'all':
+    case 'all in turn':
+      return minHolders === delays.length;
+    case 'same followers':
+      return constantHolders >= single.quorum && constantHolders < delays.length;
+    case 'one first':
+      // Only at quorum 1 does a write wait for the fixed follower alone, so that the holders set it apart from the others.
+      return single.quorum === 1 && constantHolders >= 1 && minHolders < delays.length;
+    case 'in turn':
+      return constantHolders >= single.quorum;
+  }
+}
+
+/** Returns the mean time that a write waits for its followers. */
+function predictedWaitMs(strategy: FanOutStrategy, delays: readonly Distribution[], quorum: number): number {
+  const meanMs = meanDelayOf({ delays });
+  switch (strategy) {
+    case 'quorum':
+      return expectedKth(delays, quorum);
+    case 'one fewer':
+      return expectedKth(delays, Math.max(0, quorum - 1));
+    case 'all':
+      return expectedKth(delays, delays.length);
+    case 'none':
+      return 0;
+    case 'same followers':
+      return expectedKth(delays.slice(0, quorum), quorum);
+    case 'one first':
+      return meanMs + expectedKth(delays.slice(1), Math.max(0, quorum - 1));
+    case 'in turn':
+      return quorum * meanMs;
+    case 'all in turn':
+      return delays.length * meanMs;
+  }
+}
+
+/** Returns the largest residual after a constant overhead is subtracted from all rows, plus a penalty for that overhead. */
+function misfitOf(distances: readonly number[], tolerance: Tolerance): number {
+  const middle = (Math.min(...distances) + Math.max(...distances)) / 2;
+  const overhead = Math.min(tolerance.overhead, Math.max(0, middle));
+  return Math.max(...distances.map((distance) => Math.abs(distance - overhead))) + OVERHEAD_WEIGHT * overhead;
+}

@@ -1,0 +1,66 @@
+/** Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts). */
+
+import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
+import { toleratedOutagesIn } from '../rows/row-figures.ts';
+import type { BenchResult, DatabaseResult, QuorumResult, QuorumTradeoffs, RunResult } from '../schemas/result-schema.ts';
+import { existingAdvice, type Placement } from './advice.ts';
+import { computeTradeoffs, type MeasuredCost } from './quorum-tradeoffs.ts';
+import { followerIds, observedSlowFollower } from './slow-follower.ts';
+
+type Samples = ReadonlyMap<string, readonly Sample[]>;
+
+/** Returns the result with an answer in each sweep of the quorum. One that a run has already is kept, because its requests may be gone. */
+export function addTradeoffs(result: RunResult, samples: Samples): RunResult {
+  // The rules of the user's own program are not known, so there is no advice for it.
+  if (result.lab !== undefined) return result;
+  return { ...result, sweeps: result.sweeps.map((sweep) => addSweepTradeoffs(sweep, samples, result.database)) };
+}
+
+export function addSweepTradeoffs(sweep: BenchResult, samples: Samples, database?: DatabaseResult): BenchResult {
+  if (sweep.answer !== undefined || sweep.sweep.parameter !== 'quorum') return sweep;
+  const ids = followerIds(sweep.cluster);
+  const costs = sweep.results.map((row) => ({
+    ...costOf(row, samples.get(row.row) ?? []),
+    waitsFor: observedSlowFollower(row, ids),
+  }));
+  const { store, followers } = sweep.cluster;
+  const source = database !== undefined && database.forecast.length > 0 ? 'forecast' : 'measured';
+  const answer = computeTradeoffs({ source, store, followers, placement: placementOf(sweep, database), costs });
+  if (answer === null) return sweep;
+  return { ...sweep, answer: database?.topology === undefined ? withObservedOutages(answer, sweep) : answer };
+}
+
+export function placementOf(sweep: BenchResult, database: DatabaseResult | undefined): Placement {
+  return database === undefined ? sweep.cluster : { ...sweep.cluster, existing: existingAdvice(database, sweep) };
+}
+
+/** Subtracts the followers that were unreachable from those that may be down, as the rows do. */
+function withObservedOutages(answer: QuorumTradeoffs, { results }: BenchResult): QuorumTradeoffs {
+  const quorums = answer.quorums.map((each) => {
+    const row = results.find(({ quorum }) => quorum === each.quorum);
+    return row === undefined ? each : { ...each, may_be_away: Math.min(each.may_be_away, toleratedOutagesIn(row)) };
+  });
+  return { ...answer, quorums };
+}
+
+function costOf({ quorum, verdict, row_locks_ms: locksMs = 0 }: QuorumResult, samples: readonly Sample[]): MeasuredCost {
+  const writes = inOrderOfDraws(measured(samples, 'put'));
+  return {
+    quorum,
+    latencies: Array.from(writes, (write) => (write?.ok ? latencyOf(write) : null)),
+    // Waiting for a row lock does not count as a cost of the machine: it grows with the delays (stats/row-locks.ts).
+    waits: Array.from(writes, (write) => (write?.ok && write.floorMs !== null ? write.floorMs + locksMs : null)),
+    isUnreliable: verdict !== 'ok',
+  };
+}
+
+/**
+ * Sorts the writes so that number i met the delays of draw i. The leader draws in the order of versions. A failed write has no
+ * version, so it is placed by the time when it was due, which is only approximate.
+ */
+function inOrderOfDraws(writes: readonly Sample[]): readonly (Sample | undefined)[] {
+  if (writes.every(({ version }) => version !== null)) return writes.toSorted((a, b) => sequenceOf(a) - sequenceOf(b));
+  const due: Sample[] = [];
+  for (const write of writes) due[write.index] = write;
+  return due;
+}

@@ -1,0 +1,102 @@
+/** Gives the rules of a database (databases/advice) what a run or a forecast has found: the topology and the latencies. */
+import { advise, type Costs } from '../../../databases/advice/advise.ts';
+import { hasSameList } from '../../../databases/advice/compare.ts';
+import { awaitedCount, type Latency, measuredLevelOf } from '../../../databases/advice/evaluate.ts';
+import type { Advice, SettingLatency, Topology } from '../../../databases/advice/topology.ts';
+import { descriptorOf, type MeasuredDescriptor } from '../../../databases/traits.ts';
+import { delaysOf, recordedDelays } from '../../../lib/delay-plan.ts';
+import { expectedKth } from '../../stats/order-statistic.ts';
+import type { BenchResult, DatabaseResult, QuorumTradeoffs } from '../schemas/result-schema.ts';
+import { isAsFastAs } from './recommendation.ts';
+
+/** The nodes that were measured, with their zones and delays. */
+export interface Placement {
+  readonly nodes: readonly { readonly id: string; readonly zone?: string | undefined }[];
+  readonly leader: string;
+  /** As a result records them. */
+  readonly delay: string;
+  /** Present for an existing database. */
+  readonly existing?: Advice | undefined;
+}
+
+const NOT_ESTIMATED = { ms: null, unknown_because: 'an earlier version of kvctl made this run, and estimated it from medians' };
+const NOT_RECORDED: Topology = {
+  source: 'observed',
+  primary: { is_persistent: true },
+  replicas: [],
+  obstacle: 'an earlier version of kvctl made this run, and did not record which replicas can acknowledge a commit',
+};
+
+/** Returns the advice for this database, if its replicas were those of the answer. */
+export function adviceOf(descriptor: MeasuredDescriptor, answer: Pick<QuorumTradeoffs, 'quorums'>, placement: Placement): Advice {
+  if (placement.existing !== undefined) return placement.existing;
+  const { quorums } = answer;
+  const costs: Costs = {
+    quorums: quorums.filter(({ ms }) => ms != null).map(({ quorum }) => quorum),
+    latency: latencyOf(quorums, placement),
+    isAlike: (quorum, lower) => quorums.some((each) => each.quorum === quorum && isAsFastAs(each, lower)),
+  };
+  return advise(descriptor, topologyOf(placement), costs);
+}
+
+export function topologyOf({ nodes, leader }: Placement): Topology {
+  const placed = (zone: string | undefined): { readonly zone?: string } => (zone === undefined ? {} : { zone });
+  return {
+    source: 'given',
+    primary: { ...placed(nodes.find(({ id }) => id === leader)?.zone), is_persistent: true },
+    replicas: nodes.filter(({ id }) => id !== leader).map(({ id, zone }) => ({ id, name: id, ...placed(zone), condition: 'streaming' })),
+  };
+}
+
+/** The rows wait for the fastest of all followers. Any other latency is the cost of a write itself plus the delays that it waits for. */
+function latencyOf(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay }: Placement): Latency {
+  const followers = nodes.map(({ id }) => id).filter((id) => id !== leader);
+  const waitFor = (quorum: number, ids: readonly string[]): number | null => {
+    if (quorum === 0) return 0;
+    const delays = delaysOf(recordedDelays(delay), ids);
+    return delays.length < ids.length || quorum > delays.length ? null : expectedKth(delays, quorum);
+  };
+  return ({ quorum, replicas: ids }) => {
+    const row = rows.find((each) => each.quorum === quorum);
+    if (row !== undefined && (quorum === 0 || ids.length === followers.length)) return { ms: row.ms ?? null, is_estimated: false };
+    const lowest = rows.find(({ ms }) => ms != null);
+    const lowestWaitMs = lowest === undefined ? null : waitFor(lowest.quorum, followers);
+    const waitMs = waitFor(quorum, ids);
+    if (lowest?.ms == null || lowestWaitMs === null || waitMs === null) return { ms: null, is_estimated: true };
+    return { ms: Math.max(0, lowest.ms - lowestWaitMs) + waitMs, is_estimated: true };
+  };
+}
+
+/** Evaluates the settings of an existing database. */
+export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Advice | undefined {
+  const descriptor = descriptorOf(sweep.cluster.store);
+  const quorums = sweep.results.filter(({ successes }) => successes > 0).map(({ quorum }) => quorum);
+  const costs = { quorums: quorums.toSorted((a, b) => a - b), latency: existingLatency(database, sweep), isAlike: () => false };
+  return descriptor === null ? undefined : advise(descriptor, database.topology ?? NOT_RECORDED, costs);
+}
+
+/** A setting with the present list of replicas has the latency of real commits, or none. Any other setting has an estimate. */
+export function existingLatency(database: DatabaseResult, { results }: BenchResult): Latency {
+  const { topology, commit_levels: levels, estimates, replicas } = database;
+  const present = topology?.present;
+  return (setting) => {
+    const row = results.find(({ quorum }) => quorum === awaitedCount(setting));
+    // Without a setting of the server, each write asks for its own quorum, so all rows are real commits.
+    if (present === undefined) return measuredLatency(row);
+    if (hasSameList(present, setting) || (present.quorum === 0 && setting.quorum === 0)) {
+      const commits = levels.find(({ level }) => level === measuredLevelOf(setting));
+      const waitsOnlyForPrimary = awaitedCount(setting) === 0 && setting.level !== 'off';
+      return measuredLatency(commits ?? (waitsOnlyForPrimary ? row : undefined));
+    }
+    // Older versions stored no estimates, but only rows, which wait until any of the replicas have flushed a write.
+    const waitsLikeRow = replicas.every(({ id }) => setting.replicas.includes(id)) && measuredLevelOf(setting) === 'on';
+    const fallback = setting.quorum === 0 || waitsLikeRow ? measuredLatency(row) : NOT_ESTIMATED;
+    const { ms, unknown_because, times_out }: SettingLatency = estimates?.find((each) => hasSameList(each, setting)) ?? fallback;
+    return { ms, unknown_because, times_out, is_estimated: true };
+  };
+}
+
+function measuredLatency(row?: Pick<DatabaseResult['commit_levels'][number], 'avg_latency_ms' | 'unknown_because'>): ReturnType<Latency> {
+  if (row?.avg_latency_ms != null) return { ms: row.avg_latency_ms, is_estimated: false };
+  return { ms: null, is_estimated: false, unknown_because: row?.unknown_because ?? 'no commit with this setting was completed' };
+}

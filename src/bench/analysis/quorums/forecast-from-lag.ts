@@ -1,0 +1,92 @@
+/**
+ * Computes what each write quorum would have cost, from writes that waited for no follower and the time that each replica took to
+ * store them.
+ *
+ * A commit that waits for k replicas returns when the primary and the k-th replica have stored it. So its latency is that of the
+ * write without a quorum plus the k-th smallest of these times.
+ */
+
+import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+
+export interface ObservedWrite {
+  /** The write as it was made, without a quorum. */
+  readonly sample: Sample;
+  /** How long each replica took to have it, by its id, from when the primary had it; null: it did not get it in time. */
+  readonly lags: ReadonlyMap<string, Ms | null>;
+  /** The same for what a commit waits for at the present level of PostgreSQL, if that is not the flush. */
+  readonly levelLags?: ReadonlyMap<string, Ms | null> | undefined;
+  /** The same until each replica had applied it. Empty except for the last write; absent where storing a write applies it. */
+  readonly applyLags?: ReadonlyMap<string, Ms | null> | undefined;
+}
+
+/** Returns the times after which the replicas would acknowledge a commit. */
+export function ackLags({ lags, levelLags }: Omit<ObservedWrite, 'sample'>): ObservedWrite['lags'] {
+  return levelLags ?? lags;
+}
+
+/** Returns how long the write would have waited for k replicas; null if fewer got it. */
+export function waitFor(write: Omit<ObservedWrite, 'sample'>, k: number): Ms | null {
+  if (k === 0) return 0;
+  const known = [...ackLags(write).values()].filter((ms) => ms !== null).sort((a, b) => a - b);
+  return known[k - 1] ?? null;
+}
+
+/**
+ * Returns the write as a client would have seen it at quorum k. `lags` are the times of the replicas in addition to the write's
+ * own. The write failed if fewer than k replicas got it.
+ */
+export function atQuorum<T extends Answered>(write: T, lags: ObservedWrite['lags'], k: number): T {
+  if (!write.ok) return write;
+  const waitMs = waitFor({ lags }, k);
+  if (waitMs === null) return { ...write, ok: false, status: 0, error: 'quorum_not_met', version: null };
+  const alone = write.endMs - write.startMs;
+  return { ...write, endMs: write.endMs + waitMs, acks: k, storeMs: alone, quorumMs: alone + waitMs, floorMs: waitMs };
+}
+
+type Answered = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'intendedMs'>;
+
+/** Returns the writes as one client would have seen them at quorum k, each sent when the one before was acknowledged. */
+export function forecast(writes: readonly ObservedWrite[], k: number): readonly Sample[] {
+  let nowMs = 0;
+  return writes.map(({ sample, ...times }) => {
+    const endMs = nowMs + sample.endMs - sample.startMs;
+    const made = atQuorum({ ...sample, quorum: k, intendedMs: nowMs, startMs: nowMs, endMs }, ackLags(times), k);
+    nowMs = made.endMs;
+    return made;
+  });
+}
+
+/** Returns when k replicas had both stored and acknowledged the write; null if fewer did. */
+export function storedAndAckedAt(write: Omit<ObservedWrite, 'sample'>, k: number): Ms | null {
+  const ackMs = waitFor(write, k);
+  return ackMs === null ? null : Math.max(ackMs, waitFor({ lags: write.lags }, k) ?? 0);
+}
+
+/** Returns, for each replica by its id, the share of the writes that it had stored when quorum k acknowledged them. */
+export function heldAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap<string, number> {
+  const acknowledged = writes.flatMap(({ sample, lags, levelLags }) => {
+    const waitMs = sample.ok ? storedAndAckedAt({ lags, levelLags }, k) : null;
+    return waitMs === null ? [] : [{ lags, waitMs }];
+  });
+  const ids = [...(writes[0]?.lags.keys() ?? [])];
+  const countOf = (id: string) => acknowledged.filter(({ lags, waitMs }) => (lags.get(id) ?? Number.POSITIVE_INFINITY) <= waitMs).length;
+  return new Map(acknowledged.length === 0 ? [] : ids.map((id) => [id, countOf(id) / acknowledged.length]));
+}
+
+export function traceFromLag(writes: readonly ObservedWrite[]): readonly WriteTrace[] {
+  return writes.flatMap(({ sample, ...lags }) => {
+    if (!sample.ok || sample.version === null) return [];
+    const storedMs = sample.endMs - sample.startMs;
+    const times = (ms: Ms | null) => ({ delayMs: ms ?? 0, sentMs: null, ackedMs: ms === null ? null : storedMs + ms });
+    return [
+      {
+        version: sample.version,
+        need: 0,
+        storedMs,
+        followers: Object.fromEntries([...ackLags(lags)].map(([id, ms]) => [id, times(ms)] as const)),
+      },
+    ];
+  });
+}

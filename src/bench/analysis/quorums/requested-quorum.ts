@@ -1,0 +1,38 @@
+/**
+ * A command of the user, or a variable that kvctl has assumed, only requests a quorum. The measurement confirms it if writes take clearly
+ * longer at the highest quorum than at the lowest.
+ */
+import { reliabilityOf } from '../rows/caveats.ts';
+import { withBatchInterval } from '../rows/figure-limits.ts';
+import type { LabResult, QuorumResult } from '../schemas/result-schema.ts';
+
+/** The intervals of the two means must be this factor apart, because the speed of a machine also changes between rows. */
+const MIN_RISE = 1.05;
+
+type QuorumSource = Pick<LabResult, 'set_with' | 'is_quorum_assumed'>;
+
+export function isQuorumRequested(lab: QuorumSource): boolean {
+  return lab.is_quorum_assumed === true || lab.set_with?.quorum === '--quorum-cmd';
+}
+
+/** Returns true if several quorums were requested and measured, and their latencies do not confirm them. */
+export function showsNoEffect(lab: QuorumSource, rows: readonly QuorumResult[]): boolean {
+  const measured = rows
+    .filter(({ successes }) => successes > 0)
+    .map(withBatchInterval)
+    .toSorted((a, b) => a.quorum - b.quorum);
+  const [lowest, highest] = [measured[0], measured.at(-1)];
+  if (!isQuorumRequested(lab) || lowest === undefined || highest === undefined || lowest.quorum === highest.quorum) return false;
+  if (lowest.ci95_ms === null || highest.ci95_ms === null) return true;
+  return highest.ci95_ms[0] <= MIN_RISE * lowest.ci95_ms[1];
+}
+
+/** Returns the rows, marked if their quorums show no effect. A later row can remove the mark from earlier ones. */
+export function judgedByEffect(lab: QuorumSource, rows: readonly QuorumResult[]): QuorumResult[] {
+  const marks = showsNoEffect(lab, rows) ? [{ code: 'quorum_unconfirmed' } as const] : [];
+  return rows.map((row) => {
+    if (row.successes === 0) return row;
+    const others = row.caveats.filter(({ code }) => code !== 'quorum_unconfirmed');
+    return { ...row, ...reliabilityOf([...marks, ...others]) };
+  });
+}

@@ -1,0 +1,129 @@
+/**
+ * Why the mean of a row is not reliable, as codes with data. Decisions read only the codes. The sentences are made here once, stored in
+ * `reasons` in the same order, and only shown.
+ */
+import { z } from 'zod';
+import type { Document } from '../../../lib/document.ts';
+import { formatMs } from '../../../lib/units.ts';
+
+const nodes = z.array(z.string());
+
+export const caveatSchema = z.discriminatedUnion('code', [
+  z.object({
+    code: z.enum([
+      'no_writes',
+      'failed_writes',
+      'dropped_requests',
+      'generator_stalled',
+      'machine_busy',
+      'generator_busy',
+      'leader_busy',
+      'interrupted',
+      'above_curve',
+      'quorum_unconfirmed',
+      'network_changed',
+    ]),
+  }),
+  /** `is_queued` is present if several clients kept the leader or the load generator busy. */
+  z.object({ code: z.literal('short_delays'), is_queued: z.literal(true).optional() }),
+  z.object({ code: z.literal('quorum_changed'), from: z.number(), to: z.number() }),
+  z.object({ code: z.enum(['followers_returned', 'followers_left', 'leader_changed']), nodes }),
+  /** `processors` is the CPU limit of the container. */
+  z.object({ code: z.literal('throttled'), processors: z.number() }),
+  /** `command` measures the same cluster without syncs; absent for a database. */
+  z.object({ code: z.literal('slow_disk'), command: z.string().optional() }),
+  /** A fault began `late_ms` after the last response. */
+  z.object({ code: z.literal('late_fault'), action: z.string(), late_ms: z.number() }),
+  /** A reason that an older version stored without a code, and on which no decision depends. */
+  z.object({ code: z.literal('recorded'), text: z.string() }),
+]);
+
+export type Caveat = Document<z.infer<typeof caveatSchema>>;
+
+export interface Reliability {
+  readonly verdict: 'ok' | 'inconclusive';
+  readonly reasons: readonly string[];
+  readonly caveats: readonly Caveat[];
+}
+
+/** Returns the members of a row that has these caveats. */
+export function reliabilityOf(caveats: readonly Caveat[]): Reliability {
+  return { verdict: caveats.length === 0 ? 'ok' : 'inconclusive', reasons: caveats.map(describeCaveat), caveats };
+}
+
+/** Judges a row as if its failed writes did not speak against its mean. */
+export function withoutFailureCaveat<Row extends Reliability>(row: Row): Row {
+  const others = row.caveats.filter(({ code }) => code !== 'failed_writes');
+  return others.length === row.caveats.length ? row : { ...row, ...reliabilityOf(others) };
+}
+
+/** Returns the stored sentences of the caveats that `isWanted` accepts. */
+export function reasonsWhere({ reasons, caveats }: Omit<Reliability, 'verdict'>, isWanted: (caveat: Caveat) => boolean): string[] {
+  return caveats.flatMap((caveat, index) => (isWanted(caveat) ? (reasons[index] ?? []) : []));
+}
+
+/** The finding and the advice for a machine that is too slow for the load. An earlier one may be the cause of the later ones. */
+const OVERLOADS = {
+  generator_stalled: ['the load generator did not run for more than a second, as when the machine sleeps', 'run it again'],
+  machine_busy: ['other programs kept the processors busy, which may have slowed the writes', 'run it again on an idle machine'],
+  short_delays: ['the overhead of a write is more than a fifth of the simulated wait for followers', 'use longer delays'],
+  leader_busy: ['the leader was busy more than 80 % of the time, so writes may have queued', 'reduce the load'],
+  generator_busy: ['the load generator was busy more than 80 % of the time, so it may have measured itself', 'reduce the load'],
+} as const;
+const QUEUED = 'the clients saturate the processors, so the latency includes their queue: use fewer clients, or longer delays';
+
+/**
+ * Returns a function that gives the sentences to show for one of these rows. A row names only its first kind of overload, and only the
+ * first kind of all rows comes with advice.
+ */
+export function shownReasons(rows: readonly Reliability[]): (row: Reliability) => string[] {
+  const codes = ['throttled', ...Object.keys(OVERLOADS)] as readonly ('throttled' | keyof typeof OVERLOADS)[];
+  const firstOf = (some: readonly Reliability[]) =>
+    codes.find((code) => some.some(({ caveats }) => caveats.some((each) => each.code === code)));
+  const advised = firstOf(rows);
+  return (row) => {
+    const own = firstOf([row]);
+    const shown = reasonsWhere(row, ({ code }) => code === advised || !codes.some((each) => each === code));
+    return own === undefined || own === advised || own === 'throttled' ? shown : [...shown, OVERLOADS[own][0]];
+  };
+}
+
+/** Says what is wrong and what to change. Rows with the same sentence share one note below a table. */
+function describeCaveat(caveat: Caveat): string {
+  switch (caveat.code) {
+    case 'no_writes':
+      return 'no write was made, so write latency was not measured';
+    case 'failed_writes':
+      return 'more than one write in a hundred failed, and the time that they waited is not in the mean';
+    case 'dropped_requests':
+      return 'the cluster does not keep up with the rate: requests were never sent, because too many waited for their answers';
+    case 'interrupted':
+      return 'the load was interrupted, so its slowest writes may be missing';
+    case 'above_curve':
+      return 'the mean is far above the curve that fits, and this machine was busy: close other programs and run again';
+    case 'quorum_unconfirmed':
+      return 'this quorum was requested, but the latencies do not show that it was in force';
+    case 'network_changed':
+      return 'the simulated network was changed meanwhile';
+    case 'quorum_changed':
+      return `the write quorum was changed meanwhile, from ${caveat.from} to ${caveat.to}`;
+    case 'followers_returned':
+      return `${caveat.nodes.join(', ')} came back meanwhile`;
+    case 'followers_left':
+      return `${caveat.nodes.join(', ')} went away meanwhile`;
+    case 'leader_changed':
+      return `another node took over meanwhile: ${caveat.nodes.join(', ')}`;
+    case 'throttled':
+      return `this container may use ${caveat.processors} of a CPU core, and often had to wait for more: raise its CPU limit, or use longer delays`;
+    case 'slow_disk':
+      return `the disk is slow, and every write waits for its fsync: ${caveat.command === undefined ? 'use longer delays, or set KVCTL_HOME to a faster disk' : `measure without it with \`${caveat.command}\``}`;
+    case 'late_fault':
+      return `the load had ended ${formatMs(caveat.late_ms)} before "${caveat.action}", so it does not show the effect: use a longer load`;
+    case 'short_delays':
+      return caveat.is_queued ? QUEUED : OVERLOADS.short_delays.join(': ');
+    case 'recorded':
+      return caveat.text;
+    default:
+      return OVERLOADS[caveat.code].join(': ');
+  }
+}

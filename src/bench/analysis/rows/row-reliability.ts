@@ -1,0 +1,122 @@
+/**
+ * Decides which figures of a benchmark can be trusted. A mean that cannot makes its row `inconclusive`, with the reasons; a percentile of
+ * too few values is marked in its cell; and neighbouring quorums whose means cannot be distinguished are listed.
+ */
+import { percentileRank } from '../../../lib/quantile.ts';
+import type { Phase, QuorumResult, ReadResult } from '../schemas/result-schema.ts';
+import { type Caveat, type Reliability, reliabilityOf } from './caveats.ts';
+
+/**
+ * Smallest ratio of the time that a write waits for its quorum to the time that software and machine need for a request. Below it, more
+ * than a sixth of the mean latency comes from the machine.
+ */
+const MIN_WAIT_PER_COST = 5;
+/** Largest share of busy time. Above it requests queue for the event loop, and latency depends on the load more than on the quorum. */
+const MAX_BUSY = 0.8;
+/** From this share of the machine on, other programs are named as what makes requests slow. */
+export const MANY_OTHERS = 0.2;
+/** A busy machine delays the load generator by some ms, or some hundred; longer standstills have another cause. */
+const STANDSTILL_MS = 1_000;
+/** Largest share of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
+export const MAX_FAILED_SHARE = 0.01;
+
+type JudgedRow = Pick<
+  QuorumResult,
+  | 'quorum'
+  | 'requests'
+  | 'successes'
+  | 'fails'
+  | 'dropped'
+  | 'model_ms'
+  | 'overhead_ms'
+  | 'row_locks_ms'
+  | 'generator_busy'
+  | 'leader_busy'
+  | 'others_busy'
+  | 'still_ms'
+> & {
+  /** The mean number of writes in flight; null for an open loop, which has no clients. */
+  readonly inFlight?: number | null;
+  readonly plansOnlyReads?: boolean;
+};
+
+/** `changes` are caveats from outside the row. `slowDisk` is set if the disk is slow, and then explains a high overhead. */
+export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDisk: Caveat | null = null): Reliability {
+  const isStill = (row.still_ms ?? 0) > STANDSTILL_MS;
+  // That every write fails is a clear result, unless kvctl stood still. Whether it should be so is a question of the scenario (run-verdict.ts).
+  if (row.requests > 0 && row.successes === 0) return reliabilityOf(isStill ? [...changes, { code: 'generator_stalled' }] : changes);
+  const { quorum, requests, successes, fails, dropped, model_ms, overhead_ms, row_locks_ms = 0, generator_busy, leader_busy } = row;
+  // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.
+  const costMs = overhead_ms === null || quorum === 0 ? 0 : overhead_ms.mean - row_locks_ms;
+  const isSlow = model_ms !== null && model_ms < MIN_WAIT_PER_COST * costMs;
+  const isGeneratorBusy = generator_busy > MAX_BUSY;
+  const isLeaderBusy = (leader_busy ?? 0) > MAX_BUSY;
+  // A single client also keeps the leader busy, but does not wait for another client.
+  const isQueued = (isGeneratorBusy || isLeaderBusy) && (row.inFlight ?? 0) > 1;
+  const shortDelays: Caveat = isQueued ? { code: 'short_delays', is_queued: true } : { code: 'short_delays' };
+  // What slows everything explains the rest, and is what can be changed.
+  const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
+  const isOwn = !isStill && !isDisturbed;
+  const caveats: readonly (readonly [isFound: boolean, Caveat])[] = [
+    [requests === 0 && !row.plansOnlyReads, { code: 'no_writes' }],
+    [successes > 0 && fails > MAX_FAILED_SHARE * requests, { code: 'failed_writes' }],
+    [dropped > 0, { code: 'dropped_requests' }],
+    [isStill, { code: 'generator_stalled' }],
+    [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), { code: 'machine_busy' }],
+    [isSlow && (isOwn || slowDisk !== null), slowDisk ?? shortDelays],
+    [isOwn && isGeneratorBusy, { code: 'generator_busy' }],
+    [isOwn && isLeaderBusy, { code: 'leader_busy' }],
+  ];
+  return reliabilityOf([...changes, ...caveats.flatMap(([isFound, caveat]) => (isFound ? [caveat] : []))]);
+}
+
+/** Marks the mean of a phase by the same ratio as that of a row. `overheadMs` is the mean overhead of a write of its load. */
+export function judgePhase(phase: Phase, overheadMs: number): Phase {
+  if (phase.mean_ms === null || phase.quorum === 0) return phase;
+  const waitMs = phase.mean_ms - overheadMs;
+  return waitMs < MIN_WAIT_PER_COST * overheadMs ? { ...phase, is_unreliable: true } : phase;
+}
+
+/** The percentiles of the latencies of writes and of reads, by their members in a row. */
+export const LATENCY_PERCENTILES = {
+  median_latency_ms: 50,
+  p95_latency_ms: 95,
+  p99_latency_ms: 99,
+  p999_latency_ms: 99.9,
+} as const satisfies Readonly<Record<Exclude<keyof ReadResult & `${string}_latency_ms`, 'avg_latency_ms'>, number>>;
+
+type PercentileMember = keyof typeof LATENCY_PERCENTILES;
+
+/** The percentiles of a row that has none. */
+export const NO_PERCENTILES = Object.fromEntries(Object.keys(LATENCY_PERCENTILES).map((member) => [member, null])) as Readonly<
+  Record<PercentileMember, null>
+>;
+
+/** Returns true if less than one of the `n` values is expected above this percentile, so that it is practically the maximum. */
+export function isThinPercentile(percentile: number, n: number): boolean {
+  return n > 0 && percentileRank(n, percentile) === n;
+}
+
+/** Returns the fields whose percentile rests on too few of the `n` values. */
+export function thinFields(percentiles: Readonly<Record<string, number>>, n = 0): string[] {
+  return Object.keys(percentiles).filter((field) => isThinPercentile(percentiles[field] as number, n));
+}
+
+/**
+ * Returns the pairs of neighbouring quorums whose confidence intervals of the mean overlap. This is cautious: all rows draw the same
+ * delays, so a comparison write by write would find more differences.
+ */
+export function overlappingQuorums(
+  rows: readonly Pick<QuorumResult, 'quorum' | 'ci95_ms' | 'batch_ci95_ms'>[],
+): (readonly [number, number])[] {
+  const known = rows.flatMap((row) => {
+    const interval = row.batch_ci95_ms ?? row.ci95_ms;
+    return interval === null ? [] : [{ quorum: row.quorum, ci95_ms: interval }];
+  });
+  known.sort((a, b) => a.quorum - b.quorum);
+  return known.flatMap((row, i) => {
+    const next = known[i + 1];
+    if (next === undefined || row.ci95_ms[1] < next.ci95_ms[0] || next.ci95_ms[1] < row.ci95_ms[0]) return [];
+    return [[row.quorum, next.quorum] as const];
+  });
+}

@@ -1,0 +1,188 @@
+/**
+ * The document of a run: `summary.json` in its folder, from which every report is made. All kinds of runs have the same document,
+ * and each fills the parts that it measured.
+ *
+ * The types follow from these schemas, which also check folders that are read again. A figure that does not exist is null, never
+ * NaN. Names ending in `_ms` are in ms; `at_ms`, `began_ms` and `ended_ms` count from the beginning of the first step. Percentile
+ * p of n values is the ceil(p n / 100)-th smallest.
+ */
+
+import { z } from 'zod';
+import { parityRowSchema } from '../../../cluster/model/parity-schema.ts';
+import { settingsInForceSchema } from '../../../cluster/model/settings-in-force.ts';
+import type { Document } from '../../../lib/document.ts';
+import { findingSchema } from '../verdict/finding.ts';
+import { chaosSchema, databaseSchema, durabilitySchema, labSchema, staleReadsSchema } from './kind-schemas.ts';
+import { sweepSchema, type tradeoffsSchema } from './sweep-schema.ts';
+import { timelineSchema } from './timeline-schema.ts';
+
+const number = z.number();
+const maybe = z.number().nullable();
+
+/** The `detail` of a step that Ctrl-C ended. */
+export const INTERRUPTED = 'interrupted';
+
+export const runSchema = z.object({
+  schema_version: z.literal(1),
+  kind: z.enum(['bench', 'run', 'durability', 'chaos']),
+  /** Name of the scenario; of anything else its kind. */
+  scenario: z.string(),
+  /** What the scenario is for; may be empty. */
+  why: z.string(),
+  /** What the scenario says that it has shown if all expectations are met. */
+  shows: z.string().optional(),
+  /** Present if `--set` has changed the experiment that `shows` describes. */
+  is_changed: z.literal(true).optional(),
+  /** True for `bench` with several engines, which has a sweep for each. */
+  compares_engines: z.boolean().optional(),
+  /**
+   * - `violation`: acknowledged data was lost or is wrong
+   * - `interrupted`: by the user
+   * - `failed`: an error ended the run, or writes of a benchmark failed
+   * - `threshold`: an expectation is not met
+   * - `inconclusive`: a figure or an answer is not reliable
+   */
+  verdict: z.enum(['ok', 'violation', 'interrupted', 'failed', 'threshold', 'inconclusive']),
+  reason: z.string(),
+  /** What the verdict follows from, the worst first. Absent in runs of older versions. */
+  findings: z.array(findingSchema).optional(),
+  target: z.string(),
+  /** The settings of a running cluster before the run changed any. Absent in runs of older versions. */
+  cluster_settings: z.optional(settingsInForceSchema),
+  seed: number,
+  /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs. */
+  initial_warmup_writes: number.optional(),
+  /** Present if an earlier run of the series has warmed up the cluster. The writes above then only fill the keys. */
+  is_warm: z.literal(true).optional(),
+  /** One for each cluster whose warm-up rehearsed a row: the rate of each round, and whether it became steady within the limit. */
+  rehearsals: z.array(z.object({ writes_per_s: z.array(number), is_steady: z.boolean() })).optional(),
+  /** What every report of the run begins with. Absent in runs of older versions, and while the run lasts. */
+  answer: z.object({ sentence: z.string(), reason: z.string() }).optional(),
+  /** In the order in which they ran. */
+  sweeps: z.array(sweepSchema),
+  /** One for each load of a scenario during which something happened. Absent while the run lasts, and in runs of older versions. */
+  timelines: z.array(timelineSchema).optional(),
+  stale_reads: z.array(staleReadsSchema),
+  /** Null unless it is a durability run. */
+  durability: durabilitySchema.nullable(),
+  /** Null unless it is a run of chaos. */
+  chaos: chaosSchema.nullable(),
+  /** Present only for `bench --database`. */
+  database: databaseSchema.optional(),
+  /** Present only for a benchmark of the user's own program. */
+  lab: labSchema.optional(),
+  /** Every step in order, those that a failure or Ctrl-C kept from running too. */
+  steps: z.array(
+    z.object({
+      /** Unique in the run: the name given in the file, else made of kind and place, like `kill-2`. */
+      step: z.string(),
+      kind: z.string(),
+      title: z.string(),
+      /** `failed`: it did not come to its end, or found something else than it expected; `detail` says what. `skipped`: it never began. */
+      status: z.enum(['done', 'failed', 'skipped']),
+      began_ms: maybe,
+      ended_ms: maybe,
+      detail: z.string(),
+      /**
+       * Present if a `get` missed the newest acknowledged write of its key. The leader has that write (`stale`, or `deleted` for a delete),
+       * lacks it (`lost`, `lost_delete`), or could not be read (`stale_or_lost`).
+       */
+      contradiction: z.enum(['stale', 'deleted', 'lost', 'lost_delete', 'stale_or_lost']).optional(),
+    }),
+  ),
+  /** The account of the writes of all steps of a scenario. Absent if it is unknown: the run ended early, or is of an older version. */
+  lost_writes: z
+    .object({
+      acknowledged: z.int().min(0),
+      lost: z.int().min(0),
+      /** False if more writes may be lost. */
+      is_exact: z.boolean(),
+      /** The faults that preceded the losses, as in `marks`. */
+      after: z.array(z.string()),
+      /** Present unless the leader was killed, restarted or replaced after a write. */
+      is_undisturbed: z.literal(true).optional(),
+    })
+    .optional(),
+  marks: z.array(
+    z.object({
+      /** `quorum`, `network`, `kill`, `pause`, `resume`, `restart`, `partition`, `heal`, … */
+      kind: z.string(),
+      /** Short, for a label: `kill n6`, `quorum 3 → 5`. */
+      text: z.string(),
+      nodes: z.array(z.string()),
+      /** The selectors of the groups that a partition separates; a single one is separated from all other nodes. */
+      groups: z.array(z.string()).optional(),
+      /** How much longer a write takes on a slow disk, in ms, as in `--delay`. */
+      by: z.string().optional(),
+      /** True for a promotion that was allowed to lose acknowledged writes. */
+      is_forced: z.boolean().optional(),
+      /** The write quorum that the action set. */
+      quorum: number.optional(),
+      /** When the action was due; absent for a failover, and in runs of older versions. */
+      began_ms: number.optional(),
+      /** When it had taken effect. */
+      at_ms: number,
+      /** When it was undone (a kill by a restart, for example), or the end of the run; null for what has no duration. */
+      until_ms: maybe,
+    }),
+  ),
+  /** Every comparison of the replicas, with a row per node that does not lead. */
+  parity: z.array(
+    z.object({
+      /** The row (`quorum=3`) or step that compared. */
+      step: z.string(),
+      moment: z.enum(['last ack', 'settled', 'looked']),
+      at_ms: number,
+      rows: z.array(parityRowSchema),
+    }),
+  ),
+  expectations: z.array(
+    z.object({
+      /** The row or step that it speaks of. */
+      step: z.string(),
+      /** As it was written: `p(95)<900`. */
+      threshold: z.string(),
+      /** The figure or word that was compared; null: there was none, and the expectation is not met. */
+      got: z.union([number, z.string(), z.null()]),
+      /** Present if `got` is only a bound of the true value. */
+      bound: z.enum(['lower', 'upper']).optional(),
+      is_met: z.boolean(),
+      /** Present if it is not met, and the scenario accepts that a slow machine misses it. */
+      is_inconclusive: z.literal(true).optional(),
+    }),
+  ),
+});
+
+export type RunResult = Document<z.infer<typeof runSchema>>;
+export type BenchResult = RunResult['sweeps'][number];
+export type Parameter = BenchResult['sweep']['parameter'];
+export type QuorumResult = BenchResult['results'][number];
+/** A row as a testbed measures it. The recorder adds its place in the run. */
+export type RowFigures = Omit<QuorumResult, 'value' | 'load' | 'conditions'>;
+export type LoadFacts = QuorumResult['load'];
+export type ReadResult = NonNullable<QuorumResult['reads']>;
+export type Workload = BenchResult['workload'];
+export type BenchCluster = BenchResult['cluster'];
+export type QuorumTradeoffs = Document<z.infer<typeof tradeoffsSchema>>;
+export type Counterfactual = BenchResult['counterfactual'][number];
+export type RehearsalResult = NonNullable<RunResult['rehearsals']>[number];
+export type Timeline = NonNullable<RunResult['timelines']>[number];
+export type Phase = Timeline['phases'][number];
+export type Outage = Timeline['outages'][number];
+export type StaleReads = RunResult['stale_reads'][number];
+export type StalePoint = StaleReads['points'][number];
+export type StepResult = RunResult['steps'][number];
+export type Contradiction = NonNullable<StepResult['contradiction']>;
+export type LossAccount = NonNullable<RunResult['lost_writes']>;
+export type LoadLosses = NonNullable<QuorumResult['lost_writes']>;
+export type LossCount = LoadLosses['own'];
+export type Mark = RunResult['marks'][number];
+export type ParityColumn = RunResult['parity'][number];
+export type ExpectationResult = RunResult['expectations'][number];
+export type DurabilityResult = NonNullable<RunResult['durability']>;
+export type DatabaseResult = NonNullable<RunResult['database']>;
+export type LabResult = NonNullable<RunResult['lab']>;
+export type DurabilityRow = DurabilityResult['results'][number];
+export type LossRow = DurabilityRow['alone'];
+export type ChaosResult = NonNullable<RunResult['chaos']>;
+export type ChaosFault = ChaosResult['faults'][number];

@@ -1,0 +1,62 @@
+/** What happened during one load of a scenario. timeline.ts derives it. Times count from the beginning of the load. */
+
+import { z } from 'zod';
+import { peakLagSchema } from '../followers/lag.ts';
+
+const count = z.int().min(0);
+const events = z.array(z.object({ kind: z.string(), text: z.string() }));
+
+/** The time between two actions or changes of leader. A request belongs to the phase in which it was due. */
+const phase = z.object({
+  from_ms: z.number(),
+  /** The simultaneous marks that begin it; none for the first phase. */
+  events,
+  /** When all of them had taken effect. A restart or a promotion can take seconds. */
+  done_ms: z.number(),
+  /** The write quorum, the leader, and the killed or paused nodes, once these events had taken effect. */
+  quorum: count,
+  leader: z.string(),
+  down: z.array(z.string()),
+  writes: count,
+  failed: count,
+  /** The failed writes that were committed without their copies; absent if there are none. */
+  unreplicated: count.optional(),
+  /** The failed writes that waited longer than the mean, and that no later event hit; absent if there are none. */
+  timed_out: count.optional(),
+  /** Of the successful writes; null without any. */
+  mean_ms: z.number().nullable(),
+  /** The 95 % interval of the mean; null with fewer than two writes, and absent in runs of older versions. */
+  ci95_ms: z.tuple([z.number(), z.number()]).readonly().nullable().optional(),
+  p95_ms: z.number().nullable(),
+  /** Present if too much of the mean is overhead. It has no effect on the verdict. */
+  is_unreliable: z.literal(true).optional(),
+  reads: count,
+  reads_failed: count,
+  /** Absent if no read was judged. */
+  reads_stale: count.optional(),
+  /** The reads that missed only writes which may be lost; absent if none. */
+  reads_unjudged: count.optional(),
+  /** The greatest of all followers; absent if none was observed. */
+  lag: peakLagSchema.optional(),
+});
+
+/** A time in which writes were due, and none succeeded. */
+const outage = z.object({
+  from_ms: z.number(),
+  ms: z.number(),
+  /** The indexes of the phases with which it began, and in which it ended. `ended_in` is null if it lasted until the end of the load. */
+  began_in: count,
+  ended_in: count.nullable(),
+  /** All events from the time at which the last successful write was due until the end of the outage. Older versions did not store them. */
+  events: events.optional(),
+});
+
+export const timelineSchema = z.object({
+  /** The name of the row or, for a load with several rows, of the step. */
+  load: z.string(),
+  /** When its last request ended. */
+  ended_ms: z.number(),
+  phases: z.array(phase),
+  /** Of the outages that began and ended in the same phases, only the longest. */
+  outages: z.array(outage),
+});

@@ -1,0 +1,203 @@
+/** Concludes a run: collects the findings in its data, has verdict/decide.ts judge them, and words the reason. */
+import { count, list } from '../../../lib/text.ts';
+import { isDisturbed, type Run, withLoads } from '../loads.ts';
+import { withBound } from '../metrics/bound.ts';
+import type { Scope } from '../metrics/metric.ts';
+import { ROW_METRICS } from '../metrics/row-metrics.ts';
+import { ACCOUNT_METRICS, PARITY_METRICS, STALE_METRICS, uncomparedAt } from '../metrics/step-metrics.ts';
+import { termsIn } from '../metrics/threshold.ts';
+import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
+import { chaosFindings } from './chaos-findings.ts';
+import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './decide.ts';
+import { describeFinding, type Finding, findingAt, type Place, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
+import { loadFindings } from './load-findings.ts';
+import { checkingStepOf, describeMet, statedExpectations } from './step-checks.ts';
+
+export interface Ending {
+  readonly isInterrupted: boolean;
+  /** What ended it early; null: nothing, or the user. */
+  readonly error: { readonly message: string } | null;
+}
+
+/** What the plan itself says is not a fault of the run. */
+export interface Accepted {
+  /** True for a scenario and for chaos, in which requests may fail on purpose. */
+  readonly failures: boolean;
+  readonly inconclusive: boolean;
+  /** A missed threshold that depends on the speed of the machine is inconclusive. */
+  readonly slowMachine?: boolean;
+}
+
+export type Conclusion = Required<Pick<RunResult, 'verdict' | 'reason' | 'findings'>>;
+export type Unconcluded = Omit<RunResult, keyof Conclusion>;
+type Measured = Run<Unconcluded>;
+
+/** @param recorded the findings of the steps that the other data of the run do not show */
+export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted, recorded: readonly Finding[] = []): Conclusion {
+  const run = withLoads(result);
+  const ofLoads = run.loads.flatMap(loadFindings);
+  const isRepeated = ({ row, text }: Finding): boolean => ofLoads.some((each) => each.text === text && [each.step, each.row].includes(row));
+  const ofThresholds = run.expectations.flatMap((expectation) => thresholdFindings(expectation, run));
+  const found = [
+    ...endingFindings(ending),
+    ...(run.chaos === null ? [] : chaosFindings(run.chaos)),
+    ...durabilityFindings(run),
+    ...parityFindings(run),
+    ...programFindings(run),
+    ...ofLoads,
+    ...ofThresholds,
+    ...uncomparedFindings(run, ofThresholds),
+    ...recorded.filter((finding) => finding.kind !== 'unchecked' || !isRepeated(finding)),
+  ];
+  const policy = policyOf(run, accepted);
+  const decision = decide(found, policy);
+  const { verdict } = decision;
+  const findings = [...decision.findings, ...omittedFailures(decision, policy)];
+  const [first, ...others] = decidingFindings(findings);
+  if (first === undefined) return { verdict, reason: describeSuccess(run), findings };
+  const more = others.length === 0 ? '' : `, and ${count(others.length, 'similar finding')}`;
+  return { verdict, reason: describeFinding(first) + more, findings };
+}
+
+/** Adds an interrupt that came after the run was concluded. */
+export function withLateInterrupt(run: RunResult): RunResult {
+  const interrupt = runFinding('interrupted', `the run had already ended as "${run.verdict}"`);
+  const findings = [...(run.findings ?? []), interrupt].sort(worstFirst);
+  const isWorst = decidingFindings(findings).includes(interrupt);
+  return isWorst ? { ...run, verdict: 'interrupted', reason: interrupt.text, findings } : { ...run, findings };
+}
+
+function policyOf(run: Measured, accepted: Accepted): Policy {
+  return {
+    // Only `bench` accepts no failures.
+    isScenario: accepted.failures,
+    acceptsInconclusive: accepted.inconclusive,
+    thresholds: run.expectations.map((each) => resolveThreshold(each, run)),
+    disturbedSteps: run.loads.filter(isDisturbed).map(({ name }) => name),
+  };
+}
+
+/** Finds the place and the metrics of an expectation. Its subject is the run, a point of stale reads, a parity step, a load or a row. */
+export function resolveThreshold({ step: subject, threshold, is_met: isMet }: ExpectationResult, run: Measured): JudgedThreshold {
+  if (subject === WHOLE_RUN) return { ...wholeStep(subject), metrics: termsIn(threshold, ACCOUNT_METRICS), isMet };
+  const reads = run.stale_reads.find(({ points }) => points.some(({ row }) => row === subject));
+  if (reads !== undefined) return { step: reads.name, row: subject, metrics: termsIn(threshold, STALE_METRICS), isMet };
+  const isParityStep = run.parity.some(({ step, moment }) => step === subject && moment === 'looked');
+  if (isParityStep) return { step: subject, row: subject, metrics: termsIn(threshold, PARITY_METRICS), isMet };
+  const load = run.loads.find(({ rows }) => rows.some(({ row }) => row === subject));
+  return { step: load?.name ?? subject, row: subject, metrics: termsIn(threshold, ROW_METRICS), isMet };
+}
+
+function endingFindings({ isInterrupted, error }: Ending): Finding[] {
+  if (isInterrupted) return [runFinding('interrupted', 'the results are incomplete')];
+  return error === null ? [] : [runFinding('error', error.message)];
+}
+
+function durabilityFindings({ durability }: Measured): Finding[] {
+  const rows = (durability?.results ?? []).filter(({ verdict }) => verdict !== 'ok');
+  return rows.flatMap(({ verdict, reasons }) =>
+    reasons.map((text) => runFinding(verdict === 'violation' ? 'wrong_data' : 'undecided', text)),
+  );
+}
+
+function parityFindings({ parity }: Measured): Finding[] {
+  const mismatches = parity.flatMap(({ rows }) => rows).filter(({ status }) => status === 'mismatch');
+  const nodes = [...new Set(mismatches.map(({ node }) => node))];
+  return nodes.length === 0 ? [] : [runFinding('wrong_data', `${nodes.join(', ')} had other data than the leader`)];
+}
+
+/** A `parity` step without `within` passes even if a follower is down. A finding of its thresholds may have said that already. */
+function uncomparedFindings(run: Measured, ofThresholds: readonly Finding[]): Finding[] {
+  const steps = run.steps.filter(({ kind, status }) => kind === 'parity' && status === 'done');
+  return steps.flatMap(({ step }) => {
+    const place = wholeStep(step);
+    const omission = uncomparedAt('looked')(scopeOf(place, run));
+    if (omission === null || ofThresholds.some((each) => each.step === step && each.kind === 'unchecked')) return [];
+    return [findingAt(place, 'unchecked', `the step ${omission}`)];
+  });
+}
+
+/** A program that starts with none of the quorums was not measured. */
+function programFindings({ loads }: Measured): Finding[] {
+  const refusals = loads.map(({ lastRow }) => lastRow.not_set);
+  const [first] = refusals;
+  return first === undefined || refusals.includes(undefined) ? [] : [runFinding('broken_cluster', first)];
+}
+
+function thresholdFindings(expectation: ExpectationResult, run: Measured): Finding[] {
+  const { metrics, isMet, ...place } = resolveThreshold(expectation, run);
+  if (isMet) {
+    const omissions = new Set(metrics.flatMap(({ whyPartial }) => whyPartial?.(scopeOf(place, run)) ?? []));
+    return [...omissions].map((omission) => findingAt(place, 'unchecked', `${expectation.threshold} ${omission}`));
+  }
+  const text = `expected ${expectation.threshold}, got ${explainGot(expectation, run)}`;
+  if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', `${text}; this machine may be too slow or too busy`)];
+  // Chaos always requires that the replicas become equal. That is not a threshold of the user.
+  return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
+}
+
+/** Returns the node whose value an expectation on a single metric has got. */
+export function worstNodeOf(expectation: ExpectationResult, run: Measured): string | undefined {
+  const { metrics, ...place } = resolveThreshold(expectation, run);
+  return metrics.length === 1 ? metrics[0]?.worstNode?.(scopeOf(place, run)) : undefined;
+}
+
+function scopeOf({ step, row }: Place, { loads, parity }: Measured): Scope {
+  const rowsOfLoad = loads.find(({ name }) => name === step)?.rows ?? [];
+  const rows = row === step ? rowsOfLoad : rowsOfLoad.filter((each) => each.row === row);
+  return { rows, rowsOfLoad, comparisons: parity.filter((each) => each.step === step) };
+}
+
+/** Returns false if the run has nothing to draw. */
+export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult): boolean {
+  const isMeasured = sweeps.some(({ results }) => results.length > 0) || (durability?.results.length ?? 0) > 0 || chaos !== null;
+  return isMeasured || steps.some(({ status, kind }) => status === 'done' && kind !== 'durability');
+}
+
+/** Like `describeGot`, with the cause of a missing value if the run shows it. */
+export function explainGot(expectation: ExpectationResult, run: Measured): string {
+  const { metrics, step } = resolveThreshold(expectation, run);
+  const hasNewLeader = run.loads.some((load) => load.name === step && load.has_new_leader);
+  const isLostWithLeader = expectation.got === null && hasNewLeader && metrics.some(({ needsOneLeader }) => needsOneLeader);
+  const got = describeGot(expectation);
+  return isLostWithLeader ? `${got}, because the leader changed during the load` : got;
+}
+
+export function describeGot({ got, bound: side }: ExpectationResult): string {
+  if (got === null) return 'no measured value';
+  if (typeof got === 'string') return got;
+  return withBound(`${Number(got.toPrecision(6))}`, side === undefined ? null : { side });
+}
+
+function describeSuccess(run: Measured): string {
+  const { durability, chaos } = run;
+  if (chaos !== null) {
+    const done = chaos.faults.filter((fault) => fault.took_effect).length;
+    return `${count(done, 'fault')} took effect, no answer was wrong, no acknowledged write is lost, and the replicas are equal`;
+  }
+  if (durability !== null) {
+    const safe = durability.results.reduce((sum, row) => sum + row.safe.trials, 0);
+    const outside = durability.results.filter((row) => row.alone.is_expected === false).map(({ quorum }) => quorum);
+    const start = `none of ${safe} safe promotions lost an acknowledged write; for unsafe promotions, the expected share of lost writes`;
+    if (outside.length === 0) return `${start} lies within the 95 % interval at every quorum`;
+    return `${start} lies outside the 95 % interval at quorum ${outside.join(', ')}, as it does in one row of twenty by chance`;
+  }
+  const stated = statedExpectations(run);
+  if (stated.length > 0) return describeMet(stated.length);
+  return list(passedChecks(run)) || 'the run has no expectations';
+}
+
+/** Returns what a run without expectations has checked, as clauses. */
+function passedChecks(run: Measured): string[] {
+  const kinds = new Set(run.expectations.map((each) => checkingStepOf(each, run)));
+  const rows = run.loads.flatMap((load) => load.rows);
+  const hasWrites = kinds.has('put') || kinds.has('del') || rows.some(({ requests }) => requests > 0);
+  const hasFailedWrites = rows.some(({ fails }) => fails > 0) || run.stale_reads.some(({ failed = 0 }) => failed > 0);
+  const clauses = [
+    hasWrites && !hasFailedWrites && 'all writes were acknowledged',
+    kinds.has('get') && 'each `get` returned a value',
+    kinds.has('wait') && 'each `wait` ended in time',
+    kinds.has('parity') && 'the replicas came into sync',
+  ];
+  return clauses.filter((clause) => clause !== false);
+}
