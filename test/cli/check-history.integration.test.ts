@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { PAGE_BEGIN } from '../../src/bench/report/html.ts';
+import { PAGE_BEGIN } from '../../src/bench/report/formats/html.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { randomHistory } from '../history/histories.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { RunResult } from '../../src/bench/analysis/schemas/result-schema.ts';
-import type { Spread } from '../../src/bench/report/series-rows.ts';
+import type { Spread } from '../../src/bench/report/exports/series-rows.ts';
 import { scenarioNames } from '../../src/bench/scenario/files.ts';
 import { startHere } from '../support/nodes-here.ts';
 import { TOKEN } from '../support/real-node.ts';

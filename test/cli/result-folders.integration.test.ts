@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { reliabilityOf } from '../../src/bench/analysis/rows/caveats.ts';
 import type { QuorumResult } from '../../src/bench/analysis/schemas/result-schema.ts';
-import type { Spread } from '../../src/bench/report/series-rows.ts';
+import type { Spread } from '../../src/bench/report/exports/series-rows.ts';
 import { cellText } from '../../src/lib/csv.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';
 import { writeRunFolder } from '../bench/run-folder/run-folder.ts';

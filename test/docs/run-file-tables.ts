@@ -4,7 +4,7 @@ import type { z } from 'zod';
 import { trialSchema } from '../../src/bench/analysis/durability.ts';
 import { lagSampleSchema } from '../../src/bench/analysis/followers/lag.ts';
 import type { StaleRead } from '../../src/bench/analysis/followers/stale-reads.ts';
-import { REQUEST_COLUMNS } from '../../src/bench/report/csv.ts';
+import { REQUEST_COLUMNS } from '../../src/bench/report/exports/csv.ts';
 import type { WriteTrace } from '../../src/cluster/model/write-trace.ts';
 import { sampleSchema } from '../../src/store/client/sample.ts';
 import { codeList, table } from './markdown.ts';
@@ -35,7 +35,7 @@ export function runFileTables(): { name: string; source: string; table: string[]
   const thisFile = 'test/docs/run-file-tables.ts';
   return [
     { name: 'samples', source: 'src/store/client/sample.ts', table: schemaTable(sampleSchema.shape) },
-    { name: 'requests', source: 'src/bench/report/csv.ts', table: requestTable() },
+    { name: 'requests', source: 'src/bench/report/exports/csv.ts', table: requestTable() },
     { name: 'trace', source: thisFile, table: fieldTable(Object.entries(TRACE)) },
     { name: 'lag', source: 'src/bench/analysis/followers/lag.ts', table: schemaTable(lagSampleSchema.shape) },
     { name: 'stale-reads', source: thisFile, table: fieldTable(Object.entries(STALE_READ)) },

@@ -11,7 +11,7 @@ import {
 } from '../analysis/conditions.ts';
 import type { BenchResult } from '../analysis/schemas/result-schema.ts';
 import { nameRows, rowsInAxisOrder } from './sweep.ts';
-import type { ColumnDefinition } from './table.ts';
+import type { ColumnDefinition } from './tables/table.ts';
 
 /** Returns the small print of a sweep's charts. What was swept is left out, because the axis shows it. */
 export function sweepCaption(sweep: BenchResult): string {

@@ -8,7 +8,7 @@ import type { Figure } from '../analysis/metrics/figures.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { valueText } from './figure-text.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
-import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   { heading: 'row', value: ({ row }) => row },

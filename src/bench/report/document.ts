@@ -4,7 +4,7 @@
  */
 import type { Judgement } from '../../history/judgement.ts';
 import type { Chart } from './charts/chart.ts';
-import type { Table, TitledTable } from './table.ts';
+import type { Table, TitledTable } from './tables/table.ts';
 
 export interface ReportDocument {
   /** Says what was run, to a reader who did not run it. */

@@ -12,9 +12,9 @@ import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/schem
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
 import { intervalBars, labelsBeside, lines, namesBeside, type Series } from './charts/series.ts';
+import { drawLines } from './charts/terminal-chart.ts';
 import { ms } from './format.ts';
-import { type ColumnDefinition, type Table, tableOf } from './table.ts';
-import { drawLines } from './terminal-chart.ts';
+import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 const COLUMNS: readonly ColumnDefinition<DurabilityRow>[] = [
   { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` },

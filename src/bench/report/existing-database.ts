@@ -11,7 +11,7 @@ import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../an
 import { type Block, type Headline, headlineFrom, tableBlock } from './document.ts';
 import { explainExisting } from './explain/advice.ts';
 import { ms, quorums } from './format.ts';
-import { type ColumnDefinition, tableOf } from './table.ts';
+import { type ColumnDefinition, tableOf } from './tables/table.ts';
 
 type Replica = DatabaseResult['replicas'][number];
 type Level = DatabaseResult['commit_levels'][number];

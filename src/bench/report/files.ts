@@ -6,14 +6,14 @@
  *   const files = reportFiles(document, input, await render(chartsOf(document)), false);
  */
 import { toCsv } from '../../lib/csv.ts';
-import { requestRows, runRows } from './csv.ts';
 import { chartsOf, type ReportDocument } from './document.ts';
+import { requestRows, runRows } from './exports/csv.ts';
+import { seriesRows, spreadOf } from './exports/series-rows.ts';
+import { downloadLink, type Pictures } from './formats/html.ts';
 import { reportMarkdown } from './formats/markdown.ts';
 import { reportPage } from './formats/page.ts';
-import { downloadLink, type Pictures } from './html.ts';
 import type { ReportInput } from './input.ts';
 import type { SeriesInput } from './kinds/series.ts';
-import { seriesRows, spreadOf } from './series-rows.ts';
 
 export const REPORT_FILE = 'report.html';
 

@@ -6,7 +6,7 @@ import { type Chart, COLORS, chart } from './charts/chart.ts';
 import { whole } from './format.ts';
 import { rowsInRunOrder, type SweptRow, sweptHeading } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
-import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 type Reordering = NonNullable<QuorumResult['reordering']>;
 type RacedRow = SweptRow & { readonly reordering: Reordering };

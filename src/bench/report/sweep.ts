@@ -11,7 +11,7 @@ import { CONDITIONS } from '../analysis/conditions.ts';
 import type { Load } from '../analysis/loads.ts';
 import type { BenchResult, Parameter, QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { quorums } from './format.ts';
-import type { TableColumn } from './table.ts';
+import type { TableColumn } from './tables/table.ts';
 
 export type SweptRow = QuorumResult & {
   /** Position on the axis: a number if all values of the sweep are numbers, else a text. A delay is in ms. */

@@ -24,7 +24,7 @@ import { replaceWhole } from '../../io/replace-file.ts';
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { REPORT_FILE } from '../report/files.ts';
-import { PAGE_BEGIN } from '../report/html.ts';
+import { PAGE_BEGIN } from '../report/formats/html.ts';
 
 const STDIN = 0;
 const READER_POLL_MS = 50;

@@ -13,7 +13,7 @@ import { chartPrefix, mainChartName } from '../report/charts/sweep.ts';
 import { chartsOf } from '../report/document.ts';
 import { DURABILITY_CHART } from '../report/durability.ts';
 import { REPORT_FILE, reportFiles } from '../report/files.ts';
-import type { Pictures } from '../report/html.ts';
+import type { Pictures } from '../report/formats/html.ts';
 import type { LatencyDistribution, RawRequest, ReportInput } from '../report/input.ts';
 import { documentOf } from '../report/report.ts';
 import { cdfKth } from '../stats/order-statistic.ts';

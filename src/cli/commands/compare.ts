@@ -30,7 +30,7 @@ import {
   parityComparisonTable,
 } from '../../bench/report/comparison.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
-import { programsText } from '../../bench/report/program.ts';
+import { programsText } from '../../bench/report/program/program.ts';
 import { findRun, type SavedRun } from '../../bench/run-folder/reader.ts';
 import { isComplete, readResult, type SavedResult } from '../../bench/run-folder/result.ts';
 import { driveCacheCaveat } from '../../databases/traits.ts';

@@ -2,8 +2,8 @@
 
 import { LAB_LOAD } from '../../bench/plan/load.ts';
 import { keyOf } from '../../bench/plan/mix.ts';
-import { failedWriteLines } from '../../bench/report/program.ts';
-import { exampleOfDifference, explainDifferences } from '../../bench/report/program-differences.ts';
+import { failedWriteLines } from '../../bench/report/program/program.ts';
+import { exampleOfDifference, explainDifferences } from '../../bench/report/program/program-differences.ts';
 import { type CauseExperiment, findCause } from '../../bench/testbeds/program/cause-experiment.ts';
 import { failedWriteOf } from '../../bench/testbeds/program/failed-write.ts';
 import { settle } from '../../bench/testbeds/program/settle.ts';

@@ -3,7 +3,7 @@
  * directly, so that scripts can rely on both.
  */
 
-import { fitTable, headingLines, type Table as ReportTable, splitTable } from '../../bench/report/table.ts';
+import { fitTable, headingLines, type Table as ReportTable, splitTable } from '../../bench/report/tables/table.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { type CsvRow, cellText, columnsOf, toCsv } from '../../lib/csv.ts';
 import { jsonText } from '../../lib/deep-json.ts';

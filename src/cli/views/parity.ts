@@ -1,5 +1,5 @@
 /** Prints a parity table, which has a column for each follower and can therefore be wider than the terminal. */
-import { fits, type Table } from '../../bench/report/table.ts';
+import { fits, type Table } from '../../bench/report/tables/table.ts';
 import type { Output } from '../output/output.ts';
 
 const GAP = 2;

@@ -9,7 +9,7 @@ import { openFindings } from '../../bench/analysis/verdict/decide.ts';
 import type { ExperimentEvent } from '../../bench/execute/execute-plan.ts';
 import { type ExperimentPlan, isOnCluster } from '../../bench/plan/plan.ts';
 import { warmUpTitles } from '../../bench/plan/warm-up.ts';
-import { remarkOn } from '../../bench/report/run-tables.ts';
+import { remarkOn } from '../../bench/report/tables/run-tables.ts';
 import type { RunObserver } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { visible } from '../../lib/text.ts';

@@ -1,8 +1,8 @@
 /** The result of a series in each format of the command line. */
 
+import { seriesRows, spreadOf } from '../../bench/report/exports/series-rows.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';
 import { type SeriesInput, seriesDocument } from '../../bench/report/kinds/series.ts';
-import { seriesRows, spreadOf } from '../../bench/report/series-rows.ts';
 import type { SavedResult } from '../../bench/run-folder/result.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { CommandResult, Output } from '../output/output.ts';

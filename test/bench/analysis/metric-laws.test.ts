@@ -6,7 +6,7 @@ import { ROW_METRICS, readMetric } from '../../../src/bench/analysis/metrics/row
 import type { Threshold } from '../../../src/bench/analysis/metrics/threshold.ts';
 import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude, describeGot } from '../../../src/bench/analysis/verdict/run-verdict.ts';
-import { runRows } from '../../../src/bench/report/csv.ts';
+import { runRows } from '../../../src/bench/report/exports/csv.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { uncheckedLines } from '../../../src/bench/report/verdict.ts';
 import { parseRowLimit } from '../../../src/cli/options/fail-on.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import { INTERRUPTED, type QuorumResult, type RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { type Spread, spreadOf } from '../../../src/bench/report/series-rows.ts';
+import { type Spread, spreadOf } from '../../../src/bench/report/exports/series-rows.ts';
 import { makeBenchRun } from '../report/run-fixture.ts';
 
 function runWith(override: (row: QuorumResult) => Partial<QuorumResult>, quorums = [1, 3]): RunResult {

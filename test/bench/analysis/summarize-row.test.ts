@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { summarizeRow } from '../../../src/bench/analysis/rows/summarize-row.ts';
-import { cellsOf, WRITE_COLUMNS } from '../../../src/bench/report/csv-columns.ts';
+import { cellsOf, WRITE_COLUMNS } from '../../../src/bench/report/exports/csv-columns.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 

@@ -6,10 +6,10 @@ import type { Mark } from '../../../src/bench/analysis/schemas/result-schema.ts'
 import { roundUp, spreadLabels } from '../../../src/bench/report/charts/axes.ts';
 import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts';
 import { sweptAxis } from '../../../src/bench/report/charts/swept-axis.ts';
+import { terminalChart } from '../../../src/bench/report/charts/terminal-chart.ts';
 import { thinOut, timeChart } from '../../../src/bench/report/charts/time.ts';
 import { lanesOf, type Span } from '../../../src/bench/report/charts/time-marks.ts';
 import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
-import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
 import { makeBench } from './bench-fixture.ts';
 import { CHARTS, chartsOfLab } from './chart-cases.ts';
 import { expectNamed, expectSelfContained, expectValid, titleText } from './chart-checks.ts';

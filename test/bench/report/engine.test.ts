@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { enginesChart } from '../../../src/bench/report/charts/engines.ts';
-import { enginesTable } from '../../../src/bench/report/engines-table.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
+import { enginesTable } from '../../../src/bench/report/tables/engines-table.ts';
 import { waitsForDriveOn } from '../../../src/databases/traits.ts';
 import { titleText } from './chart-checks.ts';
 import { makeRun, quorumSweep, type Story } from './run-fixture.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { type Run, withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/parity-table.ts';
+import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/tables/parity-table.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { wholeTableText } from '../../../src/cli/views/parity.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';

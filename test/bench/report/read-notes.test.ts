@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ReadResult, Workload } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { readNotes } from '../../../src/bench/report/read-notes.ts';
+import { readNotes } from '../../../src/bench/report/tables/read-notes.ts';
 import { makeBenchRun } from './run-fixture.ts';
 
 const { result } = makeBenchRun({ quorums: [1], readShare: 0.5 });

@@ -10,8 +10,8 @@ import { addTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.
 import type { DatabaseResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { type Chart, UPRIGHT_TITLE } from '../../../src/bench/report/charts/chart.ts';
 import { timeChart } from '../../../src/bench/report/charts/time.ts';
-import { runRows } from '../../../src/bench/report/csv.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
+import { runRows } from '../../../src/bench/report/exports/csv.ts';
 import { reportHtml } from '../../../src/bench/report/files.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { judgementDetails } from '../../../src/bench/report/history/html.ts';

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { requestRows, runRecords, runRows } from '../../../src/bench/report/csv.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
 import { explainDetails, explainSteps } from '../../../src/bench/report/explain/run.ts';
+import { requestRows, runRecords, runRows } from '../../../src/bench/report/exports/csv.ts';
 import { reportFiles, reportHtml } from '../../../src/bench/report/files.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
-import { parityStepsTable } from '../../../src/bench/report/parity-table.ts';
 import { documentOf, headlineOf } from '../../../src/bench/report/report.ts';
-import { splitTable } from '../../../src/bench/report/table.ts';
+import { parityStepsTable } from '../../../src/bench/report/tables/parity-table.ts';
+import { splitTable } from '../../../src/bench/report/tables/table.ts';
 import { toCsv } from '../../../src/lib/csv.ts';
 import { lookOf, makeBenchRun, makeRun, makeStale, markOf, quorumSweep, RUNS, type Story, singleLoad, stepOf } from './run-fixture.ts';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { shortLabels } from '../../../src/bench/report/short-labels.ts';
+import { shortLabels } from '../../../src/bench/report/charts/short-labels.ts';
 
 test('long labels lose what they share, and keep their noun, their difference and their unit', () => {
   const labels = [40, 90].map((ms) => `delay n2=10,n3=10,n4=10,n5=10,n6=${ms} ms`);

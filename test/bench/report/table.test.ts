@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { BenchResult, Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
-import { latencyTable } from '../../../src/bench/report/latency-tables.ts';
+import { terminalChart } from '../../../src/bench/report/charts/terminal-chart.ts';
 import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
-import { fitTable, headingLines, type Table, tableOf } from '../../../src/bench/report/table.ts';
-import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
+import { latencyTable } from '../../../src/bench/report/tables/latency-tables.ts';
+import { fitTable, headingLines, type Table, tableOf } from '../../../src/bench/report/tables/table.ts';
 import { makeBench, makeSweep } from './bench-fixture.ts';
 
 const benchTable = (sweep: BenchResult, marks: readonly Mark[] = []): Table => latencyTable(sweep, { marks }).table;

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { lchownSync, linkSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { page } from '../../../src/bench/report/html.ts';
+import { page } from '../../../src/bench/report/formats/html.ts';
 import { mustTakePage, mustTakeReport, writePage } from '../../../src/bench/run-folder/overwrite-guard.ts';
 import { readFileWithin } from '../../../src/io/incoming.ts';
 import { makeHome } from '../../cluster/sandbox.ts';

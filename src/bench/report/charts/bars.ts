@@ -6,7 +6,7 @@ import { followersOf, hasOnlyFailures } from '../../analysis/rows/row-figures.ts
 import { sweepCaption } from '../captions.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 import { barWidth, fromZeroWithFigures } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from './chart.ts';
 import { formatOf, measure } from './figures.ts';

@@ -6,7 +6,7 @@ import { sweepsCaptionParts } from '../captions.ts';
 import { engineFinding } from '../explain/engine.ts';
 import { ms } from '../format.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 import { fromZero } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor } from './chart.ts';
 import { meansOf } from './latency.ts';

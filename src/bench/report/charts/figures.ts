@@ -4,7 +4,7 @@ import { FIGURES, type Figure } from '../../analysis/metrics/figures.ts';
 import { lineOfRow } from '../../analysis/metrics/line.ts';
 import { figure, latencyText, ms } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 import type { Point } from './series.ts';
 
 interface Measurement {

@@ -7,11 +7,11 @@ import { count } from '../../../lib/text.ts';
 import { sweepCaption } from '../captions.ts';
 import { figure, ms } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
-import { shortLabels } from '../short-labels.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { roundUp } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, type Panel, quorumShade, TEXT, UPRIGHT_TITLE } from './chart.ts';
+import { shortLabels } from './short-labels.ts';
 
 /** Number of bins of the axis. It is small enough that 100 writes still fill them. */
 const BINS = { few: 30, many: 60 } as const;

@@ -7,7 +7,7 @@ import { describeTrend } from '../explain/latency.ts';
 import { latencyText, ms } from '../format.ts';
 import { PARAMETERS } from '../sweep.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 import { fromZero } from './axes.ts';
 import { type ChartSpec, COLORS, type Panel, TEXT } from './chart.ts';
 import { areApart, centredBox, isRightOfAxis } from './label-room.ts';

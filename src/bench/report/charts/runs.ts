@@ -6,7 +6,7 @@ import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 import { fromZero } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor, overviewOf, type Panel } from './chart.ts';
 import { formatOf, noteLegend, pointOf } from './figures.ts';

@@ -2,10 +2,10 @@
 import { list } from '../../../lib/text.ts';
 import type { StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { figure, ms, slug } from '../format.ts';
-import { shortLabels } from '../short-labels.ts';
 import { roundUp } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, lineColor, onAxis, UPRIGHT_TITLE } from './chart.ts';
 import { endLabels, intervalBars, lines, namesBeside, ownEndLabels, type Plot, type Series } from './series.ts';
+import { shortLabels } from './short-labels.ts';
 import { quorumAxis } from './swept-axis.ts';
 
 /** If the last time is at least this many times the first one, the axis is logarithmic. */

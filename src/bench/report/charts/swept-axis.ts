@@ -1,9 +1,9 @@
 /** The horizontal axis of a sweep: where its values lie, and which of them get a label. */
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
-import { shortLabels } from '../short-labels.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import { type ChartSpec, fitted, SIZE } from './chart.ts';
 import { areApart, type Box, centredBox, LABEL_HEIGHT, labelWidth, withRoom } from './label-room.ts';
+import { shortLabels } from './short-labels.ts';
 
 /** The part of `Facts` that an axis needs. */
 interface Swept {

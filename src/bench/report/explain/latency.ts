@@ -5,7 +5,7 @@ import { totalOf } from '../../analysis/loads.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { latencyText, ms, msRange } from '../format.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 
 /**
  * Returns how the latency changes with the quorum, and then what limits that statement: failed writes and exceptions.

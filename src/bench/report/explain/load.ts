@@ -5,7 +5,7 @@ import { shownReasons } from '../../analysis/rows/caveats.ts';
 import { followersOf } from '../../analysis/rows/row-figures.ts';
 import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
 import type { Facts } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 
 /** `storage_failed` has no entry, because a database gets this code for every error that kvctl cannot classify. */
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {

@@ -3,8 +3,8 @@ import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { isSlower, quorumAgainstZone, type Recommendation, recommend, toleratedFailures } from '../../analysis/quorums/recommendation.ts';
 import type { BenchResult, QuorumResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
-import { hasSettingsTable } from '../advice-tables.ts';
 import type { Headline } from '../document.ts';
+import { hasSettingsTable } from '../tables/advice-tables.ts';
 import { explainChoice, explainObstacle } from './advice.ts';
 
 type ExplainedQuorum = QuorumTradeoffs['quorums'][number];

@@ -3,7 +3,7 @@ import { codeSpan, markdownRows } from '../../../lib/markdown.ts';
 import { markdownText } from '../../../lib/text.ts';
 import { type Block, mainBlocks, type ReportDocument } from '../document.ts';
 import { judgesTable } from '../history/text.ts';
-import { headingOf, mainColumns, type Table } from '../table.ts';
+import { headingOf, mainColumns, type Table } from '../tables/table.ts';
 
 /** Returns summary.md, which is stored beside the directory `charts/`. */
 export function reportMarkdown(document: ReportDocument, isWide: boolean): string {

@@ -2,8 +2,8 @@
 import { type Block, type ChartBlock, chartsIn, type Line, type Part, type ReportDocument } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
-import { escapeHtml, figureElement, foldedSection, type Pictures, page, paragraph, table, titledFigure } from '../html.ts';
-import { fits, mainColumns } from '../table.ts';
+import { fits, mainColumns } from '../tables/table.ts';
+import { escapeHtml, figureElement, foldedSection, type Pictures, page, paragraph, table, titledFigure } from './html.ts';
 
 /** A table of at most this many characters fits beside a chart on a screen of 1,200 px. */
 const HALF_SCREEN = 72;

@@ -8,8 +8,8 @@
 import type { Judgement, ShownOperation, ShownOperations, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
 import { capitalised, visible } from '../../../lib/text.ts';
 import { short } from '../format.ts';
-import { escapeHtml, figureElement, page, paragraph, section, table } from '../html.ts';
-import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
+import { escapeHtml, figureElement, page, paragraph, section, table } from '../formats/html.ts';
+import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 import { findingText, wrongRead } from './finding.ts';
 import {
   conclusionText,

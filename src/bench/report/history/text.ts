@@ -3,7 +3,7 @@
 import type { Judgement, JudgeName, JudgeRow, ShownOperation, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
 import { count, displayWidth, jsonStart, visible } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
-import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
+import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 
 const BROKEN: Readonly<Record<JudgeName, string>> = {
   linearizability: 'is not linearizable',

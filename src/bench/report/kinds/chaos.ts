@@ -8,8 +8,8 @@ import { timeChart } from '../charts/time.ts';
 import { type Block, chartBlocks, listBlocks, tableBlock, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { TIME_TERMS } from '../method.ts';
-import { mismatchTable } from '../parity-table.ts';
-import { everyFaultTable, faultsTable, localReadsText, marksBlocks, operationsTable } from '../run-tables.ts';
+import { mismatchTable } from '../tables/parity-table.ts';
+import { everyFaultTable, faultsTable, localReadsText, marksBlocks, operationsTable } from '../tables/run-tables.ts';
 import { verdictLine } from '../verdict.ts';
 import { clusterCircumstances, type ReportBody, type ReportKind } from './kind.ts';
 

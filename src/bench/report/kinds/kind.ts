@@ -7,7 +7,7 @@ import { describeGot, resolveThreshold, worstNodeOf } from '../../analysis/verdi
 import { statedExpectations } from '../../analysis/verdict/step-checks.ts';
 import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
 import type { RunInput } from '../input.ts';
-import { expectationsTable } from '../run-tables.ts';
+import { expectationsTable } from '../tables/run-tables.ts';
 
 export interface ReportKind {
   /** Stored with the result before anything is drawn, so it does not depend on the body. */

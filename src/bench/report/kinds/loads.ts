@@ -8,15 +8,15 @@ import { sweepsCaptionParts } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
 import { tradeoffChart } from '../charts/runs.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
+import { terminalChart } from '../charts/terminal-chart.ts';
 import { type Block, chartBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
-import { detailsTable } from '../latency-tables.ts';
-import { parityStepsTable, parityTable } from '../parity-table.ts';
 import { explainRace, explainWrongValues, raceChart, raceOf, raceTable } from '../race.ts';
-import { readsTable } from '../reads-table.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import type { TitledTable } from '../table.ts';
-import { terminalChart } from '../terminal-chart.ts';
+import { detailsTable } from '../tables/latency-tables.ts';
+import { parityStepsTable, parityTable } from '../tables/parity-table.ts';
+import { readsTable } from '../tables/reads-table.ts';
+import type { TitledTable } from '../tables/table.ts';
 
 export function measuredSweeps({ sweeps }: RunResult): readonly BenchResult[] {
   return sweeps.filter(({ results }) => results.length > 0);

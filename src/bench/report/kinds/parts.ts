@@ -6,9 +6,9 @@ import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { type Block, type Part, titledBlocks } from '../document.ts';
 import { explainRise } from '../explain/latency.ts';
 import { explainLatency } from '../explain/run.ts';
-import { explainLag, mismatchTable } from '../parity-table.ts';
 import { explainRace, raceOf } from '../race.ts';
 import { factsOf } from '../sweep-analysis.ts';
+import { explainLag, mismatchTable } from '../tables/parity-table.ts';
 import { parityBlocks } from './loads.ts';
 
 /** `latency` has the plot and the tables of the first part. A run without followers has no second part. */

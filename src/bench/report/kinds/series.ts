@@ -13,12 +13,12 @@ import { engineFinding } from '../explain/engine.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { lostText } from '../format.ts';
 import type { ReportInput } from '../input.ts';
-import { repeatedParityTable } from '../parity-table.ts';
 import { referenceSections, startText } from '../reference.ts';
 import { explainOnlyReads, explainStaleReads } from '../scenario/headline.ts';
 import { labelledLoads } from '../scenario/labels.ts';
-import { estimateNotes, seriesTable } from '../series-table.ts';
 import { factsOf } from '../sweep-analysis.ts';
+import { repeatedParityTable } from '../tables/parity-table.ts';
+import { estimateNotes, seriesTable } from '../tables/series-table.ts';
 import { uncheckedBlocks, VERDICT_TONES, violationHeadline, withVerdict } from '../verdict.ts';
 import { measuredSweeps } from './loads.ts';
 

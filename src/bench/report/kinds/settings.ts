@@ -2,8 +2,16 @@
 import type { Advice } from '../../../databases/advice/topology.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
 import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
-import { candidatesTable, changesOf, hasSettingsTable, linesNotes, linesTable, linesText, UNLESS_MANAGED } from '../advice-tables.ts';
 import { type Block, type Section, tableBlock, textBlocks } from '../document.ts';
+import {
+  candidatesTable,
+  changesOf,
+  hasSettingsTable,
+  linesNotes,
+  linesTable,
+  linesText,
+  UNLESS_MANAGED,
+} from '../tables/advice-tables.ts';
 
 /** Returns the settings of a database that is planned, or that kvctl has started; none for kvctl's own store. */
 export function settingBlocks(answer: QuorumTradeoffs | undefined): Block[] {

@@ -4,7 +4,7 @@ import { FIGURES, type FigureName, type Reading } from '../../analysis/metrics/f
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { valueText } from '../figure-text.ts';
 import { PARAMETERS } from '../sweep.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 import { atMost, compareLines, isUnended, type NotableFigure, notableFigures } from './differing-figures.ts';
 import { AT_START, areSteady, type Focus, focusOfLoads, isQuorumSweep, type PlacedLine } from './focus.ts';
 import { type LabelledLoad, sweepsOf } from './labels.ts';

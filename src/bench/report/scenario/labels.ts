@@ -13,7 +13,7 @@ import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
 import { AMOUNTS, conditionColumn, describeDifferences } from '../captions.ts';
 import { firstRowOf, isSwept, nameValues, type SweptRow } from '../sweep.ts';
-import type { ColumnDefinition, TableColumn } from '../table.ts';
+import type { ColumnDefinition, TableColumn } from '../tables/table.ts';
 
 export interface LabelledLoad extends Load {
   /** Its first row, with its place in the sweep. */

@@ -6,10 +6,10 @@ import { fromZero } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import { formatOf, noteLegend, pointOf } from '../charts/figures.ts';
 import { hollowPoints, lines, namesBeside, type Point, type Series } from '../charts/series.ts';
+import { shortLabels } from '../charts/short-labels.ts';
 import { sweptAxis } from '../charts/swept-axis.ts';
-import { shortLabels } from '../short-labels.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 import { chartNote, type LabelledLoad, labelOf } from './labels.ts';
 
 /** Longest label of a line, in characters. */

@@ -11,12 +11,12 @@ import { type Chart, COLORS, chart, type Panel, TEXT } from '../charts/chart.ts'
 import { formatOf, measure } from '../charts/figures.ts';
 import { latencyPanel } from '../charts/latency.ts';
 import { chartOfPanels, figurePanel } from '../charts/runs.ts';
+import { shortLabels } from '../charts/short-labels.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
 import { BOUND_MARK, slug } from '../format.ts';
-import { shortLabels } from '../short-labels.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../table.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
 import { namedFigures } from './changes.ts';
 import { areSteady, type Focus, isQuorumSweep } from './focus.ts';
 import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';

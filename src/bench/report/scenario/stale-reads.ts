@@ -10,8 +10,8 @@ import type { Chart } from '../charts/chart.ts';
 import { staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
 import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from '../document.ts';
 import { figure } from '../format.ts';
-import { staleTable } from '../run-tables.ts';
-import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
+import { staleTable } from '../tables/run-tables.ts';
+import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 import type { PlacedLine } from './focus.ts';
 import { chartNote, labelOf, whereOf } from './labels.ts';
 

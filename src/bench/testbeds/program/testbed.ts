@@ -18,7 +18,7 @@ import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.t
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import type { MeasureStep, Step } from '../../plan/plan.ts';
 import { requestLimitOf } from '../../plan/request-limit.ts';
-import { foundMissing } from '../../report/program-differences.ts';
+import { foundMissing } from '../../report/program/program-differences.ts';
 import { othersBetween, readMachineTimes } from '../cluster/machine-load.ts';
 import { type CauseExperiment, findCause } from './cause-experiment.ts';
 import { failedWriteOf } from './failed-write.ts';

@@ -1,8 +1,8 @@
-import { columnsOf } from '../../lib/csv.ts';
-import type { BenchResult, Parameter, QuorumResult, RunResult } from '../analysis/schemas/result-schema.ts';
+import { columnsOf } from '../../../lib/csv.ts';
+import type { BenchResult, Parameter, QuorumResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { RawRequest } from '../input.ts';
+import { PARAMETERS, rowsInRunOrder, type SweptRow } from '../sweep.ts';
 import { accountCells, cellsOf, type FlatRow, lastColumns, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
-import type { RawRequest } from './input.ts';
-import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
 
 /**
  * Returns the figures of a run: one row for each row of a sweep, each point of stale reads, each quorum of a durability run, and each fault

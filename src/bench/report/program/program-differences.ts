@@ -2,10 +2,10 @@
  * Explains why followers of the user's own program stay different from its leader. A cause is named only if an experiment observed it
  * (testbeds/program/cause-experiment.ts). Otherwise the possible causes are listed.
  */
-import { capitalised, visible } from '../../lib/text.ts';
-import type { LabResult, QuorumResult } from '../analysis/schemas/result-schema.ts';
-import { ms } from './format.ts';
-import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+import { capitalised, visible } from '../../../lib/text.ts';
+import type { LabResult, QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import { ms } from '../format.ts';
+import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 
 type LabDifference = LabResult['differences'][number];
 type Experiment = NonNullable<LabResult['experiments']>[number];

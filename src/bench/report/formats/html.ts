@@ -3,8 +3,8 @@
  *
  * All text from outside passes escapeHtml. The policy also forbids all scripts and requests, in case something was forgotten.
  */
-import type { Picture } from './charts/chart.ts';
-import { headingOf, type Table, type TableColumn } from './table.ts';
+import type { Picture } from '../charts/chart.ts';
+import { headingOf, type Table, type TableColumn } from '../tables/table.ts';
 
 /** Forbids every request. `data:` is allowed for images because some browsers treat the download link as one. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; form-action 'none'; base-uri 'none'";

@@ -5,10 +5,10 @@
  *   quorum 1           ╶◆●─╴
  *   quorum 2                     ╶◆●──╴
  */
-import { visible } from '../../lib/text.ts';
-import { roundUp } from './charts/axes.ts';
+import { visible } from '../../../lib/text.ts';
+import type { Facts } from '../sweep-analysis.ts';
+import { roundUp } from './axes.ts';
 import { shortLabels } from './short-labels.ts';
-import type { Facts } from './sweep-analysis.ts';
 
 const MIN_WIDTH = 50;
 /** In a wider chart it is hard to see which label belongs to which point. */

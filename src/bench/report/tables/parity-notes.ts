@@ -1,11 +1,11 @@
 /** The title and the notes of the parity table. They say how exact its numbers are, and claim only what every comparison showed. */
-import type { ParityRow } from '../../cluster/model/parity-schema.ts';
-import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
-import { count } from '../../lib/text.ts';
-import { isDisturbed, type Load, type Run } from '../analysis/loads.ts';
-import { followersOf } from '../analysis/rows/row-figures.ts';
-import { ms } from './format.ts';
-import { raceOf } from './race.ts';
+import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
+import { hasCaughtUp, isUnread } from '../../../cluster/model/replica-diff.ts';
+import { count } from '../../../lib/text.ts';
+import { isDisturbed, type Load, type Run } from '../../analysis/loads.ts';
+import { followersOf } from '../../analysis/rows/row-figures.ts';
+import { ms } from '../format.ts';
+import { raceOf } from '../race.ts';
 import type { ColumnDefinition, Table } from './table.ts';
 
 export const IN_SYNC = '✓';

@@ -1,12 +1,12 @@
 /** The evaluated settings of a database as a table, and the lines that set them. */
-import { isSameSetting, type Loss, lossesOf } from '../../databases/advice/compare.ts';
-import { awaitedCount, leavesZone } from '../../databases/advice/evaluate.ts';
-import type { Advice, ConfigLine, Evaluation, Topology } from '../../databases/advice/topology.ts';
-import { descriptorOf, traitsOf } from '../../databases/traits.ts';
-import { count, list } from '../../lib/text.ts';
-import type { MeasuredStore } from '../../store/api/store.ts';
-import type { QuorumTradeoffs } from '../analysis/schemas/result-schema.ts';
-import { decimalsFor } from './format.ts';
+import { isSameSetting, type Loss, lossesOf } from '../../../databases/advice/compare.ts';
+import { awaitedCount, leavesZone } from '../../../databases/advice/evaluate.ts';
+import type { Advice, ConfigLine, Evaluation, Topology } from '../../../databases/advice/topology.ts';
+import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
+import { count, list } from '../../../lib/text.ts';
+import type { MeasuredStore } from '../../../store/api/store.ts';
+import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
+import { decimalsFor } from '../format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
 /**

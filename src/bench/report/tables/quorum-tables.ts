@@ -1,6 +1,6 @@
 /** The tables and the legend that follow from the rules of a store, with one row per quorum. They need no measurement. */
-import { traitsOf } from '../../databases/traits.ts';
-import type { BenchResult, QuorumTradeoffs } from '../analysis/schemas/result-schema.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import type { BenchResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { columnsOf, type TableId, type TableLine } from './columns.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 

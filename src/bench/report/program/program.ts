@@ -3,12 +3,12 @@
  * program-differences.ts explain what was measured.
  */
 
-import { capitalised, count, list, shellWord, visible } from '../../lib/text.ts';
-import { labCurveOf } from '../analysis/programs/program-curve.ts';
-import { isQuorumRequested, showsNoEffect } from '../analysis/quorums/requested-quorum.ts';
-import type { BenchResult, LabResult, RunResult } from '../analysis/schemas/result-schema.ts';
-import type { Headline } from './document.ts';
-import { msRange, quorums } from './format.ts';
+import { capitalised, count, list, shellWord, visible } from '../../../lib/text.ts';
+import { labCurveOf } from '../../analysis/programs/program-curve.ts';
+import { isQuorumRequested, showsNoEffect } from '../../analysis/quorums/requested-quorum.ts';
+import type { BenchResult, LabResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { Headline } from '../document.ts';
+import { msRange, quorums } from '../format.ts';
 import { explainDifferences } from './program-differences.ts';
 import { explainProgramLatency, latencySentence, leaderThatFits } from './program-latency.ts';
 

@@ -1,12 +1,12 @@
 /** Notes on loads whose design distorts the figures of their reads. Each is one sentence: the reason, and what to change. */
-import { greatestLag } from '../analysis/followers/lag.ts';
-import { foundFewValues } from '../analysis/followers/staleness.ts';
-import { isDisturbed } from '../analysis/loads.ts';
-import { followersOf, hasOnlyReads } from '../analysis/rows/row-figures.ts';
-import type { QuorumResult, RunResult, Workload } from '../analysis/schemas/result-schema.ts';
-import { AT_LEADER, type OlderValues } from '../analysis/schemas/sweep-schema.ts';
-import { explainCaveats } from './explain/load.ts';
-import { factsOf } from './sweep-analysis.ts';
+import { greatestLag } from '../../analysis/followers/lag.ts';
+import { foundFewValues } from '../../analysis/followers/staleness.ts';
+import { isDisturbed } from '../../analysis/loads.ts';
+import { followersOf, hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import type { QuorumResult, RunResult, Workload } from '../../analysis/schemas/result-schema.ts';
+import { AT_LEADER, type OlderValues } from '../../analysis/schemas/sweep-schema.ts';
+import { explainCaveats } from '../explain/load.ts';
+import { factsOf } from '../sweep-analysis.ts';
 
 /** A load begins with all followers in sync. After this many times the lag, that beginning lowers the stale share only a little. */
 const MIN_DURATION_PER_LAG = 4;

@@ -1,16 +1,16 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
 
-import { percent } from '../../lib/units.ts';
-import { greatestLag } from '../analysis/followers/lag.ts';
-import { lostIn } from '../analysis/loads.ts';
-import { withBound } from '../analysis/metrics/bound.ts';
-import type { FigureName } from '../analysis/metrics/figures.ts';
-import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../analysis/rows/row-figures.ts';
-import type { LossCount, QuorumTradeoffs, ReadResult } from '../analysis/schemas/result-schema.ts';
+import { percent } from '../../../lib/units.ts';
+import { greatestLag } from '../../analysis/followers/lag.ts';
+import { lostIn } from '../../analysis/loads.ts';
+import { withBound } from '../../analysis/metrics/bound.ts';
+import type { FigureName } from '../../analysis/metrics/figures.ts';
+import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../../analysis/rows/row-figures.ts';
+import type { LossCount, QuorumTradeoffs, ReadResult } from '../../analysis/schemas/result-schema.ts';
+import { staleShare } from '../figure-text.ts';
+import { lagText, lagWithNode, latencyCell, signed } from '../format.ts';
+import type { SweptRow } from '../sweep.ts';
 import { awayNotes } from './figure-notes.ts';
-import { staleShare } from './figure-text.ts';
-import { lagText, lagWithNode, latencyCell, signed } from './format.ts';
-import type { SweptRow } from './sweep.ts';
 import type { ColumnDefinition } from './table.ts';
 
 /** A line of a table. A forecast has no measured `row`, and only a sweep of several quorums has a `tradeoff`. */

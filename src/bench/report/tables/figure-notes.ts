@@ -1,8 +1,8 @@
 /** The notes for the figures that analysis/rows/figure-limits.ts and analysis/followers/away-followers.ts have marked. */
-import { list } from '../../lib/text.ts';
-import type { PeakLag } from '../analysis/followers/lag.ts';
-import type { QuorumResult } from '../analysis/schemas/result-schema.ts';
-import { lagText } from './format.ts';
+import { list } from '../../../lib/text.ts';
+import type { PeakLag } from '../../analysis/followers/lag.ts';
+import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import { lagText } from '../format.ts';
 
 const MAX_LISTED = 3;
 

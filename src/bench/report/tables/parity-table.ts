@@ -3,15 +3,16 @@
  * last acknowledgement, and what it still lacked in the end. The title says how exact these numbers are.
  */
 
-import type { ParityRow } from '../../cluster/model/parity-schema.ts';
-import { hasCaughtUp } from '../../cluster/model/replica-diff.ts';
-import { compareNodeIds } from '../../lib/node-order.ts';
-import { list } from '../../lib/text.ts';
-import { type Load, type Run, withLoads } from '../analysis/loads.ts';
-import { followersOf, isCompared } from '../analysis/rows/row-figures.ts';
-import type { ParityColumn, RunResult } from '../analysis/schemas/result-schema.ts';
-import { faultsAt } from '../analysis/timeline.ts';
-import { ms } from './format.ts';
+import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
+import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
+import { compareNodeIds } from '../../../lib/node-order.ts';
+import { list } from '../../../lib/text.ts';
+import { type Load, type Run, withLoads } from '../../analysis/loads.ts';
+import { followersOf, isCompared } from '../../analysis/rows/row-figures.ts';
+import type { ParityColumn, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { faultsAt } from '../../analysis/timeline.ts';
+import { ms } from '../format.ts';
+import { firstRowOf, isOneQuorumSweep, sweptHeading } from '../sweep.ts';
 import {
   accuracyNotes,
   areInSync,
@@ -27,7 +28,6 @@ import {
   titleOf,
   UNKNOWN,
 } from './parity-notes.ts';
-import { firstRowOf, isOneQuorumSweep, sweptHeading } from './sweep.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 /** With more followers, a column for each does not fit a screen. */

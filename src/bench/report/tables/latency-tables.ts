@@ -5,18 +5,18 @@
  * table, and by `TableFacts` such as whether a fault happened.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
-import { differingConditions } from '../analysis/conditions.ts';
-import { readMetric } from '../analysis/metrics/row-metrics.ts';
-import type { BenchResult, Mark, QuorumResult } from '../analysis/schemas/result-schema.ts';
-import { conditionColumn, titleWithWorkload } from './captions.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { differingConditions } from '../../analysis/conditions.ts';
+import { readMetric } from '../../analysis/metrics/row-metrics.ts';
+import type { BenchResult, Mark, QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import { conditionColumn, titleWithWorkload } from '../captions.ts';
+import { explainRowLocks } from '../explain/engine.ts';
+import { explainCaveats, explainFailures } from '../explain/load.ts';
+import { BOUND_NOTE } from '../format.ts';
+import { rowsInRunOrder, sweptHeading } from '../sweep.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import { columnsOf, lagNotes, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
-import { explainRowLocks } from './explain/engine.ts';
-import { explainCaveats, explainFailures } from './explain/load.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
-import { BOUND_NOTE } from './format.ts';
-import { rowsInRunOrder, sweptHeading } from './sweep.ts';
-import { factsOf } from './sweep-analysis.ts';
 import { type ColumnDefinition, type Table, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
 export interface LatencyOptions {

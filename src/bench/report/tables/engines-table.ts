@@ -1,14 +1,14 @@
 /** The table of `bench` with several engines: the mean latency of each store, with one row per quorum. */
 
-import { driveCacheCaveat } from '../../databases/traits.ts';
-import { capitalised } from '../../lib/text.ts';
-import { mayHaveStaleReads } from '../analysis/rows/row-figures.ts';
-import type { BenchResult } from '../analysis/schemas/result-schema.ts';
-import { explainRowLocks } from './explain/engine.ts';
-import { explainCaveats, explainFailures } from './explain/load.ts';
-import { staleShare } from './figure-text.ts';
-import { latencyCell } from './format.ts';
-import { factsOf } from './sweep-analysis.ts';
+import { driveCacheCaveat } from '../../../databases/traits.ts';
+import { capitalised } from '../../../lib/text.ts';
+import { mayHaveStaleReads } from '../../analysis/rows/row-figures.ts';
+import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
+import { explainRowLocks } from '../explain/engine.ts';
+import { explainCaveats, explainFailures } from '../explain/load.ts';
+import { staleShare } from '../figure-text.ts';
+import { latencyCell } from '../format.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 /** @param system the operating system on which they were measured */

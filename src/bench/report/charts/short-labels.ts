@@ -1,5 +1,5 @@
 /** Shortens the labels of one chart so that they stay distinct. */
-import { short } from './format.ts';
+import { short } from '../format.ts';
 
 /** A part ends with a space, a comma, or the hyphen of a name. */
 const BETWEEN_PARTS = /(?<=[ ,]|[a-z]-)/;

@@ -1,6 +1,6 @@
 /** Explains the latencies of the user's own program: by the way of sending that fits them, or with a list of possible causes. */
-import { capitalised, count, list, visible } from '../../lib/text.ts';
-import { hadBusyMachine } from '../analysis/compare/bounds.ts';
+import { capitalised, count, list, visible } from '../../../lib/text.ts';
+import { hadBusyMachine } from '../../analysis/compare/bounds.ts';
 import {
   constantHoldersOf,
   detectQueueing,
@@ -8,11 +8,11 @@ import {
   type FanOutStrategy,
   holdersOf,
   MIN_ROWS,
-} from '../analysis/programs/infer-fan-out.ts';
-import { farFromModel, type LabCurve, MIN_WRITES } from '../analysis/programs/program-curve.ts';
-import type { QuorumResult } from '../analysis/schemas/result-schema.ts';
-import { expectedKth } from '../stats/order-statistic.ts';
-import { ms, msRange, quorums } from './format.ts';
+} from '../../analysis/programs/infer-fan-out.ts';
+import { farFromModel, type LabCurve, MIN_WRITES } from '../../analysis/programs/program-curve.ts';
+import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import { expectedKth } from '../../stats/order-statistic.ts';
+import { ms, msRange, quorums } from '../format.ts';
 
 const NEARLY_SAME = 0.1;
 const QUEUE = 'writes wait for a lock or a free thread';

@@ -1,11 +1,11 @@
 /** The rows of a series in CSV, NDJSON and JSON. Programs read columns by their position, so a new member goes to the end. */
 
-import { greatestLag, lagBound } from '../analysis/followers/lag.ts';
-import { staleBound } from '../analysis/followers/staleness.ts';
-import { withLoads } from '../analysis/loads.ts';
-import type { PooledRow, PooledRuns } from '../analysis/pool-runs.ts';
-import type { Interval } from '../stats/confidence-intervals.ts';
-import { parityOfRuns, type RepeatedParity } from './parity-table.ts';
+import { greatestLag, lagBound } from '../../analysis/followers/lag.ts';
+import { staleBound } from '../../analysis/followers/staleness.ts';
+import { withLoads } from '../../analysis/loads.ts';
+import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
+import type { Interval } from '../../stats/confidence-intervals.ts';
+import { parityOfRuns, type RepeatedParity } from '../tables/parity-table.ts';
 
 /** A value that is unknown or does not apply is null. docs/run-files.md describes the members. */
 export type SeriesRow = {

@@ -2,13 +2,13 @@
  * The columns of a row of a load in CSV and NDJSON. Programs read columns by their position, so the three lists here never change. The
  * column of any other metric follows all columns of the file.
  */
-import type { Bound } from '../analysis/metrics/bound.ts';
-import type { RowMetric } from '../analysis/metrics/row-metric.ts';
-import { ROW_METRICS, readMetric } from '../analysis/metrics/row-metrics.ts';
-import { termNamed } from '../analysis/metrics/threshold.ts';
-import { toleratedOutagesIn } from '../analysis/rows/row-figures.ts';
-import type { LossCount, RowFigures, RunResult } from '../analysis/schemas/result-schema.ts';
-import { notBelowZero } from '../stats/statistics.ts';
+import type { Bound } from '../../analysis/metrics/bound.ts';
+import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
+import { ROW_METRICS, readMetric } from '../../analysis/metrics/row-metrics.ts';
+import { termNamed } from '../../analysis/metrics/threshold.ts';
+import { toleratedOutagesIn } from '../../analysis/rows/row-figures.ts';
+import type { LossCount, RowFigures, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { notBelowZero } from '../../stats/statistics.ts';
 
 export type FlatRow = Readonly<Record<string, string | number | null>>;
 

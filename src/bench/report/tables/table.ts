@@ -3,7 +3,7 @@
  *
  * All numbers of a column get the same number of decimals, so that their decimal points are aligned.
  */
-import { BOUND_MARK, decimalsFor } from './format.ts';
+import { BOUND_MARK, decimalsFor } from '../format.ts';
 
 export interface Table {
   readonly columns: readonly TableColumn[];

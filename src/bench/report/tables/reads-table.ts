@@ -1,15 +1,15 @@
 /** The reads of all loads of a run: a line for each row and node. */
 
-import { lagBound, type PeakLag } from '../analysis/followers/lag.ts';
-import { staleBound } from '../analysis/followers/staleness.ts';
-import { hasOnlyReads } from '../analysis/rows/row-figures.ts';
-import { isThinPercentile, LATENCY_PERCENTILES } from '../analysis/rows/row-reliability.ts';
-import type { BenchResult, QuorumResult, ReadResult, RunResult } from '../analysis/schemas/result-schema.ts';
-import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';
-import { staleShare } from './figure-text.ts';
-import { BOUND_NOTE, lagText, latencyCell } from './format.ts';
+import { lagBound, type PeakLag } from '../../analysis/followers/lag.ts';
+import { staleBound } from '../../analysis/followers/staleness.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import { isThinPercentile, LATENCY_PERCENTILES } from '../../analysis/rows/row-reliability.ts';
+import type { BenchResult, QuorumResult, ReadResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
+import { staleShare } from '../figure-text.ts';
+import { BOUND_NOTE, lagText, latencyCell } from '../format.ts';
+import { sweptHeading } from '../sweep.ts';
 import { readNotes } from './read-notes.ts';
-import { sweptHeading } from './sweep.ts';
 import { type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
 interface Line extends ReadResult {

@@ -1,6 +1,6 @@
 /** The tables of scenarios and of chaos: expectations, steps, what was done to the cluster, stale reads, requests and faults. */
 
-import { formatMs } from '../../lib/units.ts';
+import { formatMs } from '../../../lib/units.ts';
 import type {
   ChaosFault,
   ChaosResult,
@@ -11,11 +11,11 @@ import type {
   StalePoint,
   StaleReads,
   StepResult,
-} from '../analysis/schemas/result-schema.ts';
-import { describeGot } from '../analysis/verdict/run-verdict.ts';
-import { marksInOrder } from './charts/time-marks.ts';
-import { type Block, tableBlock } from './document.ts';
-import { figure, short } from './format.ts';
+} from '../../analysis/schemas/result-schema.ts';
+import { describeGot } from '../../analysis/verdict/run-verdict.ts';
+import { marksInOrder } from '../charts/time-marks.ts';
+import { type Block, tableBlock } from '../document.ts';
+import { figure, short } from '../format.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
 export function expectationsTable({ expectations }: RunResult): Table {

@@ -1,19 +1,19 @@
 /** The latency table of a series: the mean of its runs, and how far they are apart. */
 
-import { list } from '../../lib/text.ts';
-import { percent } from '../../lib/units.ts';
-import type { PooledRow, PooledRuns } from '../analysis/pool-runs.ts';
-import { halfInterval, hasOnlyReads } from '../analysis/rows/row-figures.ts';
-import type { RunResult } from '../analysis/schemas/result-schema.ts';
-import { titleWithWorkload } from './captions.ts';
+import { list } from '../../../lib/text.ts';
+import { percent } from '../../../lib/units.ts';
+import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
+import { halfInterval, hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import type { RunResult } from '../../analysis/schemas/result-schema.ts';
+import { titleWithWorkload } from '../captions.ts';
+import { estimatedQuorums } from '../existing-database.ts';
+import { type Spread, spreadOf } from '../exports/series-rows.ts';
+import { BOUND_NOTE, latencyCell, quorums } from '../format.ts';
+import { isOneQuorumSweep, rowsInRunOrder } from '../sweep.ts';
 import { columnsOf, lagNotes, type TableLine } from './columns.ts';
-import { estimatedQuorums } from './existing-database.ts';
-import { BOUND_NOTE, latencyCell, quorums } from './format.ts';
 import { loadNotes } from './latency-tables.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { readNotes } from './read-notes.ts';
-import { type Spread, spreadOf } from './series-rows.ts';
-import { isOneQuorumSweep, rowsInRunOrder } from './sweep.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 /** A level of `synchronous_commit` has no `row`. */
