@@ -14,8 +14,8 @@ import { enginesReport } from './kinds/engines.ts';
 import type { ReportKind } from './kinds/kind.ts';
 import { programReport } from './kinds/program.ts';
 import { scenarioReport } from './kinds/scenario.ts';
+import { withoutFailureCaveats } from './loads/verdict.ts';
 import { referenceSections, startText } from './reference.ts';
-import { withoutFailureCaveats } from './scenario/verdict.ts';
 import { hasManyFollowers, parityTable } from './tables/parity-table.ts';
 import { uncheckedBlocks, violationHeadline } from './verdict.ts';
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { FigureName } from '../../../src/bench/analysis/metrics/figures.ts';
 import { type Line, NO_REQUESTS } from '../../../src/bench/analysis/metrics/line.ts';
-import { explainFigure } from '../../../src/bench/report/scenario/changes.ts';
+import { explainFigure } from '../../../src/bench/report/loads/changes.ts';
 import { mean, meanInterval95 } from '../../../src/bench/stats/statistics.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { FIRST_SEED } from '../../support/seeds.ts';

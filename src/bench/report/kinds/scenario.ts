@@ -1,4 +1,4 @@
-/** Arranges the report of `run`. The directory scenario/ makes its headline, its verdict, and its first charts and tables. */
+/** Arranges the report of `run`. The directory loads/ makes its headline, its verdict, and its first charts and tables. */
 
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
@@ -22,18 +22,18 @@ import { explainChance } from '../explain/model.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency } from '../explain/run.ts';
 import type { RunInput } from '../input.ts';
+import { type Focus, focusOf } from '../loads/focus.ts';
+import { scenarioHeadline } from '../loads/headline.ts';
+import { type LabelledLoad, labelledLoads } from '../loads/labels.ts';
+import { phasesTable } from '../loads/load-table.ts';
+import { lossSentences } from '../loads/losses.ts';
+import { measurementsOf, onlySteadySweep, steadyCharts } from '../loads/measurements.ts';
+import { outageTable } from '../loads/outage-table.ts';
+import { fileCharts } from '../loads/row-charts.ts';
+import { staleFileCharts, staleSections } from '../loads/stale-reads.ts';
+import { timelineChart } from '../loads/timeline-chart.ts';
+import { scenarioVerdict } from '../loads/verdict.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
-import { type Focus, focusOf } from '../scenario/focus.ts';
-import { scenarioHeadline } from '../scenario/headline.ts';
-import { type LabelledLoad, labelledLoads } from '../scenario/labels.ts';
-import { phasesTable } from '../scenario/load-table.ts';
-import { lossSentences } from '../scenario/losses.ts';
-import { measurementsOf, onlySteadySweep, steadyCharts } from '../scenario/measurements.ts';
-import { outageTable } from '../scenario/outage-table.ts';
-import { fileCharts } from '../scenario/row-charts.ts';
-import { staleFileCharts, staleSections } from '../scenario/stale-reads.ts';
-import { timelineChart } from '../scenario/timeline-chart.ts';
-import { scenarioVerdict } from '../scenario/verdict.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { loadsTable } from '../tables/latency-tables.ts';
