@@ -9,20 +9,9 @@ import { staleBound } from '../followers/staleness.ts';
 import { totalOf } from '../loads.ts';
 import { requestsPerSecond, throughputIn } from '../rows/row-figures.ts';
 import type { Bound } from './bound.ts';
-import { type Line, lineOfRow } from './line.ts';
+import { type Line, lineOfRow, type Reading } from './line.ts';
 import { isClosedLoop, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency, isHigherShare } from './noise.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
-
-/** The value of a figure in one line. */
-export interface Reading<Of extends Line = Line> {
-  readonly line: Of;
-  readonly value: number;
-  /** Null if the value is exact. */
-  readonly bound: Bound | null;
-  /** The requests behind a share. */
-  readonly counts?: Trials;
-  readonly isUnreliable?: boolean | undefined;
-}
 
 type Lines = readonly Line[];
 type Value = Omit<Reading, 'line'> | null;

@@ -2,11 +2,13 @@
  * A line is what a figure is read from: a row, a phase of a load, the reads of a `stale-reads` step at one time, or the account of a run.
  * A member that is absent was not measured.
  */
+import type { Trials } from '../../stats/confidence-intervals.ts';
 import type { Conditions } from '../conditions.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { lostIn } from '../loads.ts';
 import { withBatchInterval } from '../rows/figure-limits.ts';
 import type { LossCount, Phase, RowFigures } from '../schemas/result-schema.ts';
+import type { Bound } from './bound.ts';
 
 type Counts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 
@@ -23,6 +25,17 @@ export interface Line extends Counts, Partial<Pick<Phase, 'quorum' | 'mean_ms' |
   readonly conditions?: Conditions;
   /** True if its reads went to followers, so that fresh reads are a result, too. */
   readonly readsAtFollowers?: boolean;
+}
+
+/** The value of a figure in one line. */
+export interface Reading<Of extends Line = Line> {
+  readonly line: Of;
+  readonly value: number;
+  /** Null if the value is exact. */
+  readonly bound: Bound | null;
+  /** The requests behind a share. */
+  readonly counts?: Trials;
+  readonly isUnreliable?: boolean | undefined;
 }
 
 export const NO_REQUESTS: Line = { writes: 0, failed: 0, reads: 0, reads_failed: 0 };

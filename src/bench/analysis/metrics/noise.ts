@@ -4,8 +4,7 @@
  */
 import { normalQuantile } from '../../../lib/normal.ts';
 import { newcombe, Z95 } from '../../stats/confidence-intervals.ts';
-import type { Reading } from './figures.ts';
-import type { Line } from './line.ts';
+import type { Line, Reading } from './line.ts';
 
 /** Means and rates that differ by less than this share count as equal. */
 export const NEARLY_EQUAL = 0.1;

@@ -1,13 +1,15 @@
 /** Chooses the figures that the headline names about its lines, and words them. A sentence names no cause. */
+
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { FIGURES, type FigureName, type Reading } from '../../analysis/metrics/figures.ts';
+import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
+import type { Reading } from '../../analysis/metrics/line.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { valueText } from '../figure-text.ts';
 import { PARAMETERS } from '../sweep.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { atMost, compareLines, isUnended, type NotableFigure, notableFigures } from './differing-figures.ts';
-import { AT_START, areSteady, type Focus, focusOfLoads, isQuorumSweep, type PlacedLine } from './focus.ts';
-import { type LabelledLoad, sweepsOf } from './labels.ts';
+import { AT_START, areSteady, type Focus, focusOfLoads, isQuorumSweep } from './focus.ts';
+import { type LabelledLoad, type PlacedLine, sweepsOf } from './labels.ts';
 
 type Named = NotableFigure<PlacedLine>;
 type Placed = Reading<PlacedLine>;

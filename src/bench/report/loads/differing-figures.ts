@@ -4,8 +4,9 @@
  *
  * A difference must be beyond chance, and must hold for every value that a bound allows.
  */
-import { FIGURE_NAMES, FIGURES, type FigureName, type Reading, readingsOf } from '../../analysis/metrics/figures.ts';
-import type { Line } from '../../analysis/metrics/line.ts';
+
+import { FIGURE_NAMES, FIGURES, type FigureName, readingsOf } from '../../analysis/metrics/figures.ts';
+import type { Line, Reading } from '../../analysis/metrics/line.ts';
 import { zAmong } from '../../analysis/metrics/noise.ts';
 
 export interface NotableFigure<Of extends Line> {

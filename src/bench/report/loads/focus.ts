@@ -2,26 +2,19 @@
  * Chooses the lines that the headline words, and that the named plot draws. They belong to one step, or to steps that are one experiment,
  * because the loads of two steps may differ in everything.
  */
+
 import type { Run } from '../../analysis/loads.ts';
-import { FIGURE_NAMES, FIGURES, type FigureName, type Reading, readingsOf } from '../../analysis/metrics/figures.ts';
-import type { Line } from '../../analysis/metrics/line.ts';
+import { FIGURE_NAMES, FIGURES, type FigureName, readingsOf } from '../../analysis/metrics/figures.ts';
+import type { Line, Reading } from '../../analysis/metrics/line.ts';
 import { isSwept } from '../sweep.ts';
 import { isUnended } from './differing-figures.ts';
-import { eventsText, type LabelledLoad, sweepsOf, whereOf } from './labels.ts';
+import { eventsText, type LabelledLoad, type PlacedLine, sweepsOf, whereOf } from './labels.ts';
 import { phaseLines } from './load-lines.ts';
 import { staleLines } from './stale-reads.ts';
 
 type Loads = readonly LabelledLoad[];
 
 export const AT_START = ' at the start';
-
-/** Both texts begin with a space, unless they are empty. */
-export interface PlacedLine extends Line {
-  /** Its load, like ` at quorum 2`. */
-  readonly where: string;
-  /** Its time in this load, like ` after "kill n3"`. */
-  readonly when: string;
-}
 
 export interface Focus {
   /** A load with phases has a line for each, because a figure of the whole load describes none of them. */

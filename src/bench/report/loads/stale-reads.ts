@@ -12,8 +12,7 @@ import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from 
 import { figure } from '../format.ts';
 import { staleTable } from '../tables/run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
-import type { PlacedLine } from './focus.ts';
-import { chartNote, labelOf, whereOf } from './labels.ts';
+import { chartNote, labelOf, type PlacedLine, whereOf } from './labels.ts';
 
 interface StaleRow {
   readonly reads: StaleReads;
