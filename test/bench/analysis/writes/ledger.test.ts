@@ -138,6 +138,10 @@ describe('the rows of a sweep', () => {
     expect(partsOf(`${FIRST_ROW}, ${rest}`)).toEqual(expected);
   });
 
+  test('a later step that loses writes of a row may also have lost those whose fate was unknown', () => {
+    expect(partsOf('row x, put a 1.1, force, put a 2.2, read 2 a=2.2, step z, restart, read 2')).toEqual(['0+ 1+ 0', '0 0 0']);
+  });
+
   test('a row that has destroyed writes of another may have overwritten more of them', () => {
     expect(partsOf('row x, put a 1.1, put b 1.2, row y, force, put a 2.3, read 2 a=2.3')).toEqual(['0 0 0', '0 0 1+']);
   });
