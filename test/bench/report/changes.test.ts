@@ -106,7 +106,7 @@ test.each([
   [{ 1: 100, 2: 130, 3: 140 }, 30, 1, 'varies between 100 ms and 140 ms, which may be noise.'],
   [{ 1: 100, 2: 130, 3: 140 }, 5, 1, 'rises from 100 ms at 1 key to 140 ms at 3 keys.'],
   [{ 1: 140, 2: 143, 3: 100 }, 5, 1, 'falls from 140 ms at 1 key to 100 ms at 3 keys.'],
-  [{ 1: 100, 2: 300, 3: 140 }, 5, 1, 'ranges from 100 ms at 1 key to 300 ms at 2 keys.'],
+  [{ 1: 100, 2: 300, 3: 140 }, 5, 1, 'rises from 100 ms at 1 key to 300 ms at 2 keys, and falls to 140 ms at 3 keys.'],
   [{ 1: 5, 2: 6, 3: 8 }, 0.1, 8, 'varies between 5.00 ms and 8.00 ms, which may be noise.'],
 ])('of the means %o ± %d ms, with an overhead of %d ms, the latency %s', (means, halfMs, overheadMs, text) => {
   const { headline } = shown({ sweeps: [sweep('keys', [1, 2, 3], undefined, withMeans(means, halfMs, overheadMs))] });

@@ -8,11 +8,11 @@ import { Prng } from '../../../src/lib/prng.ts';
 import { FIRST_SEED } from '../../support/seeds.ts';
 
 const COMPARISONS = 400;
-const CHANGE = / (rises|falls|ranges) from .* at (\d+) to .* at (\d+)\./;
+const CHANGE = / (rises|falls|ranges) from .*? at (\d+) to .*? at (\d+)(?:, and (rises|falls) to .* at (\d+))?\./;
 
-function textOf(name: FigureName, lines: readonly Line[]): string {
+function textOf(name: FigureName, lines: readonly Line[], isOrdered = true): string {
   const placed = lines.map((line, index) => ({ ...line, where: ` at ${index}`, when: '' }));
-  return explainFigure(name, { lines: placed, loads: [], step: '', isOrdered: true }).join(' ');
+  return explainFigure(name, { lines: placed, loads: [], step: '', isOrdered }).join(' ');
 }
 
 function randomOf(name: string) {
@@ -56,7 +56,9 @@ test.each(CASES)('at most 1 in 20 comparisons of $name in $lines equal lines cla
   const random = randomOf(`${name} ${lines}`);
   for (const share of [0, 0.02, 0.14, 0.5]) {
     const drawLines = (): Line[] => Array.from({ length: lines }, () => draw(random, share));
-    const claims = Array.from({ length: COMPARISONS }, drawLines).filter((drawn) => CHANGE.test(textOf(name, drawn)));
+    const claims = Array.from({ length: COMPARISONS }, drawLines).filter((drawn) =>
+      CHANGE.test(textOf(name, drawn) + textOf(name, drawn, false)),
+    );
     expect(claims.length, `at the share ${share}`).toBeLessThanOrEqual(COMPARISONS / 20);
   }
 });
@@ -68,6 +70,11 @@ test.each([
 ])('%j and %j stale reads: %s', (first, second, sentence) => {
   const lines = [first, second].map(([stale = 0, reads = 0]) => ({ ...NO_REQUESTS, reads, reads_stale: stale }));
   expect(textOf('stale', lines)).toBe(sentence);
+});
+
+test('a course begins with the first line, and names the return after a peak', () => {
+  const lines = [2, 44, 0].map((stale) => ({ ...NO_REQUESTS, reads: 100, reads_stale: stale }));
+  expect(textOf('stale', lines)).toMatch(/rises from 2(?:\.0)? % at 0 to 44 % at 1, and falls to 0 % at 2\.$/);
 });
 
 /** A line, and the least and the greatest value that it allows. */
@@ -97,9 +104,10 @@ test.each(Object.entries(BOUNDED))('no sentence about %s contradicts a value tha
     const text = textOf(
       name as FigureName,
       all.map(({ line }) => line),
+      round % 2 === 0,
     );
     const account = `${text} ${JSON.stringify(all.map(({ least, most }) => [least, most]))}`;
-    const [, verb, from = '', to = ''] = CHANGE.exec(text) ?? [];
+    const [, verb, from = '', to = '', turn, last] = CHANGE.exec(text) ?? [];
     verbs.add(verb ?? 'none');
     if (verb === undefined) {
       if (all.some(({ least, most }) => most > least)) expect(account).toMatch(/^At least | reaches | is ≥.* in each of /);
@@ -107,6 +115,8 @@ test.each(Object.entries(BOUNDED))('no sentence about %s contradicts a value tha
     }
     const [low, high] = (verb === 'falls' ? [to, from] : [from, to]).map((index) => all[Number(index)]) as [Bounded, Bounded];
     expect(low.most, account).toBeLessThan(high.least);
+    if (turn === 'falls') expect(all[Number(last)]!.most, account).toBeLessThan(all[Number(to)]!.least);
+    if (turn === 'rises') expect(all[Number(last)]!.least, account).toBeGreaterThan(all[Number(to)]!.most);
     if (verb !== 'ranges') continue;
     for (const other of all.filter((each) => each !== high)) expect(other.most, account).toBeLessThanOrEqual(high.least);
     for (const other of all.filter((each) => each !== low)) expect(other.least, account).toBeGreaterThanOrEqual(low.most);

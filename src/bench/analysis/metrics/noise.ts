@@ -4,6 +4,7 @@
  */
 import { normalQuantile } from '../../../lib/normal.ts';
 import { newcombe, Z95 } from '../../stats/confidence-intervals.ts';
+import { BATCHES } from '../../stats/statistics.ts';
 import type { Line, Reading } from './line.ts';
 
 /** Means and rates that differ by less than this share count as equal. */
@@ -61,8 +62,15 @@ export function isClosedLoop({ conditions }: Line): boolean {
 }
 
 /** Returns how far the mean may be too low by chance. */
-function chanceMs({ ci95_ms: interval, mean_ms: meanMs }: Line, z: number): number {
-  return interval == null || meanMs == null ? Number.POSITIVE_INFINITY : ((interval[1] - meanMs) * z) / Z95;
+function chanceMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Line, z: number): number {
+  if (interval == null || meanMs == null) return Number.POSITIVE_INFINITY;
+  const freedom = Math.max(1, Math.min(writes - failed, BATCHES) - 1);
+  return ((interval[1] - meanMs) * studentOf(z, freedom)) / studentOf(Z95, freedom);
+}
+
+/** Returns about the quantile of Student's t that equals this normal one: the first term of Fisher's expansion. */
+function studentOf(z: number, freedom: number): number {
+  return z + (z ** 3 + z) / (4 * freedom);
 }
 
 /** At quorum 0, a write waits for no follower. Under a fault or with loss, the overhead is unknown, and small beside the waits. */

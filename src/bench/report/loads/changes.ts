@@ -102,41 +102,46 @@ function describeFigure(figure: Named, focus: Focus): string[] {
   const textOf = (reading: Placed): string => valueText(entry, reading) + (reading.isUnreliable ? ` (${CAVEAT_MARK})` : '');
   const placed = (reading: Placed): string => textOf(reading) + placeOf(reading);
 
-  const change = changeOf(figure, focus.isOrdered);
-  if (change !== null) return [`${subject} ${change.verb} from ${placed(change.from)} to ${placed(change.to)}`];
+  const change = focus.isOrdered ? describeCourse(figure, placed) : describeRange(figure, placed);
+  if (change !== null) return [`${subject} ${change}`];
   if (entry.countText !== undefined) return [describeCounts(figure, entry.countText)];
   const ascending = readings.toSorted((a, b) => a.value - b.value);
   const [lowest, highest] = [ascending[0], ascending.at(-1)] as [Placed, Placed];
   if (readings.length === 1) return [`${subject} is ${placed(highest)}`];
   if (new Set(readings.map(textOf)).size === 1) return [`${subject} is ${textOf(highest)} in each of ${readings.length} measurements`];
-  if (isDiffering || readings.some(({ bound }) => bound !== null)) return [`${subject} reaches ${textOf(highest)}`];
+  if (readings.some(({ bound }) => bound !== null)) return [`${subject} reaches ${textOf(highest)}`];
   const range = `between ${textOf(lowest)} and ${textOf(highest)}`;
-  return [areClose(figure) ? `${subject} stays ${range}` : `${subject} varies ${range}, which may be noise`];
+  if (areClose(figure)) return [`${subject} stays ${range}`];
+  return [`${subject} varies ${range}${isDiffering ? '' : ', which may be noise'}`];
 }
 
 function placeOf({ line }: Placed): string {
   return line.where + line.when;
 }
 
-interface Change {
-  readonly verb: 'rises' | 'falls' | 'ranges';
-  readonly from: Placed;
-  readonly to: Placed;
+/**
+ * The first line is the baseline. The course leads to the value that is farthest from it, and on to the last one if that differs again.
+ * Null if no value differs from the baseline.
+ */
+function describeCourse({ readings, exceeds }: Named, placed: (reading: Placed) => string): string | null {
+  const [first, last] = [readings[0], readings.at(-1)] as [Placed, Placed];
+  const differ = (a: Placed, b: Placed): boolean => exceeds(a, b) || exceeds(b, a);
+  const verbOf = (from: Placed, to: Placed): string => (to.value > from.value ? 'rises' : 'falls');
+  const distanceOf = ({ value }: Placed): number => Math.abs(value - first.value);
+  const [farthest] = readings.filter((each) => differ(first, each)).sort((a, b) => distanceOf(b) - distanceOf(a));
+  if (farthest === undefined) return null;
+  const turns = differ(farthest, last);
+  const to = !turns && differ(first, last) ? last : farthest;
+  const course = `${verbOf(first, to)} from ${placed(first)} to ${placed(to)}`;
+  return turns ? `${course}, and ${verbOf(to, last)} to ${placed(last)}` : course;
 }
 
-/** Returns two values that differ: the first and the last one if there is a trend, or else the least and the greatest. */
-function changeOf({ readings, exceeds, mayExceed }: Named, isOrdered: boolean): Change | null {
-  const risesIn = (ordered: readonly Placed[]): boolean => {
-    const mayDrop = ordered.some((earlier, index) => ordered.slice(index + 1).some((later) => mayExceed(earlier, later)));
-    return isOrdered && !mayDrop && exceeds(ordered.at(-1) as Placed, ordered[0] as Placed);
-  };
-  const ends = { from: readings[0] as Placed, to: readings.at(-1) as Placed };
-  if (risesIn(readings)) return { verb: 'rises', ...ends };
-  if (risesIn(readings.toReversed())) return { verb: 'falls', ...ends };
+/** Null unless the least and the greatest value are certain, and differ. */
+function describeRange({ readings, exceeds }: Named, placed: (reading: Placed) => string): string | null {
   const least = readings.filter((one) => readings.every((other) => other === one || atMost(one).value <= other.value));
   const greatest = readings.filter((one) => readings.every((other) => other === one || atMost(other).value <= one.value));
-  const [range] = least.flatMap((from) => greatest.filter((to) => exceeds(to, from)).map((to) => ({ from, to })));
-  return range === undefined ? null : { verb: 'ranges', ...range };
+  const [range] = least.flatMap((from) => greatest.filter((to) => exceeds(to, from)).map((to) => `${placed(from)} to ${placed(to)}`));
+  return range === undefined ? null : `ranges from ${range}`;
 }
 
 /** Adds up the requests of lines whose shares do not differ. */
@@ -153,15 +158,18 @@ function describeCounts({ name, readings }: Named, countText: NonNullable<(typeo
 function describeOutages({ readings }: Named, { loads }: Focus): string[] {
   const outages = readings.filter(({ value }) => value > 0);
   const unended = outages.filter(isUnended);
-  const [longest] = outages.filter((each) => !isUnended(each)).sort((a, b) => b.value - a.value);
-  const length = longest && valueText(FIGURES.outage, longest) + longest.line.where + eventOf(longest);
+  const ended = outages.filter((each) => !isUnended(each)).sort((a, b) => a.value - b.value);
+  const textOf = (outage: Placed): string => valueText(FIGURES.outage, outage) + outage.line.where + eventOf(outage);
   if (unended.length > 0) {
-    const ofOthers = length === undefined ? [] : [`the longest outage that ended took ${length}`];
+    const ofOthers = ended.slice(-1).map((longest) => `the longest outage that ended took ${textOf(longest)}`);
     return [`writes did not resume${placesOf(unended, loads.length)}`, ...ofOthers];
   }
-  const spared = loads.length - new Set(outages.map(({ line }) => line.where)).size;
-  const ofSpared = spared === 0 ? '' : `, and ${spared} of ${count(loads.length, 'load')} had none`;
-  return [`${FIGURES.outage.subject} took ${length}${ofSpared}`];
+  const longestByLoad = new Map(ended.map((outage) => [outage.line.where, outage]));
+  const ofLoads = outages.filter((outage) => longestByLoad.get(outage.line.where) === outage);
+  const named = ofLoads.length > MAX_PLACES ? ended.slice(-1) : ofLoads;
+  const spared = loads.length - ofLoads.length;
+  const ofSpared = spared === 0 ? '' : `; ${spared} of ${count(loads.length, 'load')} had none`;
+  return [`${FIGURES.outage.subject} took ${list(named.map(textOf))}${ofSpared}`];
 }
 
 /** An outage of the first phase follows no event. */

@@ -17,8 +17,6 @@ export interface NotableFigure<Of extends Line> {
   readonly isDiffering: boolean;
   /** Returns true if `high` exceeds `low` by more than noise. */
   readonly exceeds: (high: Reading, low: Reading) => boolean;
-  /** The same, for some value that the bound of `high` allows. */
-  readonly mayExceed: (high: Reading, low: Reading) => boolean;
 }
 
 /** Returns the figures that show a harm or differ between these lines, and those whose equal values are a result. */
@@ -36,15 +34,16 @@ export function compareLines<Of extends Line>(name: FigureName, lines: readonly 
   const { isHarm = false, isBeyondNoise } = FIGURES[name];
   const readings = readingsOf(FIGURES[name], lines);
   const z = zAmong(readings.length);
-  const isAbove = (high: Reading, low: Reading): boolean => high.value > low.value && isBeyondNoise(high, low, z);
-  const exceeds = (high: Reading, low: Reading): boolean => isAbove(high, atMost(low));
+  const exceeds = (high: Reading, low: Reading): boolean => {
+    const greatest = atMost(low);
+    return high.value > greatest.value && isBeyondNoise(high, greatest, z);
+  };
   return {
     name,
     readings,
     isHarmful: isHarm && readings.some(({ value }) => value > 0),
     isDiffering: readings.some((high) => readings.some((low) => exceeds(high, low))),
     exceeds,
-    mayExceed: (high, low) => isAbove(atMost(high), low),
   };
 }
 

@@ -127,10 +127,13 @@ function isTrue(clause: string, readingsOf: (subject: string) => Reading[], line
     const [low, high] = rest.replace(', which may be noise', '').split(' and ');
     return isValue(low, least) && isValue(high, most) && most <= 1.1 * least === (verb === 'stays between');
   }
-  const [from = [], to = []] = rest.split(' to ').map(named);
+  const [, course = rest, turn, end] = /^(.*), and (rises|falls) to (.*)$/.exec(rest) ?? [];
+  const [from = [], to = []] = course.split(' to ').map(named);
   // Values within a tenth of each other are never ranked.
   if (most <= 1.1 * least) return false;
   if (verb === 'ranges from') return from.some(({ value }) => value === least) && to.some(({ value }) => value === most);
   const [first, last] = [readings[0], readings.at(-1)] as [Reading, Reading];
-  return from.includes(first) && to.includes(last) && first.value < last.value === (verb === 'rises from');
+  const [reached] = to;
+  if (reached === undefined || !from.includes(first) || first.value < reached.value !== (verb === 'rises from')) return false;
+  return turn === undefined || (named(end).includes(last) && reached.value < last.value === (turn === 'rises'));
 }
