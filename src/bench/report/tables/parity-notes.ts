@@ -100,7 +100,8 @@ export function outcomeNotes(run: Run): string[] {
   const limits = unverified === 0 ? [] : [`kvctl could not compare ${count(unverified, 'key')} whose writes were still under way.`];
   if (reached.every(({ compared_keys: keys }) => keys === 0)) return unverified === 0 ? ['The leader had no keys to compare.'] : limits;
   const who = matchingFollowers(sent);
-  const when = isChangedLater(run) ? `After ${sent.length === 1 ? 'the' : 'each'} load` : 'In the end';
+  const describesEnd = !isChangedLater(run) && !hasRegainedFollowers(sent);
+  const when = describesEnd ? 'In the end' : `After ${sent.length === 1 ? 'the' : 'each'} load`;
   const race = raceOf(sent.map(({ lastRow }) => lastRow));
   if (race === null) return [`${when} ${who} matched the leader.`, ...limits];
   return [`${when} ${who} matched: followers get every write, and ignore older versions.`, ...limits];
@@ -114,6 +115,11 @@ function isChangedLater({ steps, loads }: Run): boolean {
   const endedMs = loads.at(-1)?.lastRow.ended_ms ?? 0;
   const later = steps.filter(({ began_ms: beganMs }) => beganMs != null && beganMs > endedMs);
   return later.some(({ kind }) => !OBSERVING_STEPS.has(kind));
+}
+
+/** Returns true if the last load ended with all followers, and an earlier one did not. */
+function hasRegainedFollowers(loads: readonly Load[]): boolean {
+  return areInSync(loads.at(-1)?.settled ?? []) && !loads.every(({ settled }) => areInSync(settled));
 }
 
 /** Returns null unless a step after the last load found all followers in sync, although a load had not. */
