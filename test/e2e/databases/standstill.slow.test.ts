@@ -159,8 +159,9 @@ const CASES: Readonly<Record<string, (context: TestContext) => Promise<void>>> =
     const size = `--followers 2 --quorums 2 --trials 1 --delay 20 --port ${await freePorts(3)}`;
     const command = new Command(...words(`bench --durability ${size} --wait-timeout ${TIMEOUT} --out run`));
     await command.prints(/^starting 3 nodes/m);
-    await until('a node was started', () => listNames(home.path).some((name) => loadState(name, home.path).nodes[0]?.pid));
-    await command.stopFor(LONG_STOP_MS);
+    const pids = (): number[] => listNames(home.path).flatMap((name) => loadState(name, home.path).nodes.flatMap(({ pid }) => pid ?? []));
+    await until('all nodes were started', () => pids().length === 3);
+    await whileFrozen({ pid: pids()[0] as number }, () => command.stopFor(LONG_STOP_MS));
     await expectSuccess(command);
   },
 
@@ -201,7 +202,7 @@ const CASES: Readonly<Record<string, (context: TestContext) => Promise<void>>> =
     needs(context, '/proc');
     const events = Array.from({ length: 120_000 }, (_, index) => {
       const [type, f, value] = [index % 2 === 0 ? 'invoke' : 'ok', index % 4 < 2 ? 'write' : 'read', Math.floor(index / 4)];
-      return JSON.stringify({ process: 0, type, f, key: `k${value % 1_000}`, value: index % 4 === 2 ? null : value });
+      return JSON.stringify({ process: 0, type, f, key: 'k', value: index % 4 === 2 ? null : value });
     });
     writeFileSync(join(home.path, 'history.ndjson'), events.join('\n'));
     const command = new Command(...words('check-history history.ndjson --only linearizability --timeout 20s'));
