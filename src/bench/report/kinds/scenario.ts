@@ -29,7 +29,7 @@ import { phasesTable } from '../loads/load-table.ts';
 import { lossSentences } from '../loads/losses.ts';
 import { measurementsOf, onlySteadySweep, steadyCharts } from '../loads/measurements.ts';
 import { outageTable } from '../loads/outage-table.ts';
-import { fileCharts } from '../loads/row-charts.ts';
+import { changesFile, fileCharts } from '../loads/row-charts.ts';
 import { staleFileCharts, staleSections } from '../loads/stale-reads.ts';
 import { timelineChart } from '../loads/timeline-chart.ts';
 import { scenarioVerdict } from '../loads/verdict.ts';
@@ -58,7 +58,11 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[], focus: Focus | 
   const plain = plainSweep(result);
   const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
   const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
-  const ofLoads = [...steadyCharts(result, loads, focus).map(({ chart }) => chart), ...fileCharts(result, loads)];
+  const ofLoads = [
+    ...steadyCharts(result, loads, focus).map(({ chart }) => chart),
+    ...fileCharts(result, loads),
+    changesFile(result, loads),
+  ];
   const ofFiles = [...ofLoads, ...staleFileCharts(result), ...unprefixedCharts(input), firstLoadTimeline(input, loads)];
   // A violation displaces the headline, which would name the lost writes of all steps.
   const losses = verdict === 'violation' ? textBlocks(...lossSentences(result, loads)) : [];

@@ -1,7 +1,7 @@
 /** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
 
 import { capitalised, list } from '../../../lib/text.ts';
-import { hasLost } from '../../analysis/loads.ts';
+import { hasLost, type Run } from '../../analysis/loads.ts';
 import { FIGURES, type Figure, type FigureName } from '../../analysis/metrics/figures.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
@@ -18,7 +18,8 @@ import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { namedFigures } from './changes.ts';
-import { areSteady, type Focus, isQuorumSweep } from './focus.ts';
+import { notableFigures } from './differing-figures.ts';
+import { areSteady, type Focus, focusOf, isQuorumSweep } from './focus.ts';
 import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';
 import { linesPanel } from './lines-panel.ts';
 
@@ -32,6 +33,7 @@ export interface DrawnLoads {
 const MAX_LABEL = 64;
 /** Height of a horizontal bar with its label, in px. */
 const BAR_HEIGHT = 56;
+const MAX_PANELS = 3;
 const UNRELIABLE_SIGN = `${CAVEAT_MARK} not reliable`;
 
 /**
@@ -39,9 +41,18 @@ const UNRELIABLE_SIGN = `${CAVEAT_MARK} not reliable`;
  * sweep of the quorum, or a timeline.
  */
 export function changesChart(result: RunResult, focus: Focus): Chart | null {
-  const compared = focus.loads;
+  return chartOfFigures(result, focus.loads, namedFigures(focus));
+}
+
+/** Returns the same chart for the loads alone, with all their notable figures. Scripts rely on its file, whatever the headline is about. */
+export function changesFile(result: Run, loads: readonly LabelledLoad[]): Chart | null {
+  const focus = focusOf({ ...result, stale_reads: [] }, loads);
+  return focus && chartOfFigures(result, focus.loads, notableFigures(focus.lines).slice(0, MAX_PANELS));
+}
+
+function chartOfFigures(result: RunResult, compared: readonly LabelledLoad[], figures: readonly { name: FigureName }[]): Chart | null {
   if (compared.length < 2 || isQuorumSweep(compared) || !areSteady(compared)) return null;
-  const names = namedFigures(focus).map(({ name }) => name);
+  const names = figures.map(({ name }) => name);
   const [first, other] = sweepsOf(compared) as [BenchResult, BenchResult?];
   const areRows = isSwept(first) && first.results.length > 1;
   const height = areRows ? undefined : BAR_HEIGHT * compared.length;
