@@ -277,3 +277,29 @@ test('a lone load with failed writes gets the plot, although a sweep has a chart
   const { headline, plot } = shown({ sweeps: [quorumSweep(), singleLoad('after', { writes: 10, failShare: () => 1 })] });
   expect([headline, plot]).toEqual(['In "after", 10 of 10 writes failed.', 'timeline']);
 });
+
+test('the reads of several rows of a stale-reads step are added up only with their time', () => {
+  const staleReads = ['a', 'b'].map((name) => ({ ...makeStale({ name }).stale, step: 'reads' }));
+  expect(shown({ sweeps: [], staleReads }).headline).toBe('190 of 240 reads were stale after 0 ms.');
+});
+
+test('a harmless stale-reads step does not take the headline from two single loads', () => {
+  const sweeps = [singleLoad('near', { delay: '100' }), singleLoad('far', { delay: '600' })];
+  expect(shown({ sweeps, staleReads: [makeStale({ quorum: 5 }).stale] }).headline).toMatch(/^The mean latency rises/);
+});
+
+test('the chart of what changed keeps its file if the headline is about another step, or leaves out a lag', () => {
+  const clients = sweep('concurrency', [1, 10], (value) => ({ concurrency: Number(value) }));
+  expect(shown({ sweeps: [clients], staleReads: [makeStale().stale] }).files).toContain('changes-by-concurrency');
+  const sweeps = [
+    sweep(
+      'keys',
+      [1, 2],
+      undefined,
+      withLag(({ value }) => (value === '1' ? 2000 : 100)),
+    ),
+  ];
+  const untilMs = makeRun({ sweeps }).result.sweeps[0]?.results[0]?.ended_ms as number;
+  const marks = [{ text: 'kill', kind: 'kill', nodes: ['n3'], at_ms: 0, until_ms: untilMs }];
+  expect(shown({ sweeps, marks }).files).toContain('changes-by-keys');
+});

@@ -72,9 +72,17 @@ test.each([
   expect(textOf('stale', lines)).toBe(sentence);
 });
 
-test('a course begins with the first line, and names the return after a peak', () => {
-  const lines = [2, 44, 0].map((stale) => ({ ...NO_REQUESTS, reads: 100, reads_stale: stale }));
-  expect(textOf('stale', lines)).toMatch(/rises from 2(?:\.0)? % at 0 to 44 % at 1, and falls to 0 % at 2\.$/);
+test.each([
+  ['2/100 44/100 0/100', 'rises from 2 % at 0 to 44 % at 1, and falls to 0 % at 2.'],
+  ['40/100 70/100 0/100 0/100', 'rises from 40 % at 0 to 70 % at 1, and falls to 0 % at 2.'],
+  ['1/3 100/500 300/500', 'rises from 20 % at 1 to 60 % at 2.'],
+  ['0/100 52/100 50/100', 'rises from 0 % at 0 to 50 % at 2.'],
+])('of the stale reads %s, the share %s', (counts, course) => {
+  const lines = counts.split(' ').map((text) => {
+    const [stale = 0, reads = 0] = text.split('/').map(Number);
+    return { ...NO_REQUESTS, reads, reads_stale: stale };
+  });
+  expect(textOf('stale', lines).replace('2.0 %', '2 %')).toBe(`The share of stale reads ${course}`);
 });
 
 /** A line, and the least and the greatest value that it allows. */

@@ -26,6 +26,12 @@ export function zAmong(lines: number): number {
   return normalQuantile(1 - FALSE_DIFFERENCES / pairs / 2);
 }
 
+/** Takes half a request off a count. Without this correction, one failure among three requests would exceed a share of 2 %. */
+export function withContinuityCorrection(high: Reading): Reading {
+  const { counts } = high;
+  return counts === undefined ? high : { ...high, counts: { ...counts, hits: Math.max(0, counts.hits - 0.5) } };
+}
+
 /** Treats the requests as independent. */
 export function isHigherShare({ counts: high }: Reading, { counts: low }: Reading, z: number): boolean {
   return high !== undefined && low !== undefined && newcombe(low, high, z)[0] > 0;

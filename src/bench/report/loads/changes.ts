@@ -120,20 +120,21 @@ function placeOf({ line }: Placed): string {
 }
 
 /**
- * The first line is the baseline. The course leads to the value that is farthest from it, and on to the last one if that differs again.
- * Null if no value differs from the baseline.
+ * The baseline is the first line from which a later one differs. The course leads from it to the farthest value on each side, in their
+ * order, or to the farthest value and on to the last one. Null if no values differ.
  */
 function describeCourse({ readings, exceeds }: Named, placed: (reading: Placed) => string): string | null {
-  const [first, last] = [readings[0], readings.at(-1)] as [Placed, Placed];
   const differ = (a: Placed, b: Placed): boolean => exceeds(a, b) || exceeds(b, a);
+  const start = readings.findIndex((one, index) => readings.slice(index + 1).some((later) => differ(one, later)));
+  if (start === -1) return null;
+  const [baseline, ...later] = readings.slice(start) as [Placed, ...Placed[]];
+  const ascending = later.toSorted((a, b) => a.value - b.value);
+  const extremes = [ascending.find((each) => exceeds(baseline, each)), ascending.findLast((each) => exceeds(each, baseline))];
+  const [farthest, end = later.at(-1) as Placed] = later.filter((each) => extremes.includes(each)) as [Placed, Placed?];
   const verbOf = (from: Placed, to: Placed): string => (to.value > from.value ? 'rises' : 'falls');
-  const distanceOf = ({ value }: Placed): number => Math.abs(value - first.value);
-  const [farthest] = readings.filter((each) => differ(first, each)).sort((a, b) => distanceOf(b) - distanceOf(a));
-  if (farthest === undefined) return null;
-  const turns = differ(farthest, last);
-  const to = !turns && differ(first, last) ? last : farthest;
-  const course = `${verbOf(first, to)} from ${placed(first)} to ${placed(to)}`;
-  return turns ? `${course}, and ${verbOf(to, last)} to ${placed(last)}` : course;
+  const courseTo = (to: Placed): string => `${verbOf(baseline, to)} from ${placed(baseline)} to ${placed(to)}`;
+  if (differ(farthest, end)) return `${courseTo(farthest)}, and ${verbOf(farthest, end)} to ${placed(end)}`;
+  return courseTo(differ(baseline, end) ? end : farthest);
 }
 
 /** Null unless the least and the greatest value are certain, and differ. */
@@ -148,9 +149,10 @@ function describeRange({ readings, exceeds }: Named, placed: (reading: Placed) =
 function describeCounts({ name, readings }: Named, countText: NonNullable<(typeof FIGURES)[FigureName]['countText']>): string {
   const totalOf = (member: 'hits' | 'trials'): number => readings.reduce((sum, { counts }) => sum + (counts?.[member] ?? 0), 0);
   const isBound = readings.some(({ bound }) => bound !== null);
-  if (name === 'stale' && totalOf('hits') === 0 && !isBound) return 'no read was stale';
   const [first, second] = readings as [Placed, Placed?];
-  const text = countText({ hits: totalOf('hits'), trials: totalOf('trials') }) + (second === undefined ? placeOf(first) : '');
+  const time = readings.every(({ line }) => line.when === first.line.when) ? first.line.when : '';
+  if (name === 'stale' && totalOf('hits') === 0 && !isBound) return `no read was stale${time}`;
+  const text = countText({ hits: totalOf('hits'), trials: totalOf('trials') }) + (second === undefined ? placeOf(first) : time);
   return isBound ? `at least ${text}` : text;
 }
 

@@ -7,7 +7,7 @@
 
 import { FIGURE_NAMES, FIGURES, type FigureName, readingsOf } from '../../analysis/metrics/figures.ts';
 import type { Line, Reading } from '../../analysis/metrics/line.ts';
-import { zAmong } from '../../analysis/metrics/noise.ts';
+import { withContinuityCorrection, zAmong } from '../../analysis/metrics/noise.ts';
 
 export interface NotableFigure<Of extends Line> {
   readonly name: FigureName;
@@ -36,7 +36,7 @@ export function compareLines<Of extends Line>(name: FigureName, lines: readonly 
   const z = zAmong(readings.length);
   const exceeds = (high: Reading, low: Reading): boolean => {
     const greatest = atMost(low);
-    return high.value > greatest.value && isBeyondNoise(high, greatest, z);
+    return high.value > greatest.value && isBeyondNoise(withContinuityCorrection(high), greatest, z);
   };
   return {
     name,

@@ -35,7 +35,7 @@ interface Candidate {
 
 /**
  * Returns the lines with the gravest harm, together with those that they can be compared with. Without harm, the first sweep decides, or
- * else the first load with phases, or else the first `stale-reads` step. Null if nothing was measured.
+ * else the first load with phases, or else several single loads, or else the first `stale-reads` step. Null if nothing was measured.
  */
 export function focusOf(result: Run, loads: Loads): Focus | null {
   const steps = new Set([...loads.map(({ sweep }) => sweep.step), ...result.stale_reads.map(({ step }) => step)]);
@@ -44,7 +44,8 @@ export function focusOf(result: Run, loads: Loads): Focus | null {
     return { lines, focus: () => ({ lines, loads: [], step: steps.size > 1 ? step : '', isOrdered: true }) };
   });
   const comparing = loads.find(({ sweep }) => isSwept(sweep)) ?? loads.find(({ timeline }) => timeline !== undefined);
-  const all = [...ofStaleSteps, ...loads.map(ofLoad)];
+  const ofLoads = loads.map(ofLoad);
+  const all = loads.length > 1 ? [...ofLoads, ...ofStaleSteps] : [...ofStaleSteps, ...ofLoads];
   const harmless = comparing === undefined ? all[0] : ofLoad(comparing);
   const harms = FIGURE_NAMES.filter((name) => FIGURES[name].isHarm).flatMap((name) => ranked(name, all));
   const found = harms.filter(({ value }) => value > 0);

@@ -28,9 +28,14 @@ export function scenarioHeadline(result: Run, loads: Loads, focus: Focus | null)
   const losses = lossSentences(result, loads);
   if (failures.length > 0) return { ...headlineFrom([...failures, ...losses]), isBad: verdict !== 'interrupted' };
   if (shows !== undefined && hasShownClaim(result)) return headlineFrom([...losses, shows]);
-  const findings = losses.length > 0 ? losses : explainFocus(focus, loads);
+  const findings = losses.length > 0 ? [...losses, ...explainUnendedOutage(focus)] : explainFocus(focus, loads);
   if (findings.length === 0) return headlineFrom(explainSteps(result));
   return headlineFrom([...findings, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
+}
+
+function explainUnendedOutage(focus: Focus | null): string[] {
+  const hasOne = focus?.lines.some(({ outage }) => outage?.is_over === false);
+  return hasOne ? explainFigure('outage', focus).slice(0, 1) : [];
 }
 
 function explainFocus(focus: Focus | null, all: Loads): string[] {

@@ -101,12 +101,16 @@ function isOfDownNode({ down, events, lag }: RawLoad): boolean {
 function isTrue(clause: string, readingsOf: (subject: string) => Reading[], lines: number): boolean {
   // The sentences that follow it have the values.
   if (NO_DIFFERENCE.test(clause)) return lines > 1;
-  if (clause === 'no read was stale') return readingsOf('share of stale reads').every(({ value }) => value === 0);
+  if (clause.startsWith('no read was stale')) return readingsOf('share of stale reads').every(({ value }) => value === 0);
   const [isCount, hits, trials, failed, place] = COUNT.exec(clause) ?? [];
   if (isCount) {
     const counted = readingsOf(failed === undefined ? 'share of stale reads' : `share of failed ${failed}s`);
     const totalOf = (index: 0 | 1): number => counted.reduce((sum, { counts }) => sum + (counts?.[index] ?? 0), 0);
-    return totalOf(0) === Number(hits) && totalOf(1) === Number(trials) && place === (counted.length === 1 ? counted[0]?.where : '');
+    return (
+      totalOf(0) === Number(hits) &&
+      totalOf(1) === Number(trials) &&
+      counted.every(({ where }) => (counted.length === 1 ? where === place : where.endsWith(place ?? '')))
+    );
   }
   const [, subject = '', verb, rest = ''] = FIGURE.exec(clause) ?? [];
   if (verb === undefined) return false;
@@ -132,8 +136,8 @@ function isTrue(clause: string, readingsOf: (subject: string) => Reading[], line
   // Values within a tenth of each other are never ranked.
   if (most <= 1.1 * least) return false;
   if (verb === 'ranges from') return from.some(({ value }) => value === least) && to.some(({ value }) => value === most);
-  const [first, last] = [readings[0], readings.at(-1)] as [Reading, Reading];
-  const [reached] = to;
-  if (reached === undefined || !from.includes(first) || first.value < reached.value !== (verb === 'rises from')) return false;
-  return turn === undefined || (named(end).includes(last) && reached.value < last.value === (turn === 'rises'));
+  const follows = (later: Reading, earlier: Reading, direction: string): boolean =>
+    readings.indexOf(later) > readings.indexOf(earlier) && earlier.value < later.value === direction.startsWith('rises');
+  const reached = to.filter((each) => from.some((baseline) => follows(each, baseline, verb)));
+  return reached.some((each) => turn === undefined || named(end).some((last) => follows(last, each, turn)));
 }

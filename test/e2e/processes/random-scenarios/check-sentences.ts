@@ -23,11 +23,14 @@ const LIMITS_OF_TREND = /^However, |waits? for n\d/;
 /** A sentence without a check is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
 export function checkSentences(run: RawRun, conclusion: string, tables: readonly PrintedTable[]): string[] {
   const losses = lossesIn(run, tables);
-  const loss = LOSS.exec(conclusion);
-  if (loss !== null) return checkLoss(run, loss, losses);
+  const outages = outagesIn(run, tables);
+  const [ofLosses = '', ofOutage] = conclusion.split(/ (?=(?:In "\w+", w|W)rites did not resume)/);
+  const loss = LOSS.exec(ofLosses);
+  const hasOpenOutage = outages.some(({ isOpen }) => isOpen);
+  if (loss !== null)
+    return [...checkLoss(run, loss, losses), ...(hasOpenOutage || ofOutage ? checkChanges(run, [ofOutage ?? ''], outages, true) : [])];
   if (losses.some(({ value }) => value > 0)) return [`"${conclusion}" does not begin with the lost writes`];
   const sentences = conclusion.split(/(?<=\.) (?=[A-Z])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
-  const outages = outagesIn(run, tables);
   const harm = gravestHarm(run, outages);
   const [first = '', ...others] = sentences;
   const [, trend, step] = /^(.* at quorum \d.*?)(?:: increase `writes`)?(?: \(step "(\w+)"\))?\.$/.exec(first) ?? [];
