@@ -161,8 +161,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant('another incarnation is not forgotten', Link.prototype, 'reset', function (_right, request: number, now: number) {
     this.onFailure(request, now);
   }),
-  mutant('a read sees what is pending', PendingWrites.prototype, 'committed', (_right, _key, then) => then(undefined)),
-  mutant('a write that expects a version forgets what is pending', PendingWrites.prototype, 'newest', () => undefined),
+  mutant('a read sees what is pending', PendingWrites.prototype, 'committed', (_right, _key, then) => then('in-store')),
+  mutant('a write that expects a version forgets what is pending', PendingWrites.prototype, 'newest', () => null),
   mutant('everything accepted is told as committed', Leader.prototype, 'committedThrough', function () {
     return this.head;
   }),
