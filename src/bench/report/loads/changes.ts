@@ -55,12 +55,12 @@ export function explainChanges(focus: Focus): string[] {
   const compared = figures.filter(({ readings }) => readings.length > 1 && readings.every(({ bound }) => bound === null));
   const areAllEqual = compared.length > 0 && !figures.some(({ isDiffering, isHarmful }) => isDiffering || isHarmful);
   const opening = areAllEqual && focus.loads.length > 0 ? [describeEquality(compared, focus.loads)] : [];
-  return inStep([...opening, ...figures.flatMap((figure) => describeFigure(figure, focus))], focus);
+  return inStep([...opening, ...figures.map((figure) => describeFigure(figure, focus))], focus);
 }
 
 /** Returns the sentence of one figure, whether or not it is notable; none if it was not measured. */
 export function explainFigure(name: FigureName, focus: Focus | null): string[] {
-  return focus === null ? [] : inStep(describeFigure(compareLines(name, focus.lines), focus), focus);
+  return focus === null ? [] : inStep([describeFigure(compareLines(name, focus.lines), focus)], focus);
 }
 
 /** Turns clauses into sentences, of which the first names the step. */
@@ -93,7 +93,7 @@ function areClose({ readings }: Named): boolean {
 }
 
 /** Names the places of two values only if these differ. */
-function describeFigure(figure: Named, focus: Focus): string[] {
+function describeFigure(figure: Named, focus: Focus): string {
   if (figure.name === 'outage') return describeOutages(figure, focus);
   const { name, readings, isDiffering } = figure;
   const entry = FIGURES[name];
@@ -103,16 +103,16 @@ function describeFigure(figure: Named, focus: Focus): string[] {
   const placed = (reading: Placed): string => textOf(reading) + placeOf(reading);
 
   const change = focus.isOrdered ? describeCourse(figure, placed) : describeRange(figure, placed);
-  if (change !== null) return [`${subject} ${change}`];
-  if (entry.countText !== undefined) return [describeCounts(figure, entry.countText)];
+  if (change !== null) return `${subject} ${change}`;
+  if (entry.countText !== undefined) return describeCounts(figure, entry.countText);
   const ascending = readings.toSorted((a, b) => a.value - b.value);
   const [lowest, highest] = [ascending[0], ascending.at(-1)] as [Placed, Placed];
-  if (readings.length === 1) return [`${subject} is ${placed(highest)}`];
-  if (new Set(readings.map(textOf)).size === 1) return [`${subject} is ${textOf(highest)} in each of ${readings.length} measurements`];
-  if (readings.some(({ bound }) => bound !== null)) return [`${subject} reaches ${textOf(highest)}`];
+  if (readings.length === 1) return `${subject} is ${placed(highest)}`;
+  if (new Set(readings.map(textOf)).size === 1) return `${subject} is ${textOf(highest)} in each of ${readings.length} measurements`;
+  if (readings.some(({ bound }) => bound !== null)) return `${subject} reaches ${textOf(highest)}`;
   const range = `between ${textOf(lowest)} and ${textOf(highest)}`;
-  if (areClose(figure)) return [`${subject} stays ${range}`];
-  return [`${subject} varies ${range}${isDiffering ? '' : ', which may be noise'}`];
+  if (areClose(figure)) return `${subject} stays ${range}`;
+  return `${subject} varies ${range}${isDiffering ? '' : ', which may be noise'}`;
 }
 
 function placeOf({ line }: Placed): string {
@@ -156,22 +156,19 @@ function describeCounts({ name, readings }: Named, countText: NonNullable<(typeo
   return isBound ? `at least ${text}` : text;
 }
 
-/** An outage that did not end has no length to compare. */
-function describeOutages({ readings }: Named, { loads }: Focus): string[] {
+/** An outage that did not end has no length to compare, and takes the place of an earlier one in its line. */
+function describeOutages({ readings }: Named, { loads }: Focus): string {
   const outages = readings.filter(({ value }) => value > 0);
   const unended = outages.filter(isUnended);
-  const ended = outages.filter((each) => !isUnended(each)).sort((a, b) => a.value - b.value);
+  if (unended.length > 0) return `writes did not resume${placesOf(unended, loads.length)}`;
+  const ended = outages.toSorted((a, b) => a.value - b.value);
   const textOf = (outage: Placed): string => valueText(FIGURES.outage, outage) + outage.line.where + eventOf(outage);
-  if (unended.length > 0) {
-    const ofOthers = ended.slice(-1).map((longest) => `the longest outage that ended took ${textOf(longest)}`);
-    return [`writes did not resume${placesOf(unended, loads.length)}`, ...ofOthers];
-  }
   const longestByLoad = new Map(ended.map((outage) => [outage.line.where, outage]));
   const ofLoads = outages.filter((outage) => longestByLoad.get(outage.line.where) === outage);
   const named = ofLoads.length > MAX_PLACES ? ended.slice(-1) : ofLoads;
   const spared = loads.length - ofLoads.length;
   const ofSpared = spared === 0 ? '' : `; ${spared} of ${count(loads.length, 'load')} had none`;
-  return [`${FIGURES.outage.subject} took ${list(named.map(textOf))}${ofSpared}`];
+  return `${FIGURES.outage.subject} took ${list(named.map(textOf))}${ofSpared}`;
 }
 
 /** An outage of the first phase follows no event. */

@@ -35,7 +35,7 @@ export function scenarioHeadline(result: Run, loads: Loads, focus: Focus | null)
 
 function explainUnendedOutage(focus: Focus | null): string[] {
   const hasOne = focus?.lines.some(({ outage }) => outage?.is_over === false);
-  return hasOne ? explainFigure('outage', focus).slice(0, 1) : [];
+  return hasOne ? explainFigure('outage', focus) : [];
 }
 
 function explainFocus(focus: Focus | null, all: Loads): string[] {

@@ -11,7 +11,7 @@ export interface RawOutage {
 }
 
 const UNENDED = /^writes did not resume(?: after "([^"]*)")?(.*)$/;
-const LONGEST = /^the longest outage (of writes|that ended) took (.*?)(?:; (\d+) of \d+ loads had none)?$/;
+const LONGEST = /^the longest outage of writes took (.*?)(?:; (\d+) of \d+ loads had none)?$/;
 const LENGTH = /^(\S+ m?s)(.*?)(?: after "([^"]*)")?$/;
 const MAX_LISTED = 3;
 
@@ -47,13 +47,13 @@ export function isTrueOfOutages(clause: string, loads: readonly RawLoad[], all: 
     const isOfPlaces = loads.length === 1 ? places === ' before the load ended' : hasCount.includes(places) || hasPlaces;
     return open.length > 0 && isOfPlaces && open.every((each) => follows(event, each));
   }
-  const [, which, lengths = '', spared = '0'] = LONGEST.exec(clause) ?? [];
+  const [isLongest, lengths = '', spared = '0'] = LONGEST.exec(clause) ?? [];
   const ended = outages.filter(({ isOpen }) => !isOpen).sort((a, b) => b.ms - a.ms);
-  if (which !== (open.length > 0 ? 'that ended' : 'of writes')) return false;
+  if (!isLongest || open.length > 0) return false;
   const ofLoads = loads.flatMap((load) => ended.find((each) => each.load === load) ?? []);
-  const owed = open.length > 0 || ofLoads.length > MAX_LISTED ? ended.slice(0, 1) : ofLoads;
+  const owed = ofLoads.length > MAX_LISTED ? ended.slice(0, 1) : ofLoads;
   const said = lengths.split(/(?:,| and) (?=[\d.]+ m?s\b)/).map((text) => LENGTH.exec(text) ?? []);
   const isSaid = (outage: RawOutage): boolean =>
     said.some(([, length = '', where, after]) => isFigure(length, outage.ms) && where === whereOf(outage) && follows(after, outage));
-  return said.length === owed.length && owed.every(isSaid) && (open.length > 0 || Number(spared) === loads.length - ofLoads.length);
+  return said.length === owed.length && owed.every(isSaid) && Number(spared) === loads.length - ofLoads.length;
 }
