@@ -81,13 +81,13 @@ const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly strin
   ],
 ];
 
-/** Also checks the settings in each subtitle, and that a report with actions begins with their timelines. */
+/** Also checks the settings in each subtitle, and that a report with actions begins with the chart of its headline. */
 export function checkCharts(run: RawRun, folder: string, markdown: string): string[] {
   const files = readdirSync(join(folder, 'charts')).filter((file) => file.endsWith('.vl.json'));
   const problems = files.flatMap((file) => {
     const spec: Spec = JSON.parse(readFileSync(join(folder, 'charts', file), 'utf8'));
     const name = file.replace('.vl.json', '');
-    const drawn = { name, run, loads: loadsIn(name, run) };
+    const drawn = { name, run, loads: loadsIn(name, run, spec) };
     const titles = [spec, ...(spec.concat ?? [])].map(({ title }) => [title.text].flat().join(' '));
     const own = [
       ...titles.filter((title) => !isTrue(title, drawn)).map((title) => `false, or without a check: ${title}`),
@@ -98,8 +98,10 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
     return own.map((problem) => `${name}: ${problem}`);
   });
   const [, first] = /\]\(charts\/([\w-]+)/.exec(markdown) ?? [];
-  const beginsWithStaleReads = run.staleQuorums.length > 0 && run.loads[0]?.step === 'last';
-  const expected = beginsWithStaleReads ? 'stale-reads' : 'timeline';
+  const [, step] = /^# In "([^"]+)"/.exec(markdown) ?? [];
+  // A headline that names no step, such as a missed threshold, allows either chart.
+  const isOfStaleStep = step === undefined ? run.staleQuorums.length > 0 && first === 'stale-reads' : step.startsWith('stale');
+  const expected = isOfStaleStep ? 'stale-reads' : 'timeline';
   // A sweep that the headline is about comes before the timelines.
   const isOfSweep =
     /^(?:changes-by|latency-by|(?:first-)?latency-vs)-/.test(first ?? '') &&
@@ -160,9 +162,10 @@ function headingsOf(load: RawLoad, run: RawRun): ((text: string) => boolean)[] {
 }
 
 /** Returns the loads that the chart with this name shows. */
-function loadsIn(name: string, { loads }: RawRun): readonly RawLoad[] {
+function loadsIn(name: string, { loads }: RawRun, spec: Spec): readonly RawLoad[] {
   if (name === 'time' || name.endsWith('-by-load') || loads.length === 1) return loads;
-  if (name === 'timeline') return loads.filter(hasPhases);
+  // A lone load without events is drawn if the headline is about it.
+  if (name === 'timeline') return loads.filter((load) => hasPhases(load) || JSON.stringify(spec).includes(`"${load.name}: `));
   const [, parameter] = /-by-(\w+)$/.exec(name === 'situations' ? '-by-quorum' : name) ?? [];
   if (parameter === undefined) {
     const named = loads.filter(({ sweep }) => name.startsWith(slugOf(sweep)));

@@ -30,13 +30,15 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
   if (loss !== null)
     return [...checkLoss(run, loss, losses), ...(hasOpenOutage || ofOutage ? checkChanges(run, [ofOutage ?? ''], outages, true) : [])];
   if (losses.some(({ value }) => value > 0)) return [`"${conclusion}" does not begin with the lost writes`];
-  const sentences = conclusion.split(/(?<=\.) (?=[A-Z])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
+  const sentences = conclusion.split(/(?<=\.) (?=[A-Z\d])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
   const harm = gravestHarm(run, outages);
   const [first = '', ...others] = sentences;
   const [, trend, step] = /^(.* at quorum \d.*?)(?:: increase `writes`)?(?: \(step "(\w+)"\))?\.$/.exec(first) ?? [];
   const sweep = run.loads.filter((load) => /^\w+ quorum=\d$/.test(load.name) && !hasPhases(load) && (step ?? load.step) === load.step);
   const isLikeBench =
-    trend !== undefined && sweep.length > 0 && /^(?:The|This run does not show whether the) mean latency (?!of a write)/.test(trend);
+    trend !== undefined &&
+    sweep.length > 0 &&
+    /^(?:The|Unreliable: the|This run does not show whether the) mean latency (?!of a write)/.test(trend);
   if (isLikeBench && isTrue(trend, { name: '', loads: sweep, run })) {
     if (harm !== null && harm !== STALE) return [`"${conclusion}" does not begin with ${harm}`];
     return harm === null ? others.map((sentence) => `"${sentence}" has no check`) : checkChanges(run, others, outages, true);
