@@ -94,7 +94,6 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     if (isNotReady(error)) await waitForSurvivors({ ...started, state: shared.current() }, deadlineMs, options).then(exportCopies);
     // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
     if (!(options.purge && options.force && error instanceof KvctlError && error.detail.is_leaderless === true)) throw error;
-    options.onLoss?.(error.message);
     return null;
   });
   if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
