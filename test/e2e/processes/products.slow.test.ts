@@ -8,6 +8,14 @@ import { packageRoot } from '#entry';
 import { NODE } from '../../cli/kvctl.ts';
 
 const PRODUCTS = ['grader', 'pages'];
+const IN_PRODUCT = new RegExp(`^(?:src|test)/(?:${PRODUCTS.join('|')})/`);
+/** browser.ts opens the playground. */
+const IMPORTS_PRODUCT = new RegExp(`from '[./]+(?:src/)?(?:${PRODUCTS.join('/|')}/|browser\\.ts)`);
+
+/** The directory of an end-to-end test says what it needs, so only its imports show that it tests a product. */
+function isOfProduct(file: string): boolean {
+  return IN_PRODUCT.test(file) || (file.startsWith('test/e2e/') && IMPORTS_PRODUCT.test(readFileSync(join(packageRoot, file), 'utf8')));
+}
 
 /** Returns a copy of this checkout without the products and their commands. */
 function copyWithoutProducts(): string {
@@ -17,7 +25,6 @@ function copyWithoutProducts(): string {
     cwd: packageRoot,
     encoding: 'utf8',
   });
-  const isOfProduct = (file: string) => PRODUCTS.some((product) => /^(src|test)\/([^/]+)\//.exec(file)?.[2] === product);
   for (const file of list.split('\0').filter((name) => name !== '' && !isOfProduct(name))) {
     mkdirSync(dirname(join(copy, file)), { recursive: true });
     copyFileSync(join(packageRoot, file), join(copy, file));
