@@ -303,3 +303,17 @@ test('the chart of what changed keeps its file if the headline is about another 
   const marks = [{ text: 'kill', kind: 'kill', nodes: ['n3'], at_ms: 0, until_ms: untilMs }];
   expect(shown({ sweeps, marks }).files).toContain('changes-by-keys');
 });
+
+test.each([
+  ['bars', ['sweep']],
+  ['lines', ['first', 'second']],
+])('a lower bound of lost writes is "at least" in a chart with %s', (_kind, names) => {
+  const none = { lost: 0, is_exact: true };
+  const override = ({ value }: QuorumResult) => ({
+    lost_writes: { own: { lost: value === '1' ? 0 : 40, is_exact: false }, later: none, of_earlier_rows: none },
+  });
+  const { charts } = shown({ sweeps: names.map((name) => sweep('keys', [1, 5], undefined, { name, override })) });
+  const drawn = [...charts.values()].filter((spec) => spec.includes('Lost acknowledged writes')).join();
+  expect(drawn).toContain('≥40');
+  expect(drawn).not.toMatch(/(> ?|more than )4?0|ended first/);
+});

@@ -9,8 +9,9 @@ import type { Facts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { barWidth, fromZeroWithFigures } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from './chart.ts';
-import { formatOf, measure } from './figures.ts';
+import { formatOf, pointOf } from './figures.ts';
 import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
+import { pointText } from './series.ts';
 import { sweptBands } from './swept-axis.ts';
 
 /** Narrower bars have no room for words, in px with the gap beside them. */
@@ -18,7 +19,7 @@ const MIN_WORDED_BAR = 66;
 
 export function barsPanel(facts: Facts, figure: Figure): Panel {
   const bars = facts.rows.map((row) => barOf(row, figure));
-  const caveat = facts.rows.some((row) => measure(row, figure)?.isUnreliable) ? ` · ${CAVEAT_MARK} not reliable` : '';
+  const caveat = facts.rows.some((row) => pointOf(row, figure)?.mark) ? ` · ${CAVEAT_MARK} not reliable` : '';
   return {
     title: `${figure.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
     subtitle: [sweepCaption(facts.result) + caveat],
@@ -29,12 +30,11 @@ export function barsPanel(facts: Facts, figure: Figure): Panel {
 
 function barOf(row: SweptRow, figure: Figure): Bar {
   const { x } = row;
-  const measured = measure(row, figure);
-  if (measured === null && hasOnlyFailures(row)) return { x, height: 0, text: '× all failed', color: COLORS.bad };
-  if (measured === null) return { x, height: 0, text: '-', color: COLORS.measured };
-  const bound = measured.isOpen ? '> ' : '';
-  const mark = measured.isUnreliable ? CAVEAT_MARK : '';
-  return { x, height: measured.value, text: bound + formatOf(figure)(measured.value) + mark, color: COLORS.measured };
+  const point = pointOf(row, figure);
+  if (point !== null) return { x, height: point.ms, text: pointText(point, formatOf(figure)), color: COLORS.measured };
+  return hasOnlyFailures(row)
+    ? { x, height: 0, text: '× all failed', color: COLORS.bad }
+    : { x, height: 0, text: '-', color: COLORS.measured };
 }
 
 interface Bar {

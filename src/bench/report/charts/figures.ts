@@ -7,31 +7,21 @@ import type { SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import type { Point } from './series.ts';
 
-interface Measurement {
-  /** In the unit of the figure's axis. */
-  readonly value: number;
-  /** True if the value is a lower bound. */
-  readonly isOpen: boolean;
-  readonly isUnreliable: boolean;
-  /** What a reader needs besides the value, like `n4, down`. */
-  readonly note: string | null;
-}
-
-/** Returns null if the row lacks the figure. */
-export function measure(row: SweptRow, entry: Figure): Measurement | null {
-  const line = lineOfRow(row);
-  const reading = entry.read(line);
+/** Returns null if the row lacks the figure. The layers of all charts read the value from `ms`, whatever its unit is. */
+export function pointOf(row: SweptRow, entry: Figure): Point | null {
+  const reading = entry.read(lineOfRow(row));
   if (reading === null) return null;
-  const isOfAwayFollower = entry === FIGURES.lag && line.lag?.away !== undefined;
-  return {
-    value: entry.unit === 'share' ? 100 * reading.value : reading.value,
-    isOpen: reading.bound !== null,
-    isUnreliable: reading.isUnreliable === true,
-    note: isOfAwayFollower ? `${line.lag?.node}, ${line.lag?.away}` : null,
-  };
+  const value = entry.unit === 'share' ? 100 * reading.value : reading.value;
+  return { x: row.x, ms: value, isOpen: reading.bound !== null, mark: reading.isUnreliable ? CAVEAT_MARK : '' };
 }
 
-/** Formats the value of a `Measurement`. The axis has the unit of a rate. */
+/** Returns what a reader needs besides the value, like `n4, down`. */
+export function noteOf(row: SweptRow, entry: Figure): string | null {
+  const { lag } = lineOfRow(row);
+  return entry === FIGURES.lag && lag?.max_ms != null && lag.away !== undefined ? `${lag.node}, ${lag.away}` : null;
+}
+
+/** Formats the value of a point. The axis has the unit of a rate. */
 export function formatOf({ unit, isLatency }: Figure): (value: number) => string {
   if (unit === 'share') return (value) => `${figure(value)} %`;
   if (unit === 'ms') return isLatency ? latencyText : ms;
@@ -40,13 +30,6 @@ export function formatOf({ unit, isLatency }: Figure): (value: number) => string
 
 /** Returns the legend for the notes of these rows, like `Greatest lag of a follower: n4, down`. */
 export function noteLegend(rows: readonly SweptRow[], entry: Figure): string[] {
-  const notes = new Set(rows.flatMap((row) => measure(row, entry)?.note ?? []));
+  const notes = new Set(rows.flatMap((row) => noteOf(row, entry) ?? []));
   return notes.size === 0 ? [] : [`${entry.title}: ${[...notes].join('; ')}`];
-}
-
-/** The layers of all line charts read the vertical position from `ms`, whatever its unit is. */
-export function pointOf(row: SweptRow, entry: Figure): Point | null {
-  const measured = measure(row, entry);
-  if (measured === null) return null;
-  return { x: row.x, ms: measured.value, isOpen: measured.isOpen, mark: measured.isUnreliable ? CAVEAT_MARK : '' };
 }

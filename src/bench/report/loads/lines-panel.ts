@@ -5,7 +5,7 @@ import { hasOnlyFailures } from '../../analysis/rows/row-figures.ts';
 import { fromZero } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import { formatOf, noteLegend, pointOf } from '../charts/figures.ts';
-import { hollowPoints, lines, namesBeside, type Point, type Series } from '../charts/series.ts';
+import { hollowPoints, lines, namesBeside, type Point, pointText, type Series } from '../charts/series.ts';
 import { shortLabels } from '../charts/short-labels.ts';
 import { sweptAxis } from '../charts/swept-axis.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
@@ -30,7 +30,7 @@ export function linesPanel(loads: readonly LabelledLoad[], figure: Figure): Pane
   const areAllFailures = failing.every(hasOnlyFailures);
   const signs = [
     { legend: areAllFailures ? '× every write failed' : '× writes failed', layers: crosses(series) },
-    { legend: '△ longer: the load ended first', layers: hollowPoints(open, 'triangle-up') },
+    { legend: '△ at least this value', layers: hollowPoints(open, 'triangle-up') },
     { legend: `${CAVEAT_MARK} or a hollow point: not reliable`, layers: hollowPoints(unreliable, 'circle') },
   ].filter(({ layers }) => layers.length > 0);
   const notes = noteLegend(
@@ -77,14 +77,13 @@ function axisRows(series: readonly Line[]): SweptRow[] {
 function nameOf(line: Line, edge: SweptRow, figure: Figure): (Line & Point)[] {
   const end = line.points.at(-1);
   if (end === undefined) return [];
-  const bound = end.isOpen ? '>' : '';
   const where = end.x === edge.x ? '' : ` at ${end.x}`;
-  return [{ ...line, x: edge.x, ms: end.ms, label: `${line.label}: ${bound}${formatOf(figure)(end.ms)}${end.mark}${where}` }];
+  return [{ ...line, x: edge.x, ms: end.ms, label: `${line.label}: ${pointText(end, formatOf(figure))}${where}` }];
 }
 
 function describeLine({ label, points, rows }: Line, figure: Figure): string {
   const values = points.map((point) => {
-    const bound = point.isOpen ? 'more than ' : '';
+    const bound = point.isOpen ? 'at least ' : '';
     const caveat = point.mark ? ' (not reliable)' : '';
     return `${bound}${formatOf(figure)(point.ms)}${caveat} at ${point.x}`;
   });

@@ -8,12 +8,13 @@ import { sweepCaption } from '../captions.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';
 import { type Chart, COLORS, chart, type Panel, TEXT } from '../charts/chart.ts';
-import { formatOf, measure } from '../charts/figures.ts';
+import { formatOf, noteOf, pointOf } from '../charts/figures.ts';
 import { latencyPanel } from '../charts/latency.ts';
 import { chartOfPanels, figurePanel } from '../charts/runs.ts';
+import { pointText } from '../charts/series.ts';
 import { shortLabels } from '../charts/short-labels.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
-import { BOUND_MARK, slug } from '../format.ts';
+import { slug } from '../format.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
@@ -132,12 +133,12 @@ function loadsPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
   const bars = loads.map((load, place) => ({
     place,
     label: labelOf(load),
-    ms: measure(load.row, figure)?.value ?? 0,
+    ms: pointOf(load.row, figure)?.ms ?? 0,
     text: barText(load, figure),
   }));
   const values = bars.map((bar) => bar.ms);
   const { encoding } = fromZeroWithFigures(values, axis, 'ms');
-  const legend = loads.some(({ row }) => measure(row, figure)?.isUnreliable) ? [UNRELIABLE_SIGN] : [];
+  const legend = loads.some(({ row }) => pointOf(row, figure)?.mark) ? [UNRELIABLE_SIGN] : [];
   const labels = shortLabels(loads.map(labelOf), MAX_LABEL);
   const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };
   return {
@@ -159,12 +160,10 @@ function loadsPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
 }
 
 function barText({ row }: LabelledLoad, figure: Figure): string {
-  const measured = measure(row, figure);
+  const point = pointOf(row, figure);
   const isLatency = figure === FIGURES.latency;
   const failures = isLatency && row.fails > 0 ? `, ${row.fails} failed` : '';
-  if (measured === null) return (isLatency ? 'no write succeeded' : 'not measured') + failures;
-  const bound = measured.isOpen ? BOUND_MARK : '';
-  const mark = measured.isUnreliable ? ` ${CAVEAT_MARK}` : '';
-  const note = measured.note === null ? '' : ` (${measured.note})`;
-  return bound + formatOf(figure)(measured.value) + mark + note + failures;
+  if (point === null) return (isLatency ? 'no write succeeded' : 'not measured') + failures;
+  const note = noteOf(row, figure);
+  return pointText(point, formatOf(figure)) + (note === null ? '' : ` (${note})`) + failures;
 }

@@ -1,4 +1,4 @@
-alt: "Longest time without a successful write, ms, by write quorum. quorum 1: 900 ms; quorum 3: > 2.70 s."
+alt: "Longest time without a successful write, ms, by write quorum. quorum 1: 900 ms; quorum 3: ≥2.70 s."
 title:
   text: Longest time without a successful write by write quorum
   subtitle:
@@ -13,7 +13,7 @@ data:
       color: "#0072B2"
     - x: 3
       height: 2700
-      text: "> 2.70 s"
+      text: ≥2.70 s
       color: "#0072B2"
 encoding:
   x:
