@@ -8,18 +8,16 @@ import { latencyText, ms } from '../format.ts';
 import { PARAMETERS } from '../sweep.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
-import { fromZero } from './axes.ts';
-import { type ChartSpec, COLORS, type Panel, TEXT } from './chart.ts';
-import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
-import { endLabels, errorBars, lines, type Point, pointLabels, type Series } from './series.ts';
-import { type SweptAxis, sweptAxis } from './swept-axis.ts';
+import { COLORS, type Panel } from './chart.ts';
+import { failureLegend, linePlot } from './line-plot.ts';
+import type { Point, Series } from './series.ts';
 
 export function latencyPanel(facts: Facts): Panel {
   return {
     title: titleOf(facts),
     subtitle: [captionOf(facts)],
     alt: latencyAlt(facts),
-    draw: (width, height) => drawLatency(facts, percentilesOf(facts.measured), width, height),
+    draw: drawLatency(facts, percentilesOf(facts.measured)),
   };
 }
 
@@ -32,7 +30,7 @@ export function meanVsModel(facts: Facts): Panel | null {
     title: 'The mean, the model, and the delays that this run drew',
     subtitle: [captionOf(facts), 'rings: what the drawn delays cost, without any overhead'],
     alt: `What the drawn delays cost. ${points.map((point) => `${point.x}: ${latencyText(point.ms)}`).join('; ')}.`,
-    draw: (width, height) => drawLatency(facts, [drawn], width, height),
+    draw: drawLatency(facts, [drawn]),
   };
 }
 
@@ -43,26 +41,12 @@ function captionOf(facts: Facts): string {
 }
 
 /** Draws the mean over the model and the `background`. */
-function drawLatency(facts: Facts, background: readonly Series[], width: number, height: number): ChartSpec {
+function drawLatency(facts: Facts, background: readonly Series[]): Panel['draw'] {
   const mean: Series = { label: 'mean', color: COLORS.measured, style: 'strong', points: meansOf(facts.measured) };
   const series = [...background, ...modelsOf(facts.measured), mean];
   const intervals = intervalsOf(facts.measured);
-  const y = fromZero(
-    [...series.flatMap(({ points }) => points.map((point) => point.ms)), ...intervals.map((each) => each.high)],
-    intervals.length === 0 ? 'latency of a write, ms' : 'latency of a write, ms (bars: 95 % interval of the mean)',
-  );
-  const axis = sweptAxis(facts, width);
-  const plot = { top: y.top, height, foot: failuresHeight(facts), places: facts.rows.map((row) => row.x) };
-  return {
-    encoding: { x: axis.encoding, y: y.encoding },
-    layer: [
-      ...lines(series),
-      ...errorBars(intervals),
-      pointLabels(mean.points, COLORS.measured, plot, axis),
-      ...endLabels(series, plot),
-      failureMarks(facts, axis),
-    ],
-  };
+  const axis = intervals.length === 0 ? 'latency of a write, ms' : 'latency of a write, ms (bars: 95 % interval of the mean)';
+  return linePlot(facts, { axis, series, intervals: [intervals], marksFailures: true });
 }
 
 export function intervalsOf(measured: readonly MeasuredRow[]): (Point & { readonly high: number })[] {
@@ -94,37 +78,6 @@ export function modelsOf(rows: readonly MeasuredRow[]): Series[] {
     { label: 'model', color: COLORS.model, style: 'dashed', points: pointsOf(rows, (row) => row.model_ms) },
     { label: 'with row locks', color: COLORS.model, style: 'dashed', points: withLocks },
   ];
-}
-
-/** Height of the marks of failed writes, in px. */
-const FAILURES_HEIGHT = 18;
-
-/** Returns the height in px that `failureMarks` take. */
-export function failuresHeight({ rows }: Facts): number {
-  return rows.some((row) => row.fails > 0) ? FAILURES_HEIGHT : 0;
-}
-
-/** The marks lose their words if these have no room. */
-export function failureLegend({ rows }: Facts): string[] {
-  return rows.some((row) => row.fails > 0) ? ['× writes failed'] : [];
-}
-
-/** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. Words need room. */
-export function failureMarks({ rows }: Facts, { placeOf }: SweptAxis): ChartSpec {
-  const failing = rows.filter((row) => row.fails > 0);
-  const worded = failing.map(({ x, fails, requests }) => {
-    const text = `× ${fails === requests ? 'all' : fails} failed`;
-    const centred = centredBox(text, placeOf(x));
-    const dx = isRightOfAxis(centred) ? 0 : -centred.left;
-    return { mark: { x, ms: 0, text, dx }, box: { ...centred, left: centred.left + dx } };
-  });
-  const hasRoom = areApart(worded.map(({ box }) => box));
-  const values = worded.map(({ mark }) => (hasRoom ? mark : { ...mark, text: '×', dx: 0 }));
-  return {
-    data: { values },
-    mark: { type: 'text', color: COLORS.bad, baseline: 'bottom', dx: { expr: 'datum.dx' }, dy: -5, fontWeight: 'bold' },
-    encoding: TEXT,
-  };
 }
 
 function latencyAlt(facts: Facts): string {

@@ -7,12 +7,11 @@ import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
-import { fromZero } from './axes.ts';
-import { type Chart, COLORS, chart, lineColor, overviewOf, type Panel } from './chart.ts';
+import { type Chart, chart, lineColor, overviewOf, type Panel } from './chart.ts';
 import { formatOf, noteLegend, pointOf } from './figures.ts';
-import { failureLegend, failureMarks, failuresHeight, intervalsOf, modelsOf } from './latency.ts';
-import { endLabels, errorBars, lines, type Point, pointLabels, pointText, type Series } from './series.ts';
-import { sweptAxis } from './swept-axis.ts';
+import { intervalsOf, modelsOf } from './latency.ts';
+import { failureLegend, linePlot } from './line-plot.ts';
+import { type Point, pointText, type Series } from './series.ts';
 
 export interface PlottedSweeps {
   readonly sweeps: readonly [BenchResult, ...BenchResult[]];
@@ -68,14 +67,12 @@ export function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
   const faint = runs.map((run) => lineOf(run, 'faint'));
   const models = name === 'latency' ? modelsOf(facts.measured) : [];
   const intervals = sweeps.map((sweep) => barsOf(sweep, name, plotted));
-  const values = [...faint, ...models, ...strong].flatMap(({ points }) => points.map((point) => point.ms));
-  const y = fromZero([...values, ...intervals.flat().map(({ high }) => high)], axis);
   const legend: string[] = [];
   if (runs.length > 0) legend.push('faint lines: the single runs');
   if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
   if (strong.some(({ points }) => points.some(({ mark }) => mark))) legend.push(`${CAVEAT_MARK} not reliable`);
-  const hasFailureMarks = name === 'latency' && sweeps.length === 1;
-  if (hasFailureMarks) legend.push(...failureLegend(facts));
+  const marksFailures = name === 'latency' && sweeps.length === 1;
+  if (marksFailures) legend.push(...failureLegend(facts));
   legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), FIGURES[name]));
   const described = strong.map(({ label, points }) =>
     `${label} ${list(points.map((point) => `${pointText(point, format)} at ${point.x}`))}`.trim(),
@@ -85,23 +82,7 @@ export function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
     title: `${title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
     subtitle: legend.length === 0 ? [caption] : [caption, legend.join(' · ')],
     alt: `${title}: ${described.join('; ')}.`,
-    draw: (width, height) => {
-      const xAxis = sweptAxis({ ...facts, rows }, width);
-      const plot = { top: y.top, height, foot: hasFailureMarks ? failuresHeight(facts) : 0, places: rows.map(({ x }) => x) };
-      // The figures of several lines would overlap.
-      const figures = strong.length === 1 ? strong.map(({ points }) => pointLabels(points, COLORS.measured, plot, xAxis)) : [];
-      const failures = hasFailureMarks ? [failureMarks(facts, xAxis)] : [];
-      return {
-        encoding: { x: xAxis.encoding, y: y.encoding },
-        layer: [
-          ...lines([...faint, ...models, ...strong]),
-          ...intervals.flatMap((own, index) => (own.length === 0 ? [] : errorBars(own, lineColor(index)))),
-          ...figures,
-          ...endLabels([...models, ...strong], plot),
-          ...failures,
-        ],
-      };
-    },
+    draw: linePlot({ ...facts, rows }, { axis, series: [...faint, ...models, ...strong], intervals, marksFailures }),
   };
 }
 

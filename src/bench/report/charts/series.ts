@@ -72,7 +72,7 @@ export function intervalBars(values: readonly (Point & { readonly high: number }
 }
 
 /** Draws 95 % intervals as thin lines with a cap at `ms` and at `high`. */
-export function errorBars(values: readonly (Point & { readonly high: number })[], color: string = COLORS.measured): ChartSpec[] {
+export function errorBars(values: readonly (Point & { readonly high: number })[], color: string): ChartSpec[] {
   const ends = values.flatMap(({ x, ms, high }) => [ms, high].map((end) => ({ x, ms: end })));
   return [
     { data: { values }, mark: { type: 'rule', color }, encoding: { y2: { field: 'high' } } },

@@ -1,0 +1,66 @@
+/** Draws lines against a swept parameter, with their intervals, their figures and the marks of failed writes. */
+
+import type { Facts } from '../sweep-analysis.ts';
+import { fromZero } from './axes.ts';
+import { type ChartSpec, COLORS, lineColor, type Panel, TEXT } from './chart.ts';
+import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
+import { endLabels, errorBars, lines, type Point, pointLabels, type Series } from './series.ts';
+import { type SweptAxis, sweptAxis } from './swept-axis.ts';
+
+interface LinePlot {
+  /** The title of the vertical axis. */
+  readonly axis: string;
+  /** Later lines cover earlier ones. Faint lines get no name. */
+  readonly series: readonly Series[];
+  /** The 95 % intervals of each strong line. */
+  readonly intervals: readonly (readonly (Point & { readonly high: number })[])[];
+  readonly marksFailures: boolean;
+}
+
+/** Height of the marks of failed writes, in px. */
+const FAILURES_HEIGHT = 18;
+
+export function linePlot(facts: Facts, { axis, series, intervals, marksFailures }: LinePlot): Panel['draw'] {
+  const values = series.flatMap(({ points }) => points.map((point) => point.ms));
+  const y = fromZero([...values, ...intervals.flat().map(({ high }) => high)], axis);
+  const failing = marksFailures ? facts.rows.filter(({ fails }) => fails > 0) : [];
+  const strong = series.filter(({ style }) => style === 'strong');
+  const named = series.filter(({ style }) => style !== 'faint');
+  return (width, height) => {
+    const x = sweptAxis(facts, width);
+    const plot = { top: y.top, height, foot: failing.length > 0 ? FAILURES_HEIGHT : 0, places: facts.rows.map((row) => row.x) };
+    return {
+      encoding: { x: x.encoding, y: y.encoding },
+      layer: [
+        ...lines(series),
+        ...intervals.flatMap((own, index) => (own.length === 0 ? [] : errorBars(own, lineColor(index)))),
+        // The figures of several lines would overlap.
+        ...(strong.length === 1 ? strong.map(({ points, color }) => pointLabels(points, color, plot, x)) : []),
+        ...endLabels(named, plot),
+        ...(marksFailures ? [failureMarks(failing, x)] : []),
+      ],
+    };
+  };
+}
+
+/** The marks lose their words if these have no room. */
+export function failureLegend({ rows }: Facts): string[] {
+  return rows.some((row) => row.fails > 0) ? ['× writes failed'] : [];
+}
+
+/** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. Words need room. */
+function failureMarks(failing: Facts['rows'], { placeOf }: SweptAxis): ChartSpec {
+  const worded = failing.map(({ x, fails, requests }) => {
+    const text = `× ${fails === requests ? 'all' : fails} failed`;
+    const centred = centredBox(text, placeOf(x));
+    const dx = isRightOfAxis(centred) ? 0 : -centred.left;
+    return { mark: { x, ms: 0, text, dx }, box: { ...centred, left: centred.left + dx } };
+  });
+  const hasRoom = areApart(worded.map(({ box }) => box));
+  const values = worded.map(({ mark }) => (hasRoom ? mark : { ...mark, text: '×', dx: 0 }));
+  return {
+    data: { values },
+    mark: { type: 'text', color: COLORS.bad, baseline: 'bottom', dx: { expr: 'datum.dx' }, dy: -5, fontWeight: 'bold' },
+    encoding: TEXT,
+  };
+}
