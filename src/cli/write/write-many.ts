@@ -8,6 +8,7 @@
 import { accessTo, type Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
 import { openStream } from '../../io/incoming.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import { sleep } from '../../io/wait.ts';
 import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
@@ -200,9 +201,9 @@ class Writer {
         return await retryUntilLeading(attempt, options);
       } catch (error) {
         const pauseMs = REPEAT_PAUSES_MS[repetition];
-        deadlineMs ??= performance.now() + REPEAT_WITHIN_MS;
+        deadlineMs ??= awakeNow() + REPEAT_WITHIN_MS;
         if (!(error instanceof KvctlError) || !TRANSIENT_ERRORS.includes(error.code)) throw error;
-        if (pauseMs === undefined || performance.now() + pauseMs > deadlineMs) throw error;
+        if (pauseMs === undefined || awakeNow() + pauseMs > deadlineMs) throw error;
         await sleep(pauseMs, this.#context.signal);
         if (this.hasFailed || this.#context.signal.aborted) throw error;
         // A leader that is paused or cut off does not say that it was replaced. If no node leads, the last leader may come back.

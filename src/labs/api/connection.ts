@@ -13,6 +13,7 @@
 import { promisify } from 'node:util';
 import { brotliDecompress, gunzip, inflate } from 'node:zlib';
 import { sendRequest } from '../../io/http.ts';
+import { awakeNow } from '../../io/standstill.ts';
 import type { RenderedRequest } from '../../store/api/labs/call.ts';
 import { reasonOf } from '../../store/client/response.ts';
 import type { LabNode } from '../servers.ts';
@@ -45,13 +46,14 @@ export async function send(peer: LabNode, request: NodeRequest, timeoutMs: numbe
   const { method, body, contentType = 'application/json' } = request;
   const known = { node: peer.name, method, body, contentType, ...(request.headers === undefined ? {} : { headers: request.headers }) };
   const sentMs = performance.now();
+  const deadlineMs = awakeNow() + timeoutMs;
   let { target } = request;
   try {
     let answer = await answerTo(peer, { ...request, contentType }, timeoutMs, signal);
     const redirected = REDIRECTS.includes(answer.status) ? otherSlash(target, answer.location) : null;
     if (redirected !== null) {
       target = redirected;
-      answer = await answerTo(peer, { ...request, target, contentType }, timeoutMs, signal);
+      answer = await answerTo(peer, { ...request, target, contentType }, Math.max(1, deadlineMs - awakeNow()), signal);
     }
     return { ...known, url: peer.url + target, status: answer.status, answer: answer.text, sentMs, endMs: performance.now() };
   } catch (error) {

@@ -17,3 +17,20 @@ test.each([
   const exchange = await send(node, { method: 'DELETE', target: '/a', body: null }, 60_000, new AbortController().signal);
   expect(exchange).toMatchObject({ status, answer });
 });
+
+test('a redirect does not extend the time limit of a request', async () => {
+  const limitMs = 500;
+  const server = createServer((socket) =>
+    socket
+      .on('error', () => {})
+      .once('data', (request) => {
+        const head = request.includes('GET /a ') ? '308 Permanent Redirect\r\nLocation: /a/' : '200 OK';
+        setTimeout(() => socket.end(`HTTP/1.1 ${head}\r\nContent-Length: 0\r\n\r\n`), 0.7 * limitMs);
+      }),
+  ).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const node = { name: 'leader', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  const exchange = await send(node, { method: 'GET', target: '/a', body: null }, limitMs, new AbortController().signal);
+  expect(exchange).toMatchObject({ status: null, answer: expect.stringMatching(/time/i) });
+});
