@@ -3,7 +3,7 @@
  * for a short time, because their nodes disconnect a client that stops reading.
  */
 import { awakeNow } from '../../io/standstill.ts';
-import { sleep } from '../../io/wait.ts';
+import { within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 
 /** How many batches a stream may be ahead of the slowest one. */
@@ -50,11 +50,7 @@ export class Lockstep {
     while (slow().length > 0) {
       const leftMs = giveUpAt - awakeNow();
       if (leftMs <= 0) for (const other of slow()) other.isSilent = true;
-      else {
-        const timer = new AbortController();
-        await Promise.race([this.#moved.promise, sleep(leftMs, timer.signal)]);
-        timer.abort();
-      }
+      else await within(leftMs, this.#moved.promise);
     }
   }
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { boundOfLeft, doubtsAbout } from '../../../src/bench/analysis/metrics/metric.ts';
 import type { RowEvidence, RowMetric } from '../../../src/bench/analysis/metrics/row-metric.ts';
-import { ROW_METRICS, readMetric } from '../../../src/bench/analysis/metrics/row-metrics.ts';
+import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import type { Threshold } from '../../../src/bench/analysis/metrics/threshold.ts';
 import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude, describeGot } from '../../../src/bench/analysis/verdict/run-verdict.ts';
@@ -40,7 +40,9 @@ function concluded(run: RunResult): RunResult {
 test.each(named(ROW_METRICS.filter(({ bound, column }) => bound && column)))(
   'a bound of $name stays one in CSV, tables and expectations',
   ({ name, metric }) => {
-    const { value, bound } = readMetric(name, BOUNDED)!;
+    const found = metric.value(evidenceOf(BOUNDED), 0) as number | { atLeast: number };
+    const value = typeof found === 'number' ? found : found.atLeast;
+    const bound = metric.bound?.(evidenceOf(BOUNDED));
     const [line] = runRows(runWith(BOUNDED));
     expect(line?.[metric.column!]).toBe(value);
     expect(`${line?.[`${bound?.side}_bounds`]}`.split(' ')).toContain(metric.column);

@@ -21,7 +21,6 @@ import { FIGURES } from './figures.ts';
 import type { Scope } from './metric.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
 import { STATUSES, uncomparedAt, worstStatus } from './step-metrics.ts';
-import { termNamed } from './threshold.ts';
 
 const SIMULATED_LATENCY = { isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
 const OF_TRACE = { needs: "kvctl's own store, and one leader that runs until the end of the load", needsOneLeader: true } as const;
@@ -243,22 +242,6 @@ export const ROW_METRICS: readonly RowMetric[] = [
   FIGURES.stale,
   FIGURES.lag,
 ];
-
-export interface MetricReading {
-  readonly value: number;
-  /** Null if the value is exact. `withBound` adds its mark to a text. */
-  readonly bound: Bound | null;
-}
-
-/** Returns a numeric metric of a stored row; null if the row does not have it. Only metrics with a `column` are stored. */
-export function readMetric(name: string, row: RowFigures): MetricReading | null {
-  const metric = termNamed(ROW_METRICS, name);
-  if (metric?.column === undefined) throw new Error(`a row does not store the metric ${name}`);
-  const evidence = { row, latencies: [], atLastAck: [], settled: [] };
-  const found = metric.value(evidence, 0);
-  const value = typeof found === 'object' && found !== null && 'atLeast' in found ? found.atLeast : found;
-  return typeof value === 'number' ? { value, bound: metric.bound?.(evidence) ?? null } : null;
-}
 
 function percentileOf(values: readonly number[], rank: number): number | null {
   return values.length === 0 ? null : percentile(Float64Array.from(values).sort(), rank);

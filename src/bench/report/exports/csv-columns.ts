@@ -3,8 +3,8 @@
  * column of any other metric follows all columns of the file.
  */
 import type { Bound } from '../../analysis/metrics/bound.ts';
-import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
-import { ROW_METRICS, readMetric } from '../../analysis/metrics/row-metrics.ts';
+import type { RowEvidence, RowMetric } from '../../analysis/metrics/row-metric.ts';
+import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
 import { termNamed } from '../../analysis/metrics/threshold.ts';
 import { toleratedOutagesIn } from '../../analysis/rows/row-figures.ts';
 import type { LossCount, RowFigures, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -88,7 +88,9 @@ function exactnessOf(losses: LossCount | undefined): number | null {
 }
 
 function columnsWithBound(side: Bound['side'], row: RowFigures): string {
-  const bounded = ROW_METRICS.filter(({ names, column }) => column && readMetric(names[0], row)?.bound?.side === side);
+  const bounded = ROW_METRICS.filter(
+    (metric) => metric.column && typeof cellOf(metric, row) === 'number' && metric.bound?.(storedEvidence(row))?.side === side,
+  );
   return bounded.map(({ column }) => column).join(' ');
 }
 
@@ -96,11 +98,18 @@ function metrics(...names: readonly string[]): Column[] {
   return names.flatMap((name) => termNamed(ROW_METRICS, name) ?? []);
 }
 
-/** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
 export function cellsOf(columns: readonly Column[], row: RowFigures): FlatRow {
-  const cells = columns.map(({ column, value }) => {
-    const cell = value({ row, latencies: [], atLastAck: [], settled: [] }, 0);
-    return [column, typeof cell === 'object' && cell !== null && 'atLeast' in cell ? cell.atLeast : cell];
-  });
-  return Object.fromEntries(cells);
+  return Object.fromEntries(columns.map((each) => [each.column, cellOf(each, row)]));
+}
+
+/** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
+function cellOf({ value }: Column, row: RowFigures): FlatRow[string] {
+  const cell = value(storedEvidence(row), 0);
+  if (typeof cell !== 'object' || cell === null) return cell;
+  return 'atLeast' in cell ? cell.atLeast : cell.word;
+}
+
+/** A stored row has no single requests. */
+function storedEvidence(row: RowFigures): RowEvidence {
+  return { row, latencies: [], atLastAck: [], settled: [] };
 }

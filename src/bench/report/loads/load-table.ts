@@ -17,6 +17,7 @@ import { awayNotes } from '../tables/figure-notes.ts';
 import { loadNotes } from '../tables/latency-tables.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
 import { notableFigures } from './differing-figures.ts';
+import { areSteady } from './focus.ts';
 import { conditionIn, eventsText, type LabelledLoad, labelledConditions, priorityOf, startNote, sweepsOf } from './labels.ts';
 import { beginsLoad, endsLoad, isRowReliable, type LoadLine, loadLines, omitsTimeouts, phaseLines } from './load-lines.ts';
 
@@ -114,7 +115,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     ...NUMBER,
     wrapAt: 7,
     priority: 'high',
-    isShown: (lines) => areSteady(lines) && lines.some(({ reads }) => reads > 0),
+    isShown: (lines) => areSteady(lines.map(({ load }) => load)) && lines.some(({ reads }) => reads > 0),
     isUnreliable: ({ writes, isMeanUnreliable }) => writes === 0 && isMeanUnreliable,
     value: ({ load }) => latencyCell(load.row.reads?.avg_latency_ms),
   },
@@ -253,8 +254,4 @@ function inAnyLine(has: (line: LoadLine) => unknown): LinesTest {
 
 function varies(valueIn: (line: LoadLine) => unknown): LinesTest {
   return (lines) => new Set(lines.map(valueIn)).size > 1;
-}
-
-function areSteady(lines: readonly LoadLine[]): boolean {
-  return lines.every(({ load }) => load.timeline === undefined);
 }

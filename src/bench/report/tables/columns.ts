@@ -4,11 +4,12 @@ import { percent } from '../../../lib/units.ts';
 import { greatestLag } from '../../analysis/followers/lag.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import { withBound } from '../../analysis/metrics/bound.ts';
-import type { FigureName } from '../../analysis/metrics/figures.ts';
+import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
+import { lineOfRow } from '../../analysis/metrics/line.ts';
 import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../../analysis/rows/row-figures.ts';
 import type { LossCount, QuorumTradeoffs, ReadResult } from '../../analysis/schemas/result-schema.ts';
-import { staleShare } from '../figure-text.ts';
-import { lagText, lagWithNode, latencyCell, signed } from '../format.ts';
+import { figureCell, staleShare } from '../figure-text.ts';
+import { lagWithNode, latencyCell, signed } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
 import { awayNotes } from './figure-notes.ts';
 import type { ColumnDefinition } from './table.ts';
@@ -159,7 +160,7 @@ const COLUMNS: readonly Column[] = [
     ...OF_READS,
     priority: 'high',
     isShown: showsLag,
-    value: of(lagCell),
+    value: of((row) => figureCell(FIGURES.lag, lineOfRow(row))),
   },
   {
     heading: 'increase',
@@ -305,11 +306,6 @@ function showsLag(facts: TableFacts): boolean {
 
 function isNotable(name: FigureName): (facts: TableFacts) => boolean {
   return ({ notable = [] }) => notable.includes(name);
-}
-
-function lagCell({ lag }: SweptRow): string | null {
-  const greatest = greatestLag(lag);
-  return greatest === undefined ? null : lagText(greatest);
 }
 
 /** True if a row sent another number of writes than its title or its label says. */

@@ -7,7 +7,8 @@
 
 import { traitsOf } from '../../../databases/traits.ts';
 import { differingConditions } from '../../analysis/conditions.ts';
-import { readMetric } from '../../analysis/metrics/row-metrics.ts';
+import { FIGURES } from '../../analysis/metrics/figures.ts';
+import { lineOfRow } from '../../analysis/metrics/line.ts';
 import type { BenchResult, Mark, QuorumResult } from '../../analysis/schemas/result-schema.ts';
 import { conditionColumn, titleWithWorkload } from '../captions.ts';
 import { explainRowLocks } from '../explain/engine.ts';
@@ -80,7 +81,7 @@ function outageNotes(rows: readonly QuorumResult[], { isDisturbed }: TableFacts)
 export function detailsTable(sweep: BenchResult): Table {
   const comparesSeparateLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
   const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
-  if (sweep.results.some((row) => readMetric('lag_max', row)?.bound)) notes.push(BOUND_NOTE);
+  if (sweep.results.some((row) => FIGURES.lag.read(lineOfRow(row))?.bound)) notes.push(BOUND_NOTE);
   const facts = tableFacts([sweep], {});
   const columns = [...labelColumns(sweep), ...columnsOf('details', facts)];
   return tableOf(columns, facts.lines, [...notes, ...correlationNotes(sweep.results), ...smallSampleNote(sweep.results)]);
