@@ -19,21 +19,24 @@ export const MAX_PROMOTION_MS = 600_000;
 
 const versionText = z.string().check(z.regex(/^\d+\.\d+$/));
 
+/** Adds the description that `/openapi.json` gives for a member. */
+function described<Schema extends z.ZodMiniType>(schema: Schema, text: string): Schema {
+  return schema.check(z.describe(text));
+}
+
 export const writeResponse = z.object({
   key: z.string(),
-  /** The stored value; only in the response to a PUT. */
-  value: z.optional(z.unknown()),
-  /** True if the key had a value before; only in the response to a DELETE. */
-  existed: z.optional(z.boolean()),
+  value: described(z.optional(z.unknown()), 'The stored value; only in the response to a PUT'),
+  existed: described(z.optional(z.boolean()), 'True if the key had a value before; only in the response to a DELETE'),
   version: versionText,
-  /** Number of followers that had stored the record when the response was sent. */
-  follower_acks: z.int(),
-  /** The write quorum of this write: the number of followers that had to store it. */
-  required: z.int(),
+  follower_acks: described(z.int(), 'The number of followers that had stored the write when the response was sent'),
+  required: described(z.int(), 'The write quorum of this write: the number of followers that had to store it'),
   quorum_met: z.literal(true),
   node: z.string(),
-  /** A warning that a failover may lose the write; only if it asked for fewer followers than the cluster's quorum. */
-  risk: z.optional(z.string()),
+  risk: described(
+    z.optional(z.string()),
+    "A warning that a failover may lose the write; only if it asked for fewer followers than the cluster's quorum",
+  ),
   /** The unknown members of the request's body; only if there are any. */
   ignored: z.optional(z.array(z.string())),
 });
@@ -41,10 +44,14 @@ export type WriteResponse = z.infer<typeof writeResponse>;
 
 /** Why newer data may exist than those of a read or a list. */
 export const readFreshness = z.object({
-  /** Present if this follower has lost contact with its leader: for how long, or null if it has had none since its start. */
-  leader_silent_ms: z.nullish(z.number()),
-  /** The newest write that the response does not show, because it waits for its quorum; null if its version is unknown. */
-  pending_version: z.nullish(versionText),
+  leader_silent_ms: described(
+    z.nullish(z.number()),
+    'At a follower without contact to its leader for 2 s: the time since the last contact, or null if there was none',
+  ),
+  pending_version: described(
+    z.nullish(versionText),
+    'The newest write that the response does not show, because it waits for its quorum; null if its version is unknown',
+  ),
 });
 export type ReadFreshness = z.infer<typeof readFreshness>;
 
@@ -52,19 +59,19 @@ export const readResponse = z.object({
   key: z.string(),
   value: z.unknown(),
   version: versionText,
-  /** Null if this node cannot know whether the version is committed. */
-  committed: z.nullable(z.boolean()),
+  committed: described(z.nullable(z.boolean()), 'Null if this node cannot know whether the version is committed'),
   node: z.string(),
-  /** How many writes this node is behind, as far as it knows; only with `read=local`. */
-  lag_records: z.optional(z.nullable(z.int())),
+  lag_records: described(
+    z.optional(z.nullable(z.int())),
+    'How many writes this node is behind, as far as it knows; only with `read=local`',
+  ),
   ...readFreshness.shape,
 });
 export type ReadResponse = z.infer<typeof readResponse>;
 
 export const listResponse = z.object({
   items: z.array(z.object({ key: z.string(), value: z.unknown(), version: versionText })),
-  /** The value of `after` that requests the next page; null on the last page. */
-  next: z.nullable(z.string()),
+  next: described(z.nullable(z.string()), 'The value of `after` that requests the next page; null on the last page'),
   ...readFreshness.shape,
 });
 export type ListResponse = z.infer<typeof listResponse>;
@@ -321,8 +328,10 @@ export const promoteResponse = z.object({
   write_quorum: z.int(),
   /** Present after a promotion of PostgreSQL: those of `missing` that follow only with a new copy of the data. */
   needs_copy: z.optional(z.array(z.string())),
-  /** Present for a database: the nodes whose logs are known to be complete, and the one whose whole log the new leader has. */
-  log: z.optional(z.object({ source: z.string(), compared: z.array(z.string()) })),
+  log: described(
+    z.optional(z.object({ source: z.string(), compared: z.array(z.string()) })),
+    'For a database: the node whose whole log the new leader has, and the compared nodes, whose logs are known to be complete',
+  ),
   /** Present if the new leader has data of such a replica. `lossless_for_quorum` then describes only the logs. */
   doubts: z.optional(z.array(doubt)),
 });
@@ -330,18 +339,18 @@ export type PromoteResponse = z.infer<typeof promoteResponse>;
 
 export const rolledBackItem = z.object({
   key: z.string(),
-  /** Absent if the row was a tombstone. */
-  value: z.optional(z.unknown()),
+  value: described(z.optional(z.unknown()), 'Absent if the write was a delete'),
   version: versionText,
   /** When the leader accepted the write, by the leader's own clock. */
   timestamp_ms: z.number(),
-  /**
-   * The version that the new leader had for this key; null if it had none.
-   * If it is newer than `version`, it may have been written after it.
-   */
-  instead: z.nullable(versionText),
-  /** False if no acknowledged write was lost with this row. Null or absent if an older kvctl rolled it back. */
-  may_lose_acknowledged: z.optional(z.nullable(z.boolean())),
+  instead: described(
+    z.nullable(versionText),
+    'The version that the new leader had for this key; null if it had none. If it is newer than `version`, it may have been written after it',
+  ),
+  may_lose_acknowledged: described(
+    z.optional(z.nullable(z.boolean())),
+    'True if this rollback may have lost an acknowledged write. Null or absent if an older kvctl rolled it back',
+  ),
 });
 export type RolledBackItem = z.infer<typeof rolledBackItem>;
 /**
@@ -353,17 +362,16 @@ export const rolledBackHeader = z.object({ node: z.string() });
 export const seenRequest = z.strictObject({ seen: z.int().check(z.gte(0)) });
 export const seenResponse = z.object({ node: z.string(), unseen_rollbacks: z.int() });
 
-/** `in` if no message from the other node arrives; `out` if no message to it leaves. */
-const oneWay = z.nullable(z.enum(['in', 'out']));
+const oneWay = described(
+  z.nullable(z.enum(['in', 'out'])),
+  '`in` blocks the messages from the other node, and `out` those to it; null if not just one direction is blocked',
+);
 const linkSetting = z.object({
   delay: z.string(),
-  loss: z.number(),
-  /** True if no message passes in either direction. */
-  is_partitioned: z.boolean(),
-  /** The direction that is blocked while the other one works; null if there is none. */
+  loss: described(z.number(), 'The probability that a replicated write is lost'),
+  is_partitioned: described(z.boolean(), 'True if no message passes in either direction'),
   one_way: oneWay,
-  /** Number of messages from or to the other node that this node has dropped since its start. */
-  blocked: z.int(),
+  blocked: described(z.int(), 'The number of messages from or to the other node that this node has dropped since its start'),
 });
 /**
  * The response to `GET /admin/network` and `POST /admin/network`: this
