@@ -4,7 +4,7 @@
  *
  * A timer looks at the clock ten times a second. A *stall* is the time by which it is late. A *standstill* is a long stall in which the
  * process neither worked nor waited for a processor, so a busy machine causes none. Only Linux reports that wait: elsewhere, a wait of
- * more than a second counts as a standstill. So does a synchronous wait for a child process.
+ * more than a second counts as a standstill. On every system, so does a synchronous wait of that length for a child process.
  *
  * Only commands start the watch. For a node, a pause is a fault that is injected on purpose, and its time counts.
  */

@@ -35,7 +35,7 @@ export const writeResponse = z.object({
   node: z.string(),
   risk: described(
     z.optional(z.string()),
-    "A warning that a failover may lose the write; only if it asked for fewer followers than the cluster's quorum",
+    'A warning that a failover may lose the write: it asked for a smaller quorum, or a majority has not yet stored a forced lower one',
   ),
   /** The unknown members of the request's body; only if there are any. */
   ignored: z.optional(z.array(z.string())),
@@ -368,7 +368,7 @@ const oneWay = described(
 );
 const linkSetting = z.object({
   delay: z.string(),
-  loss: described(z.number(), 'The probability that a replicated write is lost'),
+  loss: described(z.number(), 'The probability that a message of replication is lost, and has to be sent again'),
   is_partitioned: described(z.boolean(), 'True if no message passes in either direction'),
   one_way: oneWay,
   blocked: described(z.int(), 'The number of messages from or to the other node that this node has dropped since its start'),
