@@ -45,7 +45,7 @@ COPY package.json package-lock.jso[n] ./
 RUN if [ -f package-lock.json ]; then install='ci'; else install='install --omit=dev'; fi \
     && npm $install --ignore-scripts --no-audit --no-fund --no-update-notifier && npm cache clean --force
 COPY . .
-RUN if [ -d src ]; then rm -rf dist && node scripts/build.mjs; fi \
+RUN if [ -d src/cli ]; then rm -rf dist && node scripts/build.mjs; fi \
     && mkdir /opt/kvctl && cp -r --parents package.json bin dist scenarios lessons docs/playground.html node_modules/@resvg /opt/kvctl \
     && install -m 755 docker/kvctl /usr/local/bin/kvctl
 

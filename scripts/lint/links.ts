@@ -5,7 +5,7 @@ import { exists, filesLike, textOf } from './project-files.ts';
 /** A link of Markdown, or a picture in HTML, which can have a width. */
 const LOCAL_LINK = /(?:\]\(|<img src=")(?!https?:)([^)#\s"]*)(?:#([^)]*))?[)"]/g;
 
-/** The package has no sources, but the manual may lead to their first page, which its readers open in the repository. */
+/** The package has this page, because README.md links to it, but not the sources from which its excerpts are taken. */
 const TOUR = 'src/README.md';
 
 export function brokenLinks(): string[] {
@@ -23,7 +23,7 @@ function brokenLinksIn(page: string): string[] {
     const target = path === '' ? page : join(dirname(page), path);
     const isThere = exists(target) && (heading === undefined || anchorsOf(target).includes(heading));
     if (!isThere) return [`${page}: the target of ${link.slice(1)} does not exist`];
-    const isMissingInPackage = isPackaged(page) && !isPackaged(target) && target !== TOUR;
+    const isMissingInPackage = isPackaged(page) && !isPackaged(target) && page !== TOUR;
     return isMissingInPackage ? [`${page}: the target of ${link.slice(1)} is not in the package`] : [];
   });
 }
