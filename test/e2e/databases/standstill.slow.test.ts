@@ -6,7 +6,7 @@ import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { expect, type TestContext, test } from 'vitest';
+import { expect, onTestFinished, type TestContext, test } from 'vitest';
 import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { listNames, loadState } from '../../../src/cluster/state/state-file.ts';
 import type { GradeReport } from '../../../src/grader/report/document.ts';
@@ -14,11 +14,14 @@ import { StoredResults } from '../../../src/grader/report/stored-results.ts';
 import { readText } from '../../../src/io/read-text.ts';
 import { awakeNow, measureStalls, watchStandstills } from '../../../src/io/standstill.ts';
 import { failedStart } from '../../../src/labs/grading-error.ts';
+import { KvctlError } from '../../../src/lib/errors.ts';
 import type { Ms } from '../../../src/lib/units.ts';
 import { finished, type Ran } from '../../cli/kvctl.ts';
+import { FOLLOWS } from '../../cluster/answers.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { directoryWith } from '../../labs/directory.ts';
 import { type Answer, member, startStore, usual } from '../../labs/small-store.ts';
+import { answerJson, scriptedPeer } from '../../store/client/scripted-peer.ts';
 import { needs } from '../../support/capabilities.ts';
 import { whileFrozen } from '../../support/gate.ts';
 import { requireEngine } from '../../support/require.ts';
@@ -183,6 +186,23 @@ const CASES: Readonly<Record<string, (context: TestContext) => Promise<void>>> =
     await command.prints(/waiting|comparing/);
     await command.stopFor(LONG_STOP_MS);
     await healAll();
+    await expectSuccess(command);
+  },
+
+  'put --from goes on repeating a write': async () => {
+    let attempts = 0;
+    const leader = await scriptedPeer(async ({ method }, response) => {
+      if (method !== 'PUT')
+        return answerJson(response, 200, { ...FOLLOWS, role: 'leader', phase: 'open', members: [{ id: 'n1', url: '' }] });
+      attempts += 1;
+      // Repetitions may begin within 15 s of the first failure.
+      if (attempts === 2) await command.stopFor(16_000);
+      if (attempts <= 2) return answerJson(response, 503, new KvctlError('quorum_not_met', 'not now').toBody());
+      answerJson(response, 200, { key: 'a', version: '1.1', follower_acks: 0, required: 0, quorum_met: true, node: 'n1' });
+    });
+    onTestFinished(() => leader.close());
+    writeFileSync(join(home.path, 'keys.json'), '{"a": 1}');
+    const command = new Command(...words(`put --from keys.json --leader ${leader.url}`));
     await expectSuccess(command);
   },
 
