@@ -46,13 +46,16 @@ export async function composeProjectsOf(context: Context): Promise<UserProject[]
 
 /** Returns the running projects. Warns if Docker does not list them although they could be selected. */
 export async function findRunningProjects(context: Context): Promise<UserProject[]> {
-  if (context.isClusterNamed) return lookForRunningProjects();
+  if (context.isClusterNamed) return lookForRunningProjects(context);
   return (await composeProjectsOf(context)).filter(isRunning);
 }
 
-/** Returns the running projects, for a command that does not need them. Neither throws nor warns. */
-export async function lookForRunningProjects(): Promise<UserProject[]> {
-  const projects = await findComposeProjects(workingDirectory(), { timeoutMs: LOOK_TIMEOUT_MS }).catch(() => []);
+/** Returns the running projects, for a command that does not need them. Does not throw, and prints a note if Docker is too slow. */
+export async function lookForRunningProjects({ out }: Context): Promise<UserProject[]> {
+  const onRefusal = ({ finding, detail }: KvctlError): void => {
+    if (detail.is_timed_out) out.once('note', `cannot look for the containers of the Compose file: ${finding}`);
+  };
+  const projects = await findComposeProjects(workingDirectory(), { timeoutMs: LOOK_TIMEOUT_MS, onRefusal }).catch(() => []);
   return projects.filter(isRunning);
 }
 

@@ -17,7 +17,7 @@ const haveLooked = new WeakSet<Context>();
 export async function noteContainersBesideDefault(context: Context, lead?: string): Promise<void> {
   if (context.isNameTyped || context.clusterName !== DEFAULT_NAME || haveLooked.has(context)) return;
   haveLooked.add(context);
-  const lines = (await lookForRunningProjects()).map((project) => describeProject(project, lead));
+  const lines = (await lookForRunningProjects(context)).map((project) => describeProject(project, lead));
   printNote(context, lines);
 }
 

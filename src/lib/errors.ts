@@ -147,6 +147,8 @@ type DecisiveDetail = {
   /** `io`: the code of the system's error, and the state file that cannot be parsed. */
   readonly code?: string | null | undefined;
   readonly damaged?: string | undefined;
+  /** `no_engine`: a command of Docker did not end in time. */
+  readonly is_timed_out?: boolean;
   /** `not_open`: the promotion goes on after its timeout. */
   readonly goes_on?: boolean | undefined;
   /** `not_open`, `not_lossless`: the nodes that responded to a candidate. */

@@ -179,6 +179,18 @@ test('a stopped cluster whose ports the containers have keeps its name, its row 
   expect((await kvctl('env')).stderr).toMatch(/kvctl up --name NAME`/);
 });
 
+test('a command that only names the containers says if Docker does not respond, and is silent if it may not use Docker', async () => {
+  const { kvctl, docker } = await prepare({ default: 'running' });
+  const denied = { fails: true, output: 'permission denied while trying to connect to the Docker daemon socket' };
+  for (const line of ['ls', 'status', 'down']) {
+    for (const answer of [denied, 'hangs'] as const) {
+      docker.intercept = () => answer;
+      const { exitCode, stderr } = await kvctl(line);
+      expect([exitCode, stderr.includes('cannot look for the containers')], `${line}\n${stderr}`).toEqual([0, answer === 'hangs']);
+    }
+  }
+});
+
 test('token needs no Docker, even for a cluster in containers', async () => {
   const { kvctl, home, docker } = await prepare({ default: 'unknown' });
   writeClusterState(home.path, 'default', ['n1'], { target: 'compose' });

@@ -36,7 +36,7 @@ export interface DockerCall {
 }
 
 /** Returns the output that a known call gets instead of being carried out, or undefined to carry it out. */
-export type Interceptor = (call: DockerCall) => { readonly fails: boolean; readonly output: string } | undefined;
+export type Interceptor = (call: DockerCall) => { readonly fails: boolean; readonly output: string } | 'hangs' | undefined;
 
 export class DockerStandIn implements AsyncDisposable {
   readonly directory = mkdtempSync(join(tmpdir(), 'kvctl-docker-'));
@@ -105,6 +105,7 @@ export class DockerStandIn implements AsyncDisposable {
     const call = { words, command: words.join(' ').replace(/ --project-name \S+( --file \S+)+/, ''), stdin: input.stdin, isRead };
     this.calls.push(call);
     const intercepted = this.intercept(call);
+    if (intercepted === 'hangs') return new Promise(() => undefined);
     if (intercepted?.fails) throw new DockerFailure(intercepted.output);
     return intercepted?.output ?? run();
   }

@@ -21,7 +21,7 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context): Promise<void> {
-  const [rows, projects] = await Promise.all([listClusters(), lookForRunningProjects()]);
+  const [rows, projects] = await Promise.all([listClusters(), lookForRunningProjects(context)]);
   const containers = projects.map(containerRowOf);
   const containerLines = containers.map(
     ({ project, running, nodes, url }) =>

@@ -203,6 +203,7 @@ async function run(command: readonly string[], options: CommandOptions): Promise
     throw new KvctlError(
       'no_engine',
       `expected \`${shown}\` to end within ${options.timeoutMs / 1000} s, it did not: see whether \`${containerProgram()} version\` answers`,
+      { is_timed_out: true },
     );
   }
   throw (
