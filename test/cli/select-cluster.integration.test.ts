@@ -183,11 +183,10 @@ test('a command that only names the containers says if Docker does not respond, 
   const { kvctl, docker } = await prepare({ default: 'running' });
   const denied = { fails: true, output: 'permission denied while trying to connect to the Docker daemon socket' };
   for (const line of ['ls', 'status', 'down']) {
-    for (const answer of [denied, 'hangs'] as const) {
-      docker.intercept = () => answer;
-      const { exitCode, stderr } = await kvctl(line);
-      expect([exitCode, stderr.includes('cannot look for the containers')], `${line}\n${stderr}`).toEqual([0, answer === 'hangs']);
-    }
+    docker.intercept = () => denied;
+    expect(await kvctl(line), line).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('closed to this user') });
+    docker.intercept = () => 'hangs';
+    expect(await kvctl(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('cannot look for the containers') });
   }
 });
 

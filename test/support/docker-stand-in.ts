@@ -35,7 +35,7 @@ export interface DockerCall {
   readonly isRead: boolean;
 }
 
-/** Returns the output that a known call gets instead of being carried out, or undefined to carry it out. */
+/** Returns the output that a known call gets instead of being carried out, `hangs` for no response, or undefined to carry it out. */
 export type Interceptor = (call: DockerCall) => { readonly fails: boolean; readonly output: string } | 'hangs' | undefined;
 
 export class DockerStandIn implements AsyncDisposable {
