@@ -5,6 +5,7 @@
 
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
 import { hasLost, lostIn } from '../../analysis/loads.ts';
+import { withBound } from '../../analysis/metrics/bound.ts';
 import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { isThinPercentile } from '../../analysis/rows/row-reliability.ts';
@@ -12,7 +13,7 @@ import type { LossCount, Outage, QuorumResult, RowFigures } from '../../analysis
 import { conditionColumn, titleWithCluster } from '../captions.ts';
 import { figureCell } from '../figure-text.ts';
 import { BOUND_NOTE, durationText, figure, latencyCell, short, tenths } from '../format.ts';
-import { lostCell, OPEN_MARK } from '../tables/columns.ts';
+import { lostCell } from '../tables/columns.ts';
 import { awayNotes } from '../tables/figure-notes.ts';
 import { loadNotes } from '../tables/latency-tables.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
@@ -38,7 +39,6 @@ const SLOW_ACTION_MS = 500;
 const MAX_EVENTS_LENGTH = 28;
 
 const DUE_NOTE = 'A write counts for the time at which it started, even if a later event hit it.';
-const OPEN_NOTE = `${OPEN_MARK} The outage of writes lasted until the load ended.`;
 const UNFINISHED_NOTE = 'A load ended before an action was done: use a longer load.';
 const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a sixth of this mean: use longer delays.`;
 const TIMEOUT_NOTE = `${CAVEAT_MARK} Writes that timed out are not in this mean, so it is too low.`;
@@ -206,7 +206,7 @@ function conditionColumns(lines: readonly LoadLine[]): Column[] {
 
 /** An outage has its length in the line in which it began. */
 function outagesCell({ outages, phase, load }: LoadLine): string | null {
-  const lengths = outages.map((outage) => (outage.ended_in === null ? OPEN_MARK : '') + durationText(outage.ms));
+  const lengths = outages.map((outage) => withBound(durationText(outage.ms), outage.ended_in === null ? { side: 'lower' } : null));
   if (lengths.length > 0) return lengths.join(', ');
   const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
     phase !== null && first < phase && (last === null || last > phase);
@@ -233,7 +233,6 @@ function rowNotes(loads: readonly LabelledLoad[]): string[] {
 
 function markNotes(lines: readonly LoadLine[]): string[] {
   const notes = [BOUND_NOTE];
-  if (lines.some(({ outages }) => outages.some((outage) => outage.ended_in === null))) notes.push(OPEN_NOTE);
   if (lines.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes)) notes.push(DUE_NOTE);
   if (lines.some((line) => line.is_unreliable && isRowReliable(line.load, line.from_ms))) notes.push(OVERHEAD_NOTE);
   if (lines.some(omitsTimeouts)) notes.push(TIMEOUT_NOTE);

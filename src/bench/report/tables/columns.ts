@@ -45,9 +45,6 @@ interface Column extends ColumnDefinition<TableLine> {
   readonly isShown?: (facts: TableFacts) => boolean;
 }
 
-/** Marks a time without writes that lasted until the load ended. */
-export const OPEN_MARK = '>';
-
 const COUNT = { isNumber: true } as const;
 const MS = { isNumber: true, unit: 'ms' } as const;
 
@@ -338,7 +335,7 @@ export function lostCell(losses: LossCount | undefined): string | null {
 }
 
 function outageOf({ gap = null }: SweptRow): number | string | null {
-  return gap === null || gap.is_over ? (gap?.ms ?? null) : `${OPEN_MARK}${Math.floor(gap.ms)}`;
+  return gap === null || gap.is_over ? (gap?.ms ?? null) : withBound(`${Math.floor(gap.ms)}`, { side: 'lower' });
 }
 
 /** Without an acknowledged write there is no copy to count. */

@@ -16,7 +16,7 @@ import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { BOUND_NOTE } from '../format.ts';
 import { rowsInRunOrder, sweptHeading } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
-import { columnsOf, lagNotes, OPEN_MARK, type TableFacts, type TableLine } from './columns.ts';
+import { columnsOf, lagNotes, type TableFacts, type TableLine } from './columns.ts';
 import { correlationNotes, rampDownNotes } from './figure-notes.ts';
 import { type ColumnDefinition, type Table, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
@@ -66,15 +66,11 @@ function buildLatencyTable(
 ): Table {
   const facts = tableFacts(sweeps, options);
   const rows = sweeps.flatMap(({ results }) => results);
-  const notes = [...(options.legend ?? []), ...outageNotes(rows, facts), ...remarks, ...rampDownNotes(rows), ...smallSampleNote(rows)];
+  const notes = [...(options.legend ?? []), ...remarks, ...rampDownNotes(rows), ...smallSampleNote(rows)];
   const isOmitted = ({ isThin }: ColumnDefinition<TableLine>): boolean =>
     options.omitsThin === true && facts.lines.some((line) => isThin?.(line));
   const values = columnsOf('latency', facts).filter((column) => !isOmitted(column));
   return tableOf([...labels, ...values.map(withoutMs)], facts.lines, [...notes, ...lagNotes(facts), BOUND_NOTE]);
-}
-
-function outageNotes(rows: readonly QuorumResult[], { isDisturbed }: TableFacts): string[] {
-  return isDisturbed && rows.some(({ gap }) => gap?.is_over === false) ? [`${OPEN_MARK} the row ended before a write succeeded`] : [];
 }
 
 /** Returns the intervals of the means, and the parts of their distance from the model. */

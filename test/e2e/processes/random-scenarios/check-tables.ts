@@ -199,9 +199,9 @@ function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' 
   };
 }
 
-/** Accepts a text like `>2.9 s`. */
+/** Accepts a text like `≥2.9 s`. */
 export function isLength(text: string, { fromMs, toMs, isOpen }: Silence): boolean {
-  return text.startsWith('>') === isOpen && isFigure(text.replace('>', ''), toMs - fromMs);
+  return text.startsWith('≥') === isOpen && isFigure(text.replace('≥', ''), toMs - fromMs);
 }
 
 function isLostCell(cell: string, load: RawLoad): boolean {
