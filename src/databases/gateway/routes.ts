@@ -174,7 +174,7 @@ function statusHandlers({ gateway, log, metrics, node, id, lacksToken }: RouteCo
 
     getMetrics: async (_, context) => {
       const { primary, epoch } = gateway.roles;
-      const status = node === primary ? await gateway.servers.tryObserve(node) : null;
+      const status = node === primary ? await gateway.servers.tryObserve(node, NODE_STATUS_TIMEOUT_MS) : null;
       const replicas = status === null ? [] : await gateway.replicas(status);
       context.type = METRICS_TYPE;
       return metrics.textOf({ epoch, quorum: node === primary ? gateway.effectiveQuorum : null, replicas });
