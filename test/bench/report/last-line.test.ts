@@ -14,7 +14,8 @@ function runWith(checks: readonly string[], more: Partial<RunResult> = {}): RunR
   const steps = parsed.map(({ step, kind, isMet }) => {
     return { step, kind, title: kind, status: isMet ? ('done' as const) : ('failed' as const), began_ms: 0, ended_ms: 1, detail: 'x' };
   });
-  const expectations = parsed.map(({ step, threshold, isMet }): ExpectationResult => ({ step, threshold, got: 'x', is_met: isMet }));
+  const checked = parsed.filter(({ threshold }) => threshold !== '');
+  const expectations = checked.map(({ step, threshold, isMet }): ExpectationResult => ({ step, threshold, got: 'x', is_met: isMet }));
   const measured = { ...makeBenchRun({ quorums: [1] }).result, kind: 'run' as const, sweeps: [], parity: [], steps, expectations, ...more };
   return { ...measured, ...conclude(measured, { isInterrupted: false, error: null }, { failures: true, inconclusive: false }) };
 }
@@ -22,6 +23,10 @@ function runWith(checks: readonly string[], more: Partial<RunResult> = {}): RunR
 test.each([
   [['put answer==ok', 'get answer==ok'], 'ok: all writes were acknowledged and each `get` returned a value'],
   [['wait up==2', 'parity parity==match'], 'ok: each `wait` ended in time and the replicas came into sync'],
+  [['parity parity==match', 'get answer==ok'], 'ok: each `get` returned a value and the replicas came into sync'],
+  [['parity parity==match', 'put answer==ok'], 'ok: all writes were acknowledged'],
+  [['put answer==ok', 'parity parity==match', 'partition'], 'ok: all writes were acknowledged'],
+  [['parity parity==match', 'kill', 'restart', 'parity parity==match'], 'ok: the replicas came into sync'],
   [['put answer==ok', 'get value==1'], 'ok: the expectation is met'],
   [['put answer==ok missed', 'get value==1'], 'not as expected: 1 step failed'],
   [['put answer==ok missed', 'get value==1 missed', 'get value==2'], 'not as expected: 1 of 2 expectations is not met, and 1 step failed'],

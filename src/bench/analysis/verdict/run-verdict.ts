@@ -197,7 +197,18 @@ function passedChecks(run: Measured): string[] {
     hasWrites && !hasFailedWrites && 'all writes were acknowledged',
     kinds.has('get') && 'each `get` returned a value',
     kinds.has('wait') && 'each `wait` ended in time',
-    kinds.has('parity') && 'the replicas came into sync',
+    endsInSync(run) && 'the replicas came into sync',
   ];
   return clauses.filter((clause) => clause !== false);
+}
+
+/** These steps neither write nor inject a fault, so replicas that were in sync before them still are. */
+const STEPS_THAT_KEEP_SYNC = ['get', 'wait', 'parity', 'quorum', 'network', 'heal', 'resume', 'mend-disk'];
+
+/** Returns true if a `parity` step has waited until the replicas were in sync, and no later step can have changed that. */
+function endsInSync(run: Measured): boolean {
+  const lastCheck = run.expectations.findLast((each) => checkingStepOf(each, run) === 'parity');
+  if (lastCheck === undefined) return false;
+  const laterSteps = run.steps.slice(run.steps.findIndex(({ step }) => step === lastCheck.step) + 1);
+  return laterSteps.every(({ kind }) => STEPS_THAT_KEEP_SYNC.includes(kind));
 }
