@@ -16,7 +16,7 @@ async function run(steps: readonly string[], more = '', exitCode = 0) {
   const ran = await runHere(home, ['run', file, '--out', folder, '--initial-warmup', '0', '--no-report']);
   expect(ran.exitCode, ran.stderr).toBe(exitCode);
   const result: RunResult = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
-  return { result, warnings: runWarnings(result).join('\n'), screen: ran.stdout.replace(/\s+/g, ' ') };
+  return { home, folder, result, warnings: runWarnings(result).join('\n'), screen: ran.stdout.replace(/\s+/g, ' ') };
 }
 
 test('writes that later steps lose are the headline, even if a load overwrites them', async () => {
@@ -97,4 +97,12 @@ test('a file without expectations has none in its result, and its table marks an
   expect(plain.result.lost_writes).toEqual({ acknowledged: 1, lost: 0, is_exact: true, after: [], is_undisturbed: true });
   const { screen } = await run(['get: { key: a, expect: { error: key_not_found } }'], 'expect: { all: [lost_total==0] }');
   expect(screen).toContain('key_not_found, as expected');
+}, 60_000);
+
+test('`compare` names a loss that both runs have, but does not list it among the differences', async () => {
+  const { home, folder } = await run(['partition: n1', 'load: { writes: 20 }', 'kill: n1', 'promote: { node: n2, force: true }']);
+  const { stdout } = await runHere(home, ['compare', folder, folder, '--json']);
+  const { answer, observations } = JSON.parse(stdout);
+  expect(answer.sentence).toContain('Lost writes of all steps: 20 in a, 20 in b.');
+  expect(observations).toEqual([]);
 }, 60_000);

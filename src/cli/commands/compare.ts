@@ -5,7 +5,7 @@ import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare/bounds.ts'
 import { compareConditions, describeDifference } from '../../bench/analysis/compare/conditions.ts';
 import { LATENCY_FIGURES } from '../../bench/analysis/compare/latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare/limits.ts';
-import { compareAccounts, compareObservations, hasOlderStaleMethod } from '../../bench/analysis/compare/observations.ts';
+import { compareAccounts, compareObservations, hasOlderStaleMethod, isDifference } from '../../bench/analysis/compare/observations.ts';
 import { compareParity } from '../../bench/analysis/compare/parity.ts';
 import {
   type Change,
@@ -132,7 +132,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
       changes,
       parity,
       limits: limits.map(({ limit, change, verdict, fails }) => ({ limit, row: change.row, verdict, fails })),
-      observations,
+      observations: observations.filter(isDifference),
     },
     rows: changes,
     md: () => [...tables.map((table) => markdownTable(table, out.isWide)), ...[conclusion, ...explanations].map(markdownText)].join('\n\n'),

@@ -46,13 +46,18 @@ export function compareObservations(a: readonly QuorumResult[], b: readonly Quor
   );
 }
 
-/** Names the lost writes of all steps if either side has any. A run without an account is unknown. */
+/** Returns the lost writes of all steps if either side has any, even if both have the same. A run without an account is unknown. */
 export function compareAccounts(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
   const [before, after] = [a, b].map((runs) => {
     const lost = greatestLoss(runs.map(({ lost_writes: account }) => account));
     return readingsOf(LOST_TOTAL, [{ ...NO_REQUESTS, lost }])[0];
   });
   return before?.value || after?.value ? [differenceOf(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
+}
+
+/** The text of `compare` names a loss that is equal in both runs, but its field `observations` lists only differences. */
+export function isDifference({ a, b }: ObservedDifference): boolean {
+  return a?.value !== b?.value;
 }
 
 /**
