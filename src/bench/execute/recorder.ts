@@ -46,7 +46,7 @@ import {
   type Workload,
 } from '../analysis/schemas/result-schema.ts';
 import type { OlderValues } from '../analysis/schemas/sweep-schema.ts';
-import { type Finding, failedRequests, findingAt, WHOLE_RUN, wholeStep } from '../analysis/verdict/finding.ts';
+import { type Finding, failedRequests, findingAt, uncheckedFinding, WHOLE_RUN, wholeStep } from '../analysis/verdict/finding.ts';
 import { conclude, type Ending } from '../analysis/verdict/run-verdict.ts';
 import type { Audit } from '../analysis/writes/account.ts';
 import { describeStages, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
@@ -370,7 +370,7 @@ export class Recorder {
     const remarks = { ...(bound && { bound }), ...(isTooSlow && { is_inconclusive: true as const }) };
     this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...remarks });
     const doubts = isMet ? doubtsAbout(threshold, metrics, data) : [];
-    this.recordFindings(doubts.map((doubt) => findingAt(wholeStep(name), 'unchecked', doubt)));
+    this.recordFindings(doubts.map((doubt) => uncheckedFinding(wholeStep(name), doubt)));
   }
 }
 

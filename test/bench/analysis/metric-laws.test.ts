@@ -55,7 +55,7 @@ test.each(named(ROW_METRICS.filter(({ bound, column }) => bound && column)))(
     const threshold = thresholdOf(`${name}==${value}`);
     const side = boundOfLeft(threshold, ROW_METRICS, evidenceOf(BOUNDED));
     expect(describeGot({ step: EXACT.row, threshold: threshold.text, got: value, bound: side, is_met: true })).toMatch(/^[≥≤]/);
-    expect(doubtsAbout(threshold, ROW_METRICS, evidenceOf(BOUNDED))).toEqual([bound?.doubt]);
+    expect(doubtsAbout(threshold, ROW_METRICS, evidenceOf(BOUNDED))).toEqual([bound]);
   },
 );
 

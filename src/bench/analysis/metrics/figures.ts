@@ -39,7 +39,11 @@ export interface Figure extends RowMetric {
   readonly isAsked?: (lines: Lines) => boolean;
 }
 
-export const MORE_LOST: Bound = { side: 'lower', doubt: 'whether more writes are lost: a later write of its key can hide a loss' };
+const MORE_LOST: Bound = {
+  side: 'lower',
+  code: 'overwritten_loss',
+  doubt: 'whether more writes are lost: a later write of its key can hide a loss',
+};
 const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
 /** A lag is notable by itself if it has this length, and is this many times the mean latency. */
 const LONG_LAG_MS = 500;

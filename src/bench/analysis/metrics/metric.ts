@@ -66,7 +66,7 @@ export function boundOfLeft<Data>(
 }
 
 /** Returns the doubts about a met threshold: one for each bound whose true value might miss it. */
-export function doubtsAbout<Data>(threshold: Threshold, metrics: readonly Metric<Data>[], data: Data): string[] {
+export function doubtsAbout<Data>(threshold: Threshold, metrics: readonly Metric<Data>[], data: Data): Bound[] {
   const measured = lookupOf(metrics, data);
   return [...new Set(termsIn(threshold.text, metrics))].flatMap(({ names, bound: boundIn }) => {
     const bound = boundIn?.(data) ?? null;
@@ -75,7 +75,7 @@ export function doubtsAbout<Data>(threshold: Threshold, metrics: readonly Metric
       const value = measured(name, argument);
       return names.includes(name) && typeof value === 'number' ? farthestValue(value, bound) : value;
     };
-    return judge(threshold, atWorst).isMet ? [] : [bound.doubt];
+    return judge(threshold, atWorst).isMet ? [] : [bound];
   });
 }
 

@@ -28,6 +28,9 @@ export const FINDING_KINDS = [
   'unchecked',
 ] as const;
 
+/** What an `unchecked` finding about the `lost` of a load leaves open. The count of all steps may settle it later (writes/account.ts). */
+const LOSS_DOUBT_CODES = ['overwritten_loss', 'leader_not_read', 'later_loss'] as const;
+
 export const findingSchema = z.object({
   kind: z.enum(FINDING_KINDS),
   /** The step, and the row within it. They are equal for a finding about the whole step, and empty for one about the whole run. */
@@ -42,6 +45,7 @@ export const findingSchema = z.object({
   /** For lost writes, how many of them had quorum 0 or came before a forced promotion. */
   unprotected: z.int().min(0).optional(),
   text: z.string(),
+  code: z.enum(LOSS_DOUBT_CODES).optional(),
   /** The rule by which it does not fail the run; absent if there is none. */
   accepted_by: z
     .enum(['threshold', 'unprotected', 'expected_failures', 'mean_not_needed', 'during', 'tolerance', 'accept_inconclusive', 'limit'])
@@ -62,6 +66,19 @@ export function wholeStep(step: string): Place {
 
 export function findingAt(place: Place, kind: FindingKind, text: string): Finding {
   return { kind, ...place, count: 1, text };
+}
+
+/** Something that a run leaves open. */
+export interface Doubt {
+  /** Its line under "Not checked". */
+  readonly doubt: string;
+  /** Present if a later decision needs to recognise it. */
+  readonly code?: Finding['code'];
+}
+
+export function uncheckedFinding(place: Place, { doubt, code }: Doubt): Finding {
+  const finding = findingAt(place, 'unchecked', doubt);
+  return code === undefined ? finding : { ...finding, code };
 }
 
 export function runFinding(kind: FindingKind, text: string): Finding {

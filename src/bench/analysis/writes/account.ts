@@ -1,10 +1,9 @@
 /** Turns the tallies of the steps into what a result says about its writes: the account, the part of each load, and the doubts. */
 import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
-import { MORE_LOST } from '../metrics/figures.ts';
 import type { Contradiction, LoadLosses, LossAccount, Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
-import { type Finding, runFinding } from '../verdict/finding.ts';
+import { type Doubt, type Finding, runFinding } from '../verdict/finding.ts';
 import type { StepTally } from './entry.ts';
 import type { LossPeriod } from './ledger.ts';
 
@@ -25,9 +24,11 @@ export interface Audit {
 
 /** What the `lost` of a load can leave open, for "Not checked". */
 export const LOAD_DOUBTS = {
-  unread: 'whether the leader has all acknowledged writes: it did not respond',
-  later: 'whether a later step lost writes of this load',
-};
+  unread: { code: 'leader_not_read', doubt: 'whether the leader has all acknowledged writes: it did not respond' },
+  later: { code: 'later_loss', doubt: 'whether a later step lost writes of this load' },
+} as const satisfies Record<string, Doubt>;
+/** For each doubt about a load, the part of its losses that settles the doubt if it is exact. */
+const SETTLING_PARTS = { overwritten_loss: 'own', leader_not_read: 'own', later_loss: 'later' } as const;
 const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
 
 const LASTING_FAULTS = Object.entries(TRAITS).flatMap(([kind, { endedBy }]) => (endedBy.length > 0 ? [kind] : []));
@@ -73,23 +74,15 @@ export function lossesByStep(audit: Audit): Map<string, LoadLosses> {
 /** Returns the findings without the doubts of loads that the account has settled, and with its own doubt. */
 export function withDoubts(findings: readonly Finding[], audit: Audit): Finding[] {
   const losses = lossesByStep(audit);
-  const settlingParts = new Map<string, keyof LoadLosses>([
-    [MORE_LOST.doubt, 'own'],
-    [LOAD_DOUBTS.unread, 'own'],
-    [LOAD_DOUBTS.later, 'later'],
-  ]);
-  const open = findings.filter(({ step, text }) => {
-    const part = settlingParts.get(text);
-    return part === undefined || !losses.get(step)?.[part].is_exact;
-  });
+  const open = findings.filter(({ step, code }) => code === undefined || !losses.get(step)?.[SETTLING_PARTS[code]].is_exact);
   if (!audit.hasEndedWithoutLeader) return [...open, ...overwrittenDoubt(audit.steps)];
-  return open.some(({ text }) => text === LOAD_DOUBTS.unread) ? open : [...open, runFinding('unchecked', NO_LEADER)];
+  return open.some(({ code }) => code === 'leader_not_read') ? open : [...open, runFinding('unchecked', NO_LEADER)];
 }
 
-/** A count of losses says "at least" instead. */
+/** A loss that is proven in one row says nothing about the overwritten writes of another, so it does not remove this doubt. */
 function overwrittenDoubt(steps: readonly StepTally[]): Finding[] {
   const unknown = totalOf(steps, 'unknown');
-  if (unknown === 0 || totalOf(steps, 'lost') > 0) return [];
+  if (unknown === 0) return [];
   const doubt = `whether the change of the leader lost any of ${count(unknown, 'write')} whose keys were written again`;
   // All loads draw the same keys, however many there are, so more of them only keep a load from overwriting itself.
   const advice = steps.every(({ later }) => later.unknown === 0) ? ': use more `keys`' : '';

@@ -14,7 +14,7 @@ import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
 import { termsIn } from '../../analysis/metrics/threshold.ts';
 import type { Contradiction, Mark, RowFigures } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
-import { findingAt, wholeStep } from '../../analysis/verdict/finding.ts';
+import { type Doubt, uncheckedFinding, wholeStep } from '../../analysis/verdict/finding.ts';
 import { type Audit, LOAD_DOUBTS } from '../../analysis/writes/account.ts';
 import { type Entry, StepTally, type Write } from '../../analysis/writes/entry.ts';
 import { type Reading, WriteLedger } from '../../analysis/writes/ledger.ts';
@@ -128,7 +128,7 @@ export class WriteAudit {
   }
 
   #countLost({ plan, recorder }: AuditedRun, step: MeasureStep, entries: readonly Entry[], proof: LossProof): AuditedLoad['losses'] {
-    const doubt = (text: string): void => recorder.recordFindings([findingAt(wholeStep(step.step), 'unchecked', text)]);
+    const doubt = (open: Doubt): void => recorder.recordFindings([uncheckedFinding(wholeStep(step.step), open)]);
     if (hasThresholdOnLost(plan, step) && mayLoseLater(plan, step)) doubt(LOAD_DOUBTS.later);
     if (proof.rows === null) doubt(LOAD_DOUBTS.unread);
     const { lost, unprotected } = this.#ledger.countLost(entries, proof);

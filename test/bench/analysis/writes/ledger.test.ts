@@ -156,6 +156,12 @@ test.each([
   expect(doubt?.text.endsWith('use more `keys`')).toBe(isAdvised);
 });
 
+test('a proven loss in one row keeps the doubt about another row, and its remedy', () => {
+  const { audit } = new Story('redis', 'row x, put a 1.1, force, put a 2.2, read 2 a=2.2, row y, put b 2.3, force, read 3 a=2.2');
+  expect(accountOf(audit, [])).toMatchObject({ lost: 1, is_exact: false });
+  expect(withDoubts([], audit).map(({ text }) => text)).toEqual([expect.stringMatching(/any of 1 write .*: use more `keys`$/)]);
+});
+
 describe('a read of the key a', () => {
   test.each<[string, string | null, string | null]>([
     ['put b 1.1', null, null],
