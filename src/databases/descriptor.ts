@@ -50,6 +50,8 @@ export interface StoreTraits {
   readonly successor: 'elected' | 'by majority' | 'any';
   /** What replaces a dead leader, for users who ask kvctl for that; null if kvctl's nodes do it. */
   readonly failoverBy: string | null;
+  /** The statement with which an administrator changes a setting of a running server; null if there is none. */
+  readonly settingStatement: string | null;
   /** True if the data of a node name the ports of the others, so that these cannot change. */
   readonly storesPorts: boolean;
   /** True if an old leader can follow the new one only with a copy of its data. */

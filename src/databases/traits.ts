@@ -32,6 +32,7 @@ const KVCTL: StoreTraits = {
   keepsTombstones: true,
   successor: 'by majority',
   failoverBy: null,
+  settingStatement: null,
   storesPorts: false,
   copiesOldLeader: false,
   trialMs: 700,

@@ -1,8 +1,12 @@
 /** Parses the text of a scenario file and checks it. Every mistake is reported with its path, its line and what was expected. */
+
 import type { z } from 'zod';
+import { explainRefusedSettings } from '../../cluster/spec/spec.ts';
+import { traitsOf } from '../../databases/traits.ts';
 import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { list } from '../../lib/text.ts';
+import { ENGINES } from '../../store/api/store.ts';
 import { duringHint, exampleAt, meantField } from './hints.ts';
 import { findUnindented, type UnindentedFields } from './indentation.ts';
 import { withoutEmptySections, withUsualSpelling } from './normalize.ts';
@@ -113,6 +117,9 @@ function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
         source,
         path,
       );
+    // With a database, the list of kvctl's own settings would offer names that are refused, too.
+    const engine = ENGINES.find((name) => name === valueAt(source.data, ['cluster', 'store']));
+    if (engine !== undefined && path.join('.') === 'cluster.settings') return [{ path, message: explainRefusedSettings(traitsOf(engine)) }];
     return issue.keys.map((key) => unknownField(path, key, got, issue.message.split(',')));
   }
   if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);

@@ -6,6 +6,7 @@
 import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
 import { checkDelays, type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, isEngine, type StoreName } from '../../store/api/store.ts';
@@ -64,8 +65,8 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
   // Ports below 1024 need root, and the last port must exist, too.
   if (port !== null) integer('--port', port, 1024, 65_536 - portCount({ followers, store }));
   const target = oneOf('--target', input.target ?? 'local', TARGETS);
+  if (traitsOf(store).hasGateway) rejectSettings(traitsOf(store), input.settings ?? {});
   const settings = parseSettings(input.settings ?? {});
-  if (traitsOf(store).hasGateway) rejectSettings(traitsOf(store), settings);
   return {
     name,
     followers,
@@ -107,10 +108,17 @@ function requireMajority(store: StoreName, followers: number, majority: number, 
 }
 
 /** Throws `usage` if there are any: only kvctl's own nodes have them. */
-function rejectSettings({ title, failoverBy }: StoreTraits, settings: ClusterSpec['settings']): void {
-  const [setting] = Object.keys(settings);
-  if (settings['FAILOVER_MS'] !== undefined) throw usage('--failover', `expected none with ${title}: ${failoverBy}`);
-  if (setting !== undefined) throw usage('--set', `expected none, because ${setting} is a setting of kvctl's own nodes, not of ${title}`);
+function rejectSettings(traits: StoreTraits, settings: ClusterSpec['settings']): void {
+  if (settings['FAILOVER_MS'] !== undefined) throw usage('--failover', `expected none with ${traits.title}: ${traits.failoverBy}`);
+  if (Object.keys(settings).length > 0) throw usage('--set', explainRefusedSettings(traits));
+}
+
+/** Says why a database takes no `--set`, and how its settings are changed instead. */
+export function explainRefusedSettings({ title, settingStatement }: StoreTraits): string {
+  const refusal = `expected none with ${title}, because kvctl passes settings only to the nodes of its own store`;
+  if (settingStatement === null) return refusal;
+  const remedy = `connect to each node with the URLs of ${suggest('env --admin')}, and run \`${settingStatement}\``;
+  return `${refusal}. To change a setting of ${title}, ${remedy}; see docs/exec-command.md`;
 }
 
 /**

@@ -22,6 +22,7 @@ export const etcd: DatabaseDescriptor = {
     keepsTombstones: false,
     successor: 'elected',
     failoverBy: 'its members choose a leader by themselves anyway',
+    settingStatement: null,
     storesPorts: true,
     copiesOldLeader: false,
     trialMs: 0,

@@ -24,6 +24,7 @@ export const mariadb: DatabaseDescriptor = {
     keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there MaxScale does that, which kvctl does not start',
+    settingStatement: 'SET GLOBAL name = value',
     storesPorts: false,
     copiesOldLeader: false,
     trialMs: 4_000,

@@ -26,6 +26,7 @@ export const mysql: MeasuredDescriptor = {
     keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Orchestrator does that, which kvctl does not start',
+    settingStatement: 'SET GLOBAL name = value',
     storesPorts: false,
     copiesOldLeader: true,
     trialMs: 5_000,

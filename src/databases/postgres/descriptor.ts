@@ -22,6 +22,7 @@ export const postgres: DatabaseDescriptor = {
     keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Patroni does that, which kvctl does not start',
+    settingStatement: 'ALTER SYSTEM SET name = value',
     storesPorts: false,
     copiesOldLeader: true,
     trialMs: 5_000,

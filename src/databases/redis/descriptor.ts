@@ -22,6 +22,7 @@ export const redis: DatabaseDescriptor = {
     keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Sentinel does that, which kvctl does not start',
+    settingStatement: 'CONFIG SET name value',
     storesPorts: false,
     copiesOldLeader: false,
     trialMs: 2_000,
