@@ -19,6 +19,8 @@ export interface CommandTraits {
   readonly isDestructive?: boolean;
   /** The command is refused on a system without this feature. */
   readonly feature?: Feature;
+  /** A line that follows every error of the command, also an error in its options. */
+  readonly afterError?: string;
 }
 
 const LIFE = 'Cluster';
@@ -44,7 +46,12 @@ export const COMMAND_LIST = {
   logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },
   token: { group: LIFE, summary: 'print the token for requests to /admin', ...LOCAL },
   exec: { group: LIFE, summary: 'run a command against a temporary cluster', feature: 'programs', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
-  env: { group: LIFE, summary: 'print the variables that connect an application', ...LOCAL },
+  env: {
+    group: LIFE,
+    summary: 'print the variables that connect an application',
+    afterError: "the shell's variables have not changed",
+    ...LOCAL,
+  },
   promote: { group: LIFE, summary: 'make another node the leader', ...DESTRUCTIVE },
 
   put: { group: DATA, summary: 'write a key, or many from a file', ...QUICK },

@@ -68,6 +68,8 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     if (failure.error !== null) {
       if (context === undefined) printText(process.stderr, `kvctl: ${failure.error.message}\n`);
       else context.out.failure(failure.error);
+      const afterError = commands[command.name()]?.afterError;
+      if (afterError !== undefined) printText(process.stderr, `${afterError}\n`);
       if (process.env['KVCTL_DEBUG']) process.stderr.write(sanitize(`${stackOf(failure.error)}\n`));
     }
     exitCode = failure.exitCode;

@@ -13,15 +13,21 @@ const EXIT_NOT_FOUND = 127;
 const EXIT_SIGNAL_BASE = 128;
 const REASONS: Readonly<Record<string, string>> = { ENOENT: 'command not found', EACCES: 'permission denied' };
 
+export interface CommandOutcome {
+  readonly exitCode: number;
+  /** False if the program was not found, or could not be run. */
+  readonly hasStarted: boolean;
+}
+
 /**
- * Returns its exit code. A variable that is undefined is removed. From now on, signals do not interrupt kvctl, and the command gets each
+ * A variable that is undefined is removed. From now on, signals do not interrupt kvctl, and the command gets each
  * once, because many programs skip their cleanup at a second one.
  */
 export async function runUserCommand(
   context: Context,
   command: readonly string[],
   variables: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+): Promise<CommandOutcome> {
   // Node restores the default action of an ignored signal in the programs that it starts.
   const prefix = host.isUnderNohup() && !process.stdout.isTTY ? ['nohup'] : [];
   const [file = '', ...args] = [...prefix, ...command];
@@ -35,8 +41,8 @@ export async function runUserCommand(
   });
   const { exitCode, signal, code, originalMessage } = await child;
   await witness.stop();
-  if (exitCode !== undefined) return exitCode;
-  if (signal !== undefined) return EXIT_SIGNAL_BASE + constants.signals[signal];
+  if (exitCode !== undefined) return { exitCode, hasStarted: true };
+  if (signal !== undefined) return { exitCode: EXIT_SIGNAL_BASE + constants.signals[signal], hasStarted: true };
   context.out.failure(new KvctlError('io', `cannot run ${JSON.stringify(file)}: ${REASONS[code ?? ''] ?? originalMessage}`));
-  return code === 'ENOENT' ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;
+  return { exitCode: code === 'ENOENT' ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN, hasStarted: false };
 }

@@ -33,7 +33,7 @@ const POSIX_ONLY: Readonly<Record<string, readonly RegExp[]>> = {
   'Wine shows no owners of ports, and has another backlog': [/^cluster\/drivers\/ports.*(?:names the owner|too busy to accept)/],
   'Windows has other default directories': [/^cluster\/state\/state-file.*XDG/],
   'Windows does not show the environment of a process': [/^support\/sweeper/],
-  'Windows has no mkfifo': [/^bench\/run-folder\/.*named pipe/],
+  'Windows has no mkfifo': [/^(?:bench\/run-folder|cluster\/admin)\/.*named pipe/],
 };
 
 if (isWindows) {

@@ -1,6 +1,7 @@
 /** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
 
 import type { Command } from 'commander';
+import { isClusterAddress } from '../../cluster/admin/application.ts';
 import { driverOf } from '../../cluster/drivers/select-driver.ts';
 import { nodesWithoutFiles } from '../../cluster/inspect/data-files.ts';
 import { readGatewayStatus } from '../../cluster/inspect/gateway-status.ts';
@@ -9,7 +10,7 @@ import { findOrphans } from '../../cluster/lifecycle/orphans.ts';
 import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
-import { nodeIdsOf } from '../../cluster/state/cluster-state.ts';
+import { type ClusterState, nodeIdsOf } from '../../cluster/state/cluster-state.ts';
 import { isOwnerAlive } from '../../cluster/state/observe.ts';
 import { clusterPaths, stateHome } from '../../cluster/state/paths.ts';
 import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
@@ -99,10 +100,27 @@ function isInUse(name: string): boolean {
 }
 
 async function stop(context: Context, name: string, options: DownOptions): Promise<Stopped> {
+  const variable = findVariableOfCluster(name);
   const outcome = await stopOrPurge(context, name, options);
   const { leftPaths } = outcome;
   if (leftPaths.length > 0) context.out.warn(`--purge follows no link, so it has left ${leftPaths.join(', ')}`);
+  if (variable !== undefined)
+    context.out.note(
+      `this shell's variables, such as ${variable}, still point to cluster "${name}": open a new shell to use another server`,
+    );
   return outcome;
+}
+
+/** Returns a variable of `kvctl env` that leads to the cluster in the calling shell. Call it before the state file is deleted. */
+function findVariableOfCluster(name: string): string | undefined {
+  let state: ClusterState | null;
+  try {
+    state = readState(clusterPaths(name));
+  } catch {
+    // --purge also deletes a cluster whose state file is damaged.
+    return undefined;
+  }
+  return ['DATABASE_URL', 'KVCTL_URL'].find((variable) => state !== null && isClusterAddress(state, process.env[variable] ?? ''));
 }
 
 async function stopOrPurge({ out, signal }: Context, name: string, { purge = false }: DownOptions): Promise<Stopped> {

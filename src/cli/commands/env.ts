@@ -1,14 +1,16 @@
 /** `kvctl env`: prints the variables with which an application connects to a running cluster. */
 
 import type { Command } from 'commander';
-import { accessOf, connectionVariables, prepareApplication } from '../../cluster/admin/application.ts';
+import { accessOf, type ConnectionVariables, connectionVariables, prepareApplication } from '../../cluster/admin/application.ts';
 import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { list } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { targetNodeOf } from '../target.ts';
+import { connectionWarnings } from '../views/connection-warnings.ts';
 
 interface EnvOptions {
   readonly admin?: boolean;
@@ -20,9 +22,10 @@ const CATCH_UP_MS = 10_000;
 export function describe(command: Command): void {
   command.option('--admin', "connect as the database's administrator").addHelpText(
     'after',
-    `${examples('eval "$(kvctl env)"', 'kvctl env -n two -o json')}
+    `${examples('eval "$(kvctl env || echo false)" && psql', 'kvctl env -n two -o json')}
 
-DATABASE_URL leads to the leader, and REPLICA_DATABASE_URL to a follower. See docs/applications.md. \
+DATABASE_URL leads to the leader, and REPLICA_DATABASE_URL to a follower. \
+If kvctl fails, \`echo false\` makes eval fail, too, so that the client does not reach another server. See docs/applications.md. \
 On Windows, the lines are for PowerShell: \`kvctl env | Invoke-Expression\`.`,
   );
 }
@@ -38,18 +41,35 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
     if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;
     out.warn(`not every follower has the database yet: ${error.message}`);
   });
-  if (isAdmin) {
-    const danger = access?.administratorRisk === undefined ? '' : `. ${access.administratorRisk}`;
-    out.warn(`the user is ${access?.administrator}, and its password is the cluster's token${danger}`);
-  }
-  for (const warning of (await access?.warnings([])) ?? []) out.warn(warning);
-  const unset = access?.overriding.length ? [`unset ${access.overriding.join(' ')}`] : [];
   const variables = connectionVariables(state, leader, { isAdmin });
-  const entries = Object.entries(variables);
+  const overriding = access?.overriding ?? [];
+  if (isAdmin) out.warn(`the URLs contain the cluster's token, which is the password of ${access?.administrator}`);
+  for (const warning of await connectionWarnings(state, { variables, command: null, isAdmin, isStoreChosen: false })) out.warn(warning);
+  for (const warning of overridingWarnings(overriding)) out.warn(warning);
   out.result({
-    table: () => [...unset, ...entries.map(([name, value]) => host.exportLine(name, value))].join('\n'),
+    table: () => shellLines(variables, overriding, state.name).join('\n'),
     json: { variables },
-    rows: entries.map(([name, value]) => ({ name, value })),
+    rows: Object.entries(variables).map(([name, value]) => ({ name, value })),
     content: 'data',
   });
+}
+
+/**
+ * `unset` comes after the variables. Without quotes, `eval $(kvctl env)` joins the lines into one command, and an `unset` at the
+ * beginning would take all variables as its arguments.
+ */
+function shellLines(variables: ConnectionVariables, overriding: readonly string[], clusterName: string): string[] {
+  const lines = Object.entries(variables).map(([name, value]) => host.exportLine(name, value));
+  if (overriding.length === 0) return lines;
+  // `eval` returns the status of its last line, and fish has no `unset`. So a repeated line ends the output, which succeeds in every shell.
+  return [...lines, `unset ${overriding.join(' ')}`, host.exportLine('KVCTL_NAME', clusterName)];
+}
+
+/** kvctl cannot see how its output is loaded, and only some ways run the `unset` line. */
+function overridingWarnings(overriding: readonly string[]): string[] {
+  const names = overriding.filter((name) => process.env[name] !== undefined);
+  if (names.length === 0) return [];
+  const [verb, pronoun] = names.length === 1 ? ['is', 'it'] : ['are', 'them'];
+  const finding = `${list(names)} ${verb} set, and can keep a client from reaching the cluster`;
+  return [`${finding}\nOnly an eval with quotes removes ${pronoun}. Otherwise, run:\n    unset ${names.join(' ')}`];
 }

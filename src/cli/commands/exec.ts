@@ -1,13 +1,6 @@
 import type { Command } from 'commander';
-import {
-  accessOf,
-  connectionVariables,
-  guardVariables,
-  haveCatchUpsOverlapped,
-  holdFollowers,
-  isReplicaUnused,
-  prepareApplication,
-} from '../../cluster/admin/application.ts';
+import { accessOf, connectionVariables, guardVariables, holdFollowers, prepareApplication } from '../../cluster/admin/application.ts';
+import { countConnections, findUnusedVariable, haveCatchUpsOverlapped } from '../../cluster/admin/application-usage.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
 import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
@@ -21,10 +14,15 @@ import type { Context } from '../context.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { runUserCommand } from '../user-command.ts';
+import { connectionWarnings } from '../views/connection-warnings.ts';
 
 /** As for env(1), timeout(1) and `docker run`. */
 const EXIT_OWN_FAILURE = 125;
 const DELAY = '200';
+const PRIMARY_UNUSED =
+  'nothing connected to DATABASE_URL\n' +
+  'If the command has used a database, check which: it may read another variable, or a file such as .env may override this one. ' +
+  'See docs/exec-command.md.';
 
 interface ExecOptions extends ClusterOptions {
   readonly admin?: boolean;
@@ -57,18 +55,12 @@ function requirePlainCommand({ parent, args }: Command): void {
 export async function run(context: Context, options: ExecOptions, command: readonly string[]): Promise<number> {
   const spec = specFor(options);
   const { out } = context;
-  for (const warning of await warningsFor(spec, options, command)) out.warn(warning);
+  for (const warning of [...overriddenSettingWarnings(options), ...quorumWarnings(spec)]) out.warn(warning);
   context.setCleanUpMessage('removing the cluster');
   let cluster: TemporaryCluster | undefined;
   try {
     cluster = await start(context, spec, options);
-    const { state } = cluster;
-    const connection = connectionVariables(state, leaderOf(state), { isAdmin: options.admin ?? false });
-    const exitCode = await runUserCommand(context, command, { ...(await guardVariables(state)), ...connection, KVCTL_HOME: stateHome() });
-    if (exitCode === 0 && (await isReplicaUnused(state))) out.warn('nothing connected to REPLICA_DATABASE_URL');
-    if (await haveCatchUpsOverlapped(state, leaderOf(state))) out.warn(overlapWarning(options));
-    for (const warning of tablespaceWarnings(state)) out.warn(warning);
-    return exitCode;
+    return await runApplication(context, cluster.state, options, command);
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
     out.failure(error);
@@ -76,6 +68,29 @@ export async function run(context: Context, options: ExecOptions, command: reado
   } finally {
     for (const failure of (await cluster?.remove()) ?? []) out.warn(failure);
   }
+}
+
+/** Runs the command on the started cluster, with the warnings before and after it. Returns its exit code. */
+async function runApplication(context: Context, state: ClusterState, options: ExecOptions, command: readonly string[]): Promise<number> {
+  const { out } = context;
+  const isAdmin = options.admin ?? false;
+  const isStoreChosen = options.engine !== undefined || options.store !== undefined;
+  const variables = connectionVariables(state, leaderOf(state), { isAdmin });
+  for (const warning of await connectionWarnings(state, { variables, command, isAdmin, isStoreChosen })) out.warn(warning);
+
+  const environment = { ...(await guardVariables(state)), ...variables, KVCTL_HOME: stateHome() };
+  const connectionsBefore = await countConnections(state);
+  context.signal.throwIfAborted();
+  const { exitCode, hasStarted } = await runUserCommand(context, command, environment);
+  if (!hasStarted) return exitCode;
+
+  const unusedVariable = await findUnusedVariable(state, connectionsBefore);
+  if (unusedVariable === 'DATABASE_URL') out.warn(PRIMARY_UNUSED);
+  // Tests that fail may end before their first read.
+  if (unusedVariable === 'REPLICA_DATABASE_URL' && exitCode === 0) out.warn('nothing connected to REPLICA_DATABASE_URL');
+  if (await haveCatchUpsOverlapped(state, leaderOf(state))) out.warn(overlapWarning(options));
+  for (const warning of tablespaceWarnings(state)) out.warn(warning);
+  return exitCode;
 }
 
 /** Throws `usage`. */
@@ -100,18 +115,10 @@ function requireHoldable({ store, quorum, followers }: ClusterSpec, { delay }: E
     throw usage('--hold cannot be used with --delay, because a held replica lags until POST /catch-up: omit one of them');
 }
 
-async function warningsFor({ store, quorum, followers }: ClusterSpec, options: ExecOptions, command: readonly string[]): Promise<string[]> {
-  const access = accessOf(store);
-  const warnings = [...overriddenSettingWarnings(options), ...((await access?.warnings(command)) ?? [])];
-  if (options.engine === undefined && options.store === undefined)
-    warnings.push("without --engine, DATABASE_URL is the http:// address of kvctl's own store");
-  if (quorum > 0 && store === 'redis')
-    warnings.push(`on Redis, a write of your application waits for quorum ${quorum} only if it sends WAIT`);
-  else if (quorum > 0 && store !== 'etcd') warnings.push(`with quorum ${quorum}, commits wait for followers, which hides most stale reads`);
-  if (followers === 0) warnings.push('without followers, REPLICA_DATABASE_URL leads to the leader');
-  if (options.admin && access?.administratorRisk !== undefined)
-    warnings.push(`the user is ${access.administrator}. ${access.administratorRisk}`);
-  return warnings;
+function quorumWarnings({ store, quorum }: ClusterSpec): string[] {
+  if (quorum === 0 || store === 'etcd') return [];
+  if (store === 'redis') return [`on Redis, a write of your application waits for quorum ${quorum} only if it sends WAIT`];
+  return [`with quorum ${quorum}, commits wait for followers, which hides most stale reads`];
 }
 
 function overlapWarning({ hold }: ExecOptions): string {

@@ -149,7 +149,7 @@ function describeOutcome(
   const firstSteps = [
     'next:',
     ...commands.map((words) => `  ${commandLine(words, name)}`),
-    ...(client === undefined ? [] : [`  eval "$(${commandLine('env', name)})" && ${client}`]),
+    ...(client === undefined ? [] : [`  eval "$(${commandLine('env', name)} || echo false)" && ${client}`]),
   ];
   return [
     paint('bold', `cluster "${state.name}" ${head}`),

@@ -68,7 +68,9 @@ function isSet(value: string | undefined): boolean {
 
 const COMMAND = `kvctl(?= (?:${Object.keys(COMMAND_LIST).join('|')}|COMMAND|--help)(?![\\w-]))`;
 /** Lines that people copy into a shell or a configuration file, where a line feed would end the command. */
-const COMMAND_LINE = new RegExp(`^\\s*(?:curl|echo|-H|ALTER SYSTEM|synchronous_standby_names =|(?:npx |node bin/)?${COMMAND}) `);
+const COMMAND_LINE = new RegExp(
+  `^\\s*(?:curl|echo|eval|export|unset|sh -c|-H|ALTER SYSTEM|synchronous_standby_names =|(?:npx |node bin/)?${COMMAND}) `,
+);
 /** A statement for a database begins with a word in capitals. */
 const QUOTED_COMMAND = /`(?:kvctl|npx|node|cmd|(?:docker|podman)(?:-compose)?|kubectl|kill|systemctl|[A-Z]{3,9}) [^`]*`/g;
 /** Stands for a space at which a line must not be broken. No sanitized text contains this character. */

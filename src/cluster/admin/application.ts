@@ -14,6 +14,7 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import { nameOption } from '../spec/names.ts';
 import { databasePortOf, HOST, rolePortsOf } from '../spec/node-plan.ts';
+import { portCount } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress, NodeState } from '../state/cluster-state.ts';
 import { clusterPaths } from '../state/paths.ts';
 
@@ -48,6 +49,15 @@ export function connectionVariables(state: ClusterState, leader: NodeAddress, { 
     // The server's own port refuses connections while its node is down, which a port of the gateway could not.
     ...nodeVariables(({ port }) => urlOf(databasePortOf(port, nodes.length))),
   };
+}
+
+/** Returns true if the URL leads to a port of the cluster. */
+export function isClusterAddress({ spec, nodes }: ClusterState, text: string): boolean {
+  const url = URL.parse(text);
+  const firstPort = nodes[0]?.port;
+  if (url === null || firstPort === undefined || ![HOST, 'localhost'].includes(url.hostname)) return false;
+  const port = Number(url.port);
+  return port >= firstPort && port < firstPort + portCount(spec);
 }
 
 function nodeVariableOf(id: string): string {
@@ -98,27 +108,4 @@ export async function prepareApplication(state: ClusterState, leader: NodeAddres
 /** Lets the followers catch up, and holds them from then on. Throws `not_caught_up`. */
 export function holdFollowers(state: ClusterState, leader: NodeAddress, withinMs: Ms, signal: AbortSignal): Promise<void> {
   return new KvClient(accessTo(state)).hold(leader.url, Math.min(withinMs, MAX_LOG_WAIT_MS), signal);
-}
-
-/**
- * Returns true if it is known that a command has neither connected to `REPLICA_DATABASE_URL` nor promoted a replica. Connections to a
- * node's own address are not counted, so it returns false for the tests that need those: with several replicas, or with an outage.
- *
- * @param state the state from before the command, in which a process that was replaced counts as stopped
- */
-export async function isReplicaUnused(state: ClusterState): Promise<boolean> {
-  const [first, ...replicas] = state.nodes;
-  if (accessOf(state.spec.store) === null || first === undefined || replicas.length !== 1) return false;
-  const client = new KvClient({ ...accessTo(state), timeoutMs: RESPONSE_MS });
-  const [counts, health] = (await Promise.all([client.roleConnections(first.url), client.health(first.url)]).catch(() => null)) ?? [];
-  if (counts?.replica !== 0 || health?.epoch !== 1) return false;
-  const nodes = await observeNodes(state).catch(() => null);
-  return nodes?.every((node) => node.state !== 'stopped') ?? false;
-}
-
-/** Returns true if it is known that calls of `POST /catch-up` have released writes at the same time. */
-export async function haveCatchUpsOverlapped(state: ClusterState, node: NodeAddress): Promise<boolean> {
-  if (!isEngine(state.spec.store)) return false;
-  const calls = await new KvClient({ ...accessTo(state), timeoutMs: RESPONSE_MS }).catchUps(node.url).catch(() => null);
-  return calls !== null && calls.overlapping > 0;
 }

@@ -14,10 +14,10 @@ const TEXTS = ['a', 'b', 'c', 'd', 'Ä🙂'];
 
 test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, and a promotion', async (engine, ctx) => {
   requireEngine(ctx, engine);
-  expect(await start(engine, '--followers', '1', '--quorum', '0', '--delay', '0')).toContain('eval "$(kvctl env)" && ');
+  expect(await start(engine, '--followers', '1', '--quorum', '0', '--delay', '0')).toContain('eval "$(kvctl env || echo false)" && ');
   const printed = await run('env', '-o', 'json');
   expect(printed).not.toContain(loadState('default', home.path).token);
-  expect((await run('env')).startsWith('unset PGHOSTADDR PGSERVICE ')).toBe(engine === 'postgres');
+  expect((await run('env')).includes('\nunset PGHOSTADDR PGSERVICE ')).toBe(engine === 'postgres');
   const { DATABASE_URL, REPLICA_DATABASE_URL, KVCTL_URL } = JSON.parse(printed).variables;
   const [primary, replica] = [await CLIENTS[engine](DATABASE_URL), await CLIENTS[engine](REPLICA_DATABASE_URL)];
   await primary.migrate();

@@ -64,6 +64,7 @@ test('bad input gets an error, and no cluster stays', async () => {
     // An error of usage needs no process of its own.
     const ran = await (exitCode === 2 ? runHere(home, args) : home.kvctl(args));
     expect(ran).toMatchObject({ exitCode, stdout: '', stderr: expect.stringContaining(message) });
+    expect(ran.stderr).not.toContain('nothing connected');
     expect(clusters()).toEqual([]);
   }
 });
@@ -98,12 +99,13 @@ test('in the example with vitest, only the test of the bug fails', async (ctx) =
   requireEngine(ctx, 'postgres');
   const vitest = join(packageRoot, 'node_modules', 'vitest', 'vitest.mjs');
   const command = [NODE, vitest, 'run', '--reporter=tap-flat', '--no-cache'];
-  const { exitCode, stdout } = await home.kvctl([...LAGGING, ...command], { cwd: join(packageRoot, 'examples', 'node') });
+  const { exitCode, stdout, stderr } = await home.kvctl([...LAGGING, ...command], { cwd: join(packageRoot, 'examples', 'node') });
   expect([exitCode, stdout.match(/^(not )?ok \d+ - .*? > \w+/gm)]).toEqual([
     1,
     ['not ok 1 - notes.test.js > createNote', 'ok 2 - notes.test.js > createNoteCorrected', 'ok 3 - notes.test.js > find'],
   ]);
   expect(stdout).toContain('expected undefined to match object');
+  expect(stderr).not.toContain('warning');
 });
 
 test('in the example with Django, only the test of the bug fails', async (ctx) => {
@@ -112,4 +114,5 @@ test('in the example with Django, only the test of the bug fails', async (ctx) =
   const command = [PYTHON, '-B', 'manage.py', 'test'];
   const { exitCode, stderr } = await home.kvctl([...LAGGING, ...command], { cwd: join(packageRoot, 'examples', 'django') });
   expect([exitCode, stderr.match(/^(FAIL|ERROR): \w+|^Ran \d+ tests/gm)]).toEqual([1, ['FAIL: test_create_note', 'Ran 3 tests']]);
+  expect(stderr).not.toContain('warning');
 });

@@ -1,0 +1,68 @@
+/** What the gateway has observed of an application: which addresses it has used, and how it has called `POST /catch-up`. */
+import type { Ms } from '../../lib/units.ts';
+import { isEngine } from '../../store/api/store.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import { observeNodes } from '../drivers/select-driver.ts';
+import { accessTo } from '../inspect/cluster-ref.ts';
+import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
+import { lacksGateway } from '../state/observe.ts';
+import { accessOf } from './application.ts';
+
+const RESPONSE_MS: Ms = 2_000;
+
+/** The connections that were made to the two URLs since the gateway started. Those to a node's own address bypass the gateway. */
+export interface ConnectionCounts {
+  readonly leader: number;
+  readonly replica: number;
+}
+
+/** Returns null if the counts are not known. The application may have stopped some nodes, so any node may answer. */
+export function countConnections(state: ClusterState): Promise<ConnectionCounts | null> {
+  if (accessOf(state.spec.store) === null) return Promise.resolve(null);
+  const client = clientFor(state);
+  return Promise.any(state.nodes.map(({ url }) => client.roleConnections(url))).catch(() => null);
+}
+
+/**
+ * Returns the variable to which a command is known to have made no connection, or null.
+ *
+ * @param state the state from before the command, in which a process that was replaced counts as stopped
+ * @param before the counts from before the command, which include the connections of kvctl
+ */
+export async function findUnusedVariable(
+  state: ClusterState,
+  before: ConnectionCounts | null,
+): Promise<'DATABASE_URL' | 'REPLICA_DATABASE_URL' | null> {
+  // If the command has restarted the gateway, the counts have begun again.
+  if (before === null || lacksGateway(state)) return null;
+  const after = await countConnections(state);
+  if (after === null) return null;
+  if (after.leader === before.leader) return 'DATABASE_URL';
+  if (after.replica === before.replica && (await needsReplicaUrl(state))) return 'REPLICA_DATABASE_URL';
+  return null;
+}
+
+/** A test with several replicas or with an outage uses the nodes' own addresses instead, and a test of a promotion may use no replica. */
+async function needsReplicaUrl(state: ClusterState): Promise<boolean> {
+  const [leader, ...replicas] = state.nodes;
+  if (leader === undefined || replicas.length !== 1) return false;
+  const health = await clientFor(state)
+    .health(leader.url)
+    .catch(() => null);
+  if (health?.epoch !== 1) return false;
+  const nodes = await observeNodes(state).catch(() => null);
+  return nodes?.every((node) => node.state !== 'stopped') ?? false;
+}
+
+/** Returns true if it is known that calls of `POST /catch-up` have released writes at the same time. */
+export async function haveCatchUpsOverlapped(state: ClusterState, node: NodeAddress): Promise<boolean> {
+  if (!isEngine(state.spec.store)) return false;
+  const calls = await clientFor(state)
+    .catchUps(node.url)
+    .catch(() => null);
+  return calls !== null && calls.overlapping > 0;
+}
+
+function clientFor(state: ClusterState): KvClient {
+  return new KvClient({ ...accessTo(state), timeoutMs: RESPONSE_MS });
+}
