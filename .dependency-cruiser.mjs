@@ -52,6 +52,7 @@ const TABLE = {
     'history:types',
     'store/api',
     'store/client:types',
+    'io/display-width.ts',
     'lib',
   ],
   'bench/plan': [

@@ -25,28 +25,6 @@ function escaped(character: string): string {
   return SHORT_ESCAPES[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: it is what colours are made of
-const COLOR = /\u001b\[[\d;]*m/g;
-// biome-ignore lint/suspicious/noControlCharactersInRegex: ASCII is a range of those too
-const ASCII = /^[\u0000-\u007f]*$/;
-const MARKS = /[\p{Mn}\p{Me}\p{Cf}]/gu;
-const WIDE =
-  /^(?![\uff61-\uffdc])(?:[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\u3000-\u303e\uff01-\uff60\uffe0-\uffe6]|\p{Emoji_Presentation}|.\ufe0f)/u;
-
-/** Letters that share a syllable, as in Hindi, stand side by side, and marks above or below a letter take no column. */
-function columnsOf(segment: string): number {
-  return Math.max(1, [...segment.replace(MARKS, '')].length);
-}
-
-/** Returns how many columns the text takes in a terminal: 2 for each wide character (Unicode TR11) and emoji, and none for colour codes. */
-export function displayWidth(text: string): number {
-  const shown = text.replace(COLOR, '');
-  if (ASCII.test(shown)) return shown.length;
-  let width = 0;
-  for (const { segment } of new Intl.Segmenter().segment(shown)) width += WIDE.test(segment) ? 2 : columnsOf(segment);
-  return width;
-}
-
 /** Quotes a word, if necessary, so that a shell reads it as one word. */
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

@@ -3,7 +3,7 @@
  * slightly off for scripts that the library measures wrongly, such as Thai.
  */
 import CliTable from 'cli-table3';
-import { displayWidth } from '../../lib/text.ts';
+import { displayWidth } from '../../io/display-width.ts';
 import { type Paint, visibleCell } from './terminal.ts';
 
 /** A heading. If it begins with `>`, the column is aligned to the right. */

@@ -7,7 +7,8 @@
  */
 import { stripVTControlCharacters, styleText } from 'node:util';
 import { Help } from 'commander';
-import { displayWidth, visible, visibleLines } from '../../lib/text.ts';
+import { displayWidth } from '../../io/display-width.ts';
+import { visible, visibleLines } from '../../lib/text.ts';
 import { COMMAND_LIST } from '../command-list.ts';
 
 export type ColorMode = 'auto' | 'always' | 'never';

@@ -1,7 +1,8 @@
 /** Texts about a judged history: names of violations, the table of the judges, and timelines for the terminal. */
 
 import type { Judgement, JudgeName, JudgeRow, ShownOperation, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
-import { count, displayWidth, jsonStart, visible } from '../../../lib/text.ts';
+import { displayWidth } from '../../../io/display-width.ts';
+import { count, jsonStart, visible } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 
