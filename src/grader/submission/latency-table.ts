@@ -5,6 +5,7 @@
  * the replication, or the mean and the median. Each of them makes a table here.
  */
 
+import { parse } from 'csv-parse/sync';
 import type { SourceFile } from '../../labs/submission/source-settings.ts';
 import { parseJson } from '../../lib/text.ts';
 
@@ -150,8 +151,10 @@ function gridInCsv(text: string): Grid {
   const headerAt = all.findIndex((line) => line.split(/[\t;,]/).filter((each) => each.trim() !== '').length > 1);
   const lines = all.slice(Math.max(0, headerAt));
   const delimiter = ['\t', ';', ','].find((each) => lines[0]?.includes(each)) ?? ',';
-  const cell = new RegExp(`(?:^|${delimiter})(?:"((?:[^"]|"")*)"|([^${delimiter}]*))`, 'g');
-  return lines.map((line) => [...line.matchAll(cell)].map(([, quoted, plain = '']) => (quoted ?? plain).trim()));
+  // Students' scripts write these files, so a malformed row is skipped, and the other rows still count.
+  const leniency = { relax_quotes: true, relax_column_count: true, skip_records_with_error: true };
+  const rows: string[][] = parse(lines.join('\n'), { delimiter, bom: true, ltrim: delimiter !== '\t', ...leniency });
+  return rows.map((row) => row.map((cell) => cell.trim()));
 }
 
 function gridsInMarkdown(text: string): Grid[] {
