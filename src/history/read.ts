@@ -5,6 +5,7 @@
  */
 import type { RecordSyntax } from '../lib/records.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
+import { withErrorLine } from '../lib/syntax-error.ts';
 import { count } from '../lib/text.ts';
 import { type Fields, isPair, parseJsonFields, shortText } from './data.ts';
 import { parseEdnFields } from './edn.ts';
@@ -35,6 +36,7 @@ export function parseHistory(lines: Iterable<string>): Result<History> {
   const unit = isRenumbered ? 'event' : 'line';
   for (const [index, { text, line }] of records.entries()) {
     const fields = parsed[index] ?? PARSERS[syntax](text);
+    if (!fields.ok && !isRenumbered) return fail(withErrorLine({ text, line }, fields.message));
     const mistake = fields.ok ? reader.add(fields.value, line) : fields.message;
     if (mistake !== null) return fail(`${unit} ${line}: ${mistake}`);
   }

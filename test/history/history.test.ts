@@ -101,6 +101,7 @@ test.each<[string, ...Line[]]>([
   ['line 1: the list is never closed, so the end of the file may be missing', '[', WRITE],
   ['line 1: expected a JSON object, got "a,b"', 'a,b'],
   ['line 1: expected a JSON object, got "7]"', '[7]'],
+  ["line 4: invalid JSON: Expected ':' after property name in JSON", WRITE, '{', '  "process": 0,', '  "type" "ok"', '}'],
   ['line 1: expected }, got ]', '{"a":1]'],
   ['line 1: a value is nested more than 1000 levels deep', `{"value":${'['.repeat(200_000)}`],
   ['line 1: the event has no "process"', { type: 'invoke' }],

@@ -1,6 +1,7 @@
 /** Parses the JSON objects in the input of `put --from`, one at a time. */
 import { Inexact, parseExactly } from '../../lib/exact.ts';
-import { RecordSplitter } from '../../lib/records.ts';
+import { RecordSplitter, type TextRecord } from '../../lib/records.ts';
+import { withErrorLine } from '../../lib/syntax-error.ts';
 import { usage } from '../options/parsers.ts';
 import { requireRoomForJson, requireRoomForText } from './memory.ts';
 import { MAX_CHARACTERS, tooLongError } from './read-lines.ts';
@@ -25,7 +26,7 @@ export async function* readObjects(batches: AsyncIterable<readonly string[]>): A
         if (!record.ok) throw usage(record.message);
         characters = 0;
         lineCount = 0;
-        yield { members: parseObject(record.value.text, record.value.line), isInList: splitter.isInList };
+        yield { members: parseObject(record.value), isInList: splitter.isInList };
       }
     }
   }
@@ -33,12 +34,12 @@ export async function* readObjects(batches: AsyncIterable<readonly string[]>): A
   if (endError !== null) throw usage(endError);
 }
 
-function parseObject(text: string, line: number): Members {
-  requireRoomForJson(text);
+function parseObject(record: TextRecord): Members {
+  requireRoomForJson(record.text);
   try {
-    return parseExactly(text) as Members;
+    return parseExactly(record.text) as Members;
   } catch (error) {
-    throw usage(`line ${line}: invalid JSON: ${(error as Error).message}`);
+    throw usage(withErrorLine(record, `invalid JSON: ${(error as Error).message}`));
   }
 }
 
