@@ -11,6 +11,7 @@ import { unreachable } from './assert.ts';
 import { normalCdf, normalQuantile } from './normal.ts';
 import { fail, ok, type Result } from './result.ts';
 import { plainTyped } from './text.ts';
+import { SECOND_MS, toMs } from './units.ts';
 
 export type Distribution =
   /** Every value from min to max is equally likely, with 0 <= min <= max. */
@@ -111,12 +112,12 @@ function unlessNull<T>(parameters: T | null, make: (parameters: T) => Distributi
 }
 
 function parseOneTime([time = '', unit, second]: Captures): number | null {
-  return second === undefined ? toMs(time, unit) : null;
+  return second === undefined ? timeInMs(time, unit) : null;
 }
 
 /** Parses a time and a number without a unit. */
 function parseTimeAndNumber([time = '', unit, second, secondUnit]: Captures): [number, number] | null {
-  return second === undefined || secondUnit !== undefined ? null : [toMs(time, unit), Number(second)];
+  return second === undefined || secondUnit !== undefined ? null : [timeInMs(time, unit), Number(second)];
 }
 
 /** Parses two times. Returns null if a unit is ambiguous: `1s-1000` could end at 1000 ms or 1000 s, and `100-2s` could begin at 100 ms. */
@@ -124,12 +125,11 @@ function parseTwoTimes([first = '', firstUnit, second, secondUnit]: Captures): [
   if (second === undefined) return null;
   if (firstUnit === 's' && secondUnit === undefined) return null;
   if (firstUnit === undefined && secondUnit === 's' && Number(first) > Number(second)) return null;
-  return [toMs(first, firstUnit ?? secondUnit), toMs(second, secondUnit)];
+  return [timeInMs(first, firstUnit ?? secondUnit), timeInMs(second, secondUnit)];
 }
 
-/** Converts a time to ms. The product is rounded, because 1.001 * 1000 is not 1001 in floating point. */
-function toMs(time: string, unit: string | undefined): number {
-  return unit === 's' ? Number((Number(time) * 1000).toPrecision(15)) : Number(time);
+function timeInMs(time: string, unit: string | undefined): number {
+  return unit === 's' ? toMs(Number(time), SECOND_MS) : Number(time);
 }
 
 /** Returns what is wrong with the parameters, or null. Negative numbers are refused before, because the patterns do not match them. */

@@ -8,11 +8,18 @@ import { plainTyped } from './text.ts';
 /** A time in milliseconds, a real number. */
 export type Ms = number;
 
+export const SECOND_MS: Ms = 1000;
+
+/** Converts a number of units to ms. In floating point, 16.1 * 1000 is 16100.000000000002, so the product is rounded to 15 digits. */
+export function toMs(count: number, unitMs: Ms): Ms {
+  return Number((count * unitMs).toPrecision(15));
+}
+
 /** The units of a duration from the largest to the smallest. */
 const PARTS = [
   ['h', 3_600_000],
   ['m(?:in)?(?!s)', 60_000],
-  ['s', 1000],
+  ['s', SECOND_MS],
   ['ms', 1],
 ] as const;
 
@@ -25,7 +32,8 @@ const DURATION = new RegExp(`^(?=\\d)${PARTS.map(([unit]) => `(?:(\\d+(?:\\.\\d+
  */
 export function parseDuration(text: string): Result<Ms> {
   const counts = DURATION.exec(plainTyped(text).trim())?.slice(1) ?? [Number.NaN];
-  const ms = counts.reduce<number>((sum, count, index) => sum + Number(count ?? 0) * (PARTS[index]?.[1] ?? 0), 0);
+  let ms = 0;
+  for (const [index, [, unitMs]] of PARTS.entries()) ms += toMs(Number(counts[index] ?? 0), unitMs);
   if (Number.isFinite(ms)) return ok(ms);
   return fail(`expected a duration with its unit, like 500ms, 30s, 2m or 1h, got ${JSON.stringify(text)}`);
 }

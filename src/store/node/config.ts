@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { checkDelays, type DelayPlan, parseDelays, withLeaderDelay } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { parseOrigin } from '../../lib/origin.ts';
-import type { Ms } from '../../lib/units.ts';
+import { type Ms, SECOND_MS, toMs } from '../../lib/units.ts';
 import { NODE_NAME } from '../api/internal.ts';
 import { DIALECTS } from '../api/labs/all.ts';
 import type { Dialect } from '../api/labs/dialect.ts';
@@ -153,7 +153,7 @@ export function parseEnvironment(given: Environment, storedFollowers = 0): Parse
     ...reader.failpoint(store),
     skipsFsync: reader.oneOf('UNSAFE_NO_FSYNC', ['on', 'off'], 'off') === 'on',
     hasFaultInjection: reader.faultInjection(),
-    requestTimeoutMs: reader.setting('REQUEST_TIMEOUT') * 1000,
+    requestTimeoutMs: toMs(reader.setting('REQUEST_TIMEOUT'), SECOND_MS),
     maxValueBytes: reader.setting('MAX_VALUE_BYTES'),
     limits: reader.limits(),
     failoverMs: reader.setting('FAILOVER_MS'),
