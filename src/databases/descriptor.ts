@@ -35,6 +35,8 @@ export interface StoreTraits {
   readonly waitsForDrive: 'everywhere' | 'except on macOS' | 'nowhere';
   /** The limit of connections with which kvctl starts a server; null if it sets none. */
   readonly maxConnections: number | null;
+  /** True if each replica uses up one of the primary's `maxConnections`. */
+  readonly countsReplicaConnections: boolean;
   /** True if its settings choose the replicas that count, so that a write can wait for those in other zones only. */
   readonly namesReplicas: boolean;
   /** True if the next write to a key waits until the one before has its quorum. */

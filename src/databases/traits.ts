@@ -26,6 +26,7 @@ const KVCTL: StoreTraits = {
   isDurable: true,
   waitsForDrive: 'everywhere',
   maxConnections: null,
+  countsReplicaConnections: false,
   namesReplicas: false,
   locksRows: false,
   writesInPlace: false,

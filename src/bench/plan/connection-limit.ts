@@ -2,21 +2,31 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { MEASURED_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import { connectionsOf } from './load.ts';
-import { type ExperimentPlan, type MeasureStep, rowsOf } from './plan.ts';
+import { type ExperimentPlan, followerCount, type MeasureStep, rowsOf } from './plan.ts';
 
 /** The gateway keeps one connection for its checks, and at least one for requests. */
 const GATEWAY_CONNECTIONS = 2;
 
 /** Returns a warning for each database whose limit a load exceeds. */
 export function connectionLimitWarnings(plan: ExperimentPlan): string[] {
-  return [...Map.groupBy(rowsOf(plan), (row) => storeOfRow(plan, row))].flatMap(([store, rows]) => {
-    if (store === undefined) return [];
-    const { title, maxConnections } = traitsOf(store);
-    const needed = Math.max(...rows.map(({ load, modelMs }) => connectionsOf(load, modelMs ?? 0)));
-    if (maxConnections === null || needed + GATEWAY_CONNECTIONS <= maxConnections) return [];
-    const limit = `kvctl starts ${title} with a limit of ${maxConnections}, of which the gateway needs ${GATEWAY_CONNECTIONS}`;
-    return [`a load needs ${needed} connections, but ${limit}: further clients fail with overloaded`];
-  });
+  const warnings: string[] = [];
+  for (const [store, rows] of Map.groupBy(rowsOf(plan), (row) => storeOfRow(plan, row))) {
+    if (store === undefined) continue;
+    const { title, maxConnections, countsReplicaConnections } = traitsOf(store);
+    if (maxConnections === null) continue;
+    const clients = Math.max(...rows.map(({ load, modelMs }) => connectionsOf(load, modelMs ?? 0)));
+    const replicas = countsReplicaConnections ? Math.max(...rows.map((row) => followersOfRow(plan, row))) : 0;
+    if (clients + GATEWAY_CONNECTIONS + replicas <= maxConnections) continue;
+    const reserved = `the gateway needs ${GATEWAY_CONNECTIONS}${replicas === 0 ? '' : `, and replication ${replicas}`}`;
+    const limit = `kvctl starts ${title} with a limit of ${maxConnections}, of which ${reserved}`;
+    warnings.push(`a load needs ${clients} connections, but ${limit}: further clients fail with overloaded`);
+  }
+  return warnings;
+}
+
+function followersOfRow({ sweeps, testbed }: ExperimentPlan, { sweep, value }: MeasureStep): number {
+  if (sweep !== null && sweeps[sweep]?.parameter === 'followers') return Number(value);
+  return testbed.kind === 'temporary' || testbed.kind === 'running' ? followerCount(testbed) : 0;
 }
 
 function storeOfRow({ sweeps }: ExperimentPlan, { sweep, value }: MeasureStep): MeasuredStore | undefined {

@@ -16,6 +16,7 @@ export const etcd: DatabaseDescriptor = {
     isDurable: true,
     waitsForDrive: 'everywhere',
     maxConnections: null,
+    countsReplicaConnections: false,
     namesReplicas: false,
     locksRows: false,
     writesInPlace: false,

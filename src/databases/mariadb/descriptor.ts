@@ -17,6 +17,7 @@ export const mariadb: DatabaseDescriptor = {
     isDurable: false,
     waitsForDrive: 'everywhere',
     maxConnections: 300,
+    countsReplicaConnections: true,
     namesReplicas: true,
     // With AFTER_COMMIT, the default, a commit releases its locks before it waits.
     locksRows: false,

@@ -20,6 +20,7 @@ export const mysql: MeasuredDescriptor = {
     isDurable: false,
     waitsForDrive: 'everywhere',
     maxConnections: null,
+    countsReplicaConnections: true,
     namesReplicas: true,
     locksRows: true,
     writesInPlace: true,

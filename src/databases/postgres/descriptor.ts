@@ -16,6 +16,7 @@ export const postgres: DatabaseDescriptor = {
     isDurable: true,
     waitsForDrive: 'except on macOS',
     maxConnections: 300,
+    countsReplicaConnections: false,
     namesReplicas: true,
     locksRows: true,
     writesInPlace: true,

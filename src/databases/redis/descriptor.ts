@@ -16,6 +16,7 @@ export const redis: DatabaseDescriptor = {
     isDurable: false,
     waitsForDrive: 'nowhere',
     maxConnections: null,
+    countsReplicaConnections: true,
     namesReplicas: false,
     locksRows: false,
     writesInPlace: true,
