@@ -16,8 +16,7 @@ import { count, list, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
-import { parseThreshold } from '../analysis/metrics/threshold.ts';
-import { withoutUnits } from '../analysis/metrics/threshold-units.ts';
+import { parseThresholdWithUnits } from '../analysis/metrics/threshold-units.ts';
 import { type Condition, kindsBetween } from '../plan/condition.ts';
 import { isOpenLoop, type LoadOptions, sharedClientWarnings, unreachedConcurrencyWarnings, WHY_NO_CONCURRENCY } from '../plan/load.ts';
 import {
@@ -374,7 +373,7 @@ class ScenarioPlanner {
       );
       return;
     }
-    const until = parseThreshold(withoutUnits(config.until, WAIT_METRICS), WAIT_METRICS);
+    const until = parseThresholdWithUnits(config.until, WAIT_METRICS);
     if (!until.ok) throw new ScenarioMistake([...path, 'until'], until.message);
     const { nodes = 'followers' } = config;
     // Without followers, a scenario can still wait for the leader.

@@ -15,8 +15,8 @@ import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { ACCOUNT_METRICS, PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
-import { parseThreshold, type Vocabulary } from '../analysis/metrics/threshold.ts';
-import { scaleWarnings, withoutUnits } from '../analysis/metrics/threshold-units.ts';
+import type { Vocabulary } from '../analysis/metrics/threshold.ts';
+import { parseThresholdWithUnits, scaleWarnings } from '../analysis/metrics/threshold-units.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts';
@@ -300,7 +300,7 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
           message: `lost_total counts the writes of all steps: put it under "${ALL_ROWS}"`,
         };
       for (const { subject, step, kind } of isOnAccount(text) ? [ACCOUNT] : matching) {
-        const threshold = parseThreshold(withoutUnits(text, VOCABULARIES[kind]), VOCABULARIES[kind]);
+        const threshold = parseThresholdWithUnits(text, VOCABULARIES[kind]);
         if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
         const { value } = threshold;
         for (const warning of scaleWarnings(value, text, VOCABULARIES[kind])) warnings.add(warning);

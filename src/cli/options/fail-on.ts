@@ -14,7 +14,7 @@ import {
   type Threshold,
   termNamed,
 } from '../../bench/analysis/metrics/threshold.ts';
-import { scaleWarnings, withoutUnits } from '../../bench/analysis/metrics/threshold-units.ts';
+import { hasPercentage, percentageError, scaleWarnings, withoutUnits } from '../../bench/analysis/metrics/threshold-units.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
 import { host } from '../../io/host/host.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -58,6 +58,7 @@ export function parseRowLimit(text: string, option: LimitOption = '--fail-on'): 
   const threshold = parseThreshold(required, ROW_METRICS);
   if (threshold.ok) return ok({ option, text, row, threshold: threshold.value });
   if (required.length > MAX_THRESHOLD_LENGTH) return threshold;
+  if (hasPercentage(condition)) return fail(percentageError(text, ROW_METRICS));
   return fail(`expected a limit like ${EXAMPLES[option]}, of ${describeVocabulary(ROW_METRICS)}, got ${jsonStart(text)}`);
 }
 

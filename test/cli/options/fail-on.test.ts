@@ -25,7 +25,7 @@ test.each([
   expect([limit.row, limit.threshold.text]).toEqual([row, required]);
 });
 
-test.each(['middle>200', 'p(95)', 'p(95)>200%', 'mean>0,5', '{quorum=3}', ''])('--fail-on %j is refused with examples', (text) => {
+test.each(['middle>200', 'p(95)', 'mean>0,5', '{quorum=3}', ''])('--fail-on %j is refused with examples', (text) => {
   expect(parseRowLimit(text)).toMatchObject({ ok: false, message: expect.stringMatching(/^expected a limit like p\(95\) > 200, /) });
 });
 

@@ -1,5 +1,9 @@
 /** The units in thresholds: the short forms that options and scenario files accept, and numbers that seem to be in another scale. */
-import { judge, type Lookup, type Threshold, termNamed, type Vocabulary } from './threshold.ts';
+import { fail, type Result } from '../../../lib/result.ts';
+import { jsonStart } from '../../../lib/text.ts';
+import { SECOND_MS, toMs } from '../../../lib/units.ts';
+import { ROW_METRICS } from './row-metrics.ts';
+import { judge, type Lookup, parseThreshold, type Threshold, termNamed, type Vocabulary } from './threshold.ts';
 
 const NUMBER = String.raw`(?<![\w.])(\d+(?:\.\d+)?)`;
 const TIME = new RegExp(String.raw`${NUMBER} ?(ms|s)\b`, 'g');
@@ -9,13 +13,34 @@ const PERCENTAGE = new RegExp(String.raw`^ *(\w+) *([<>]=?|[=!]=) *${NUMBER} *% 
 /** Rewrites `p95`, `200ms`, `1.5s` and `failed<1%`. The result has times in ms, shares as fractions, and no units. */
 export function withoutUnits(text: string, vocabulary: Vocabulary): string {
   return text
-    .replace(TIME, (_, number: string, unit: string) => (unit === 'ms' ? number : `${Number(`${number}e3`)}`))
+    .replace(TIME, (_, number: string, unit: string) => (unit === 'ms' ? number : `${toMs(Number(number), SECOND_MS)}`))
     .replace(PERCENTILE, 'p($1)')
     .replace(PERCENTAGE, (whole, name: string, operator: string, percent: string) => {
       const term = termNamed(vocabulary, name);
       const share = term?.unit === 'share' ? name : term?.share;
       return share === undefined ? whole : `${share}${operator}${Number(`${percent}e-2`)}`;
     });
+}
+
+/** Parses a threshold of a scenario file, which may have units. */
+export function parseThresholdWithUnits(text: string, vocabulary: Vocabulary): Result<Threshold> {
+  const converted = withoutUnits(text, vocabulary);
+  const threshold = parseThreshold(converted, vocabulary);
+  if (!threshold.ok && hasPercentage(converted)) return fail(percentageError(text, vocabulary));
+  return threshold;
+}
+
+/** Call it after `withoutUnits`, which has converted each percentage that is allowed. */
+export function hasPercentage(text: string): boolean {
+  return /\d ?%/.test(text);
+}
+
+/** Says which metrics accept a percentage. If the vocabulary has none, as that of `lost_total`, it names those of a row. */
+export function percentageError(typed: string, vocabulary: Vocabulary): string {
+  const counts = vocabulary.filter(({ share }) => share !== undefined).map(({ names }) => names[0]);
+  if (counts.length === 0) return percentageError(typed, ROW_METRICS);
+  const accepted = `only ${counts.join(', ')} and the shares accept one, as in ${counts[0]}<1%`;
+  return `expected a number instead of a percentage, got ${jsonStart(typed)}: ${accepted}`;
 }
 
 /**
