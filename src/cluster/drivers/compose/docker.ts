@@ -4,8 +4,8 @@
  * "Docker" is the program that program.ts chooses, and may be Podman under either name. Compose is its command `compose` or, where that
  * is missing, `docker-compose` (1.29 and newer) or `podman-compose`.
  *
- * A command that must not be interrupted runs in a process group of its own, so that Ctrl-C in the terminal reaches only kvctl.
- * Otherwise half of a `compose up` would go on inside Docker.
+ * Each command runs in a process group of its own, so that Ctrl-C in the terminal reaches only kvctl, which decides whether the command
+ * ends. Otherwise half of a `compose up` would go on inside Docker.
  */
 
 import { basename, isAbsolute } from 'node:path';
@@ -237,8 +237,10 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     ...(input === undefined ? {} : { input, cwd: '/' }),
     all: true,
     reject: false,
-    // Otherwise the command gets the Ctrl-C of the terminal, too.
+    // execa would otherwise end the command together with this process.
     detached: host.sharesCtrlC && (signal === undefined || hasGrace),
+    // `docker compose` is a child of `docker`, which does not pass signals on in Docker 24. The child would keep the output open.
+    killDescendants: true,
     buffer: timeoutMs > 0,
     env: { ...inheritedVariables(process.env, inherits), ...environment },
     extendEnv: false,

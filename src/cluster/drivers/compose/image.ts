@@ -98,6 +98,7 @@ async function registryArgument(): Promise<string[]> {
   const { stdout } = await execa('npm', ['config', 'get', 'registry'], {
     reject: false,
     timeout: NPM_MS,
+    killDescendants: true,
     stdin: 'ignore',
   });
   if (!URL.canParse(stdout ?? '')) return [];

@@ -247,6 +247,15 @@ test('a command with a grace period ends by itself after an interrupt', async ()
   expect(existsSync(done)).toBe(true);
 });
 
+test('a command that times out ends together with its child, which would keep the output open', async () => {
+  const home = makeHome();
+  // The child ends by itself only when the test removes its directory.
+  const script = `sh -c "while [ -d '${home}' ]; do sleep 0.1; done"; :`;
+  vi.stubEnv('PATH', `${withProgram(home, 'docker', script)}:${process.env['PATH']}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await expect(runDocker(['ps'], { timeoutMs: 300 })).rejects.toThrow('expected `docker ps` to end within 0.3 s');
+});
+
 describe('the project', () => {
   test('is another one for another name and for another state directory', () => {
     const projects = [clusterPaths('lab', '/home/a'), clusterPaths('lab', '/home/b'), clusterPaths('two', '/home/a')].map(
