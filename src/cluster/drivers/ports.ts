@@ -14,6 +14,8 @@ import { DEFAULT_BASE_PORT } from '../spec/spec.ts';
 
 const HOST = '127.0.0.1';
 const LAST_PORT = 65_535;
+/** By default, Linux gives outgoing connections the ports from here up. The ranges of macOS and Windows begin higher. */
+const FIRST_EPHEMERAL_PORT = 32_768;
 
 export async function isPortFree(port: number): Promise<boolean> {
   return !(await isListening(port)) && (await canListen(port));
@@ -54,7 +56,7 @@ export function seldomUsedPort(fraction: number = Math.random()): number {
 export async function choosePorts(options: PortOptions): Promise<number> {
   if (options.port !== null) {
     const [taken] = await busyPorts(options.port, options.count);
-    if (taken !== undefined) throw portTaken(taken, 'stop that, or choose other ports with --port', options.reserved.get(taken));
+    if (taken !== undefined) throw portTaken(taken, 'choose other ports with --port', options.reserved.get(taken));
     return options.port;
   }
   let skip = options.skip ?? 0;
@@ -69,17 +71,24 @@ export async function choosePorts(options: PortOptions): Promise<number> {
 }
 
 /**
- * Returns the error for a port in use, naming its owner as far as this user can know it. `ours`
- * describes the kvctl node that was given this port, if any.
+ * Returns the error for a port in use, naming its owner as far as this user can know it.
+ * @param alternative what the user can do instead of freeing the port, such as `choose other ports with --port`; null if nothing
+ * @param ours describes the node of kvctl that was given this port
  */
-export function portTaken(port: number, advice: string, ours?: string): KvctlError {
+export function portTaken(port: number, alternative: string | null, ours?: string): KvctlError {
   const owner = host.portOwner(port);
-  const who = [ours, owner === null ? undefined : `${owner.command} (pid ${owner.pid})`].filter((part) => part !== undefined).join(', ');
-  const got = who === '' ? host.hiddenPortOwner : `${who} has it`;
-  return new KvctlError('port_taken', `expected port ${port} to be free, but ${got}: ${advice}`, {
-    port,
-    pid: owner?.pid ?? null,
-  });
+  const owners = [ours, owner === null ? undefined : `${owner.command} (pid ${owner.pid})`].filter((part) => part !== undefined);
+  const cause =
+    owners.length > 0
+      ? `${owners.join(', ')} has it: stop that${alternative === null ? '' : `, or ${alternative}`}`
+      : `${host.hiddenPortOwner}: ${alternative ?? 'try again later'}${ephemeralPortHint(port)}`;
+  return new KvctlError('port_taken', `expected port ${port} to be free, but ${cause}`, { port, pid: owner?.pid ?? null });
+}
+
+/** Returns a line to append to an error about this port; empty for a port below the ephemeral range. */
+export function ephemeralPortHint(port: number): string {
+  if (port < FIRST_EPHEMERAL_PORT) return '';
+  return `\nprefer a port below ${FIRST_EPHEMERAL_PORT}, because the system may give higher ones to outgoing connections`;
 }
 
 function canListen(port: number): Promise<boolean> {
@@ -93,7 +102,7 @@ function canListen(port: number): Promise<boolean> {
 const PORT_POLL_MS = 20;
 
 /** Throws `port_taken` unless all ports are free within `timeoutMs`. */
-export async function requireFreePorts(ports: readonly number[], timeoutMs: number, advice = 'stop that first'): Promise<void> {
+export async function requireFreePorts(ports: readonly number[], timeoutMs: number, alternative: string | null = null): Promise<void> {
   let taken: number | undefined;
   const areFree = async () => {
     const free = await Promise.all(ports.map(isPortFree));
@@ -101,5 +110,5 @@ export async function requireFreePorts(ports: readonly number[], timeoutMs: numb
     return taken === undefined;
   };
   await until(areFree, { withinMs: timeoutMs, everyMs: PORT_POLL_MS });
-  if (taken !== undefined) throw portTaken(taken, advice);
+  if (taken !== undefined) throw portTaken(taken, alternative);
 }

@@ -64,6 +64,6 @@ export async function adopt(name: string, { home, port, signal, onStep }: AdoptO
 async function keepPorts({ nodes, spec }: Pick<ClusterState, 'nodes' | 'spec'>): Promise<number> {
   const first = nodes[0]?.port ?? DEFAULT_BASE_PORT;
   const [taken] = await busyPorts(first, portCount(spec));
-  if (taken !== undefined) throw portTaken(taken, 'a copy of etcd needs the ports of the original, so stop the original first');
+  if (taken !== undefined) throw portTaken(taken, 'stop the original cluster, whose ports a copy of etcd needs');
   return first;
 }

@@ -15,6 +15,7 @@ import { isStreaming } from '../../store/api/lag.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { DriverOptions, NodeExit, StartedNode } from '../drivers/driver.ts';
 import { renderLogLine } from '../drivers/log-lines.ts';
+import { ephemeralPortHint } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { noLeaderError } from '../inspect/advice.ts';
 import { accessTo, commandsFor } from '../inspect/cluster-ref.ts';
@@ -324,7 +325,8 @@ async function notReadyError({ state }: ReadinessOptions, id: string, what: stri
       : `the end of its log, ${node.log}:\n${logLines.map((line) => `  ${line}`).join('\n')}`;
   // Databases use other exit codes for a port that is taken, but all of them log these words.
   const isTaken = exitCode === NODE_EXIT_PORT_TAKEN || (exitCode !== null && logLines.some((line) => /address already in use/i.test(line)));
-  return new KvctlError(isTaken ? 'port_taken' : 'not_ready', `${what}; ${tail}${advice}`, {
+  const hint = isTaken ? ephemeralPortHint(node.port) : '';
+  return new KvctlError(isTaken ? 'port_taken' : 'not_ready', `${what}; ${tail}${advice}${hint}`, {
     node: id,
     exit_code: exitCode,
     log: node.log,

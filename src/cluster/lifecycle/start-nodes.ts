@@ -118,9 +118,9 @@ export function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): vo
   if (warning !== null) onLoss?.(warning);
 }
 
-function portHint({ name, spec }: ClusterState): string | undefined {
-  if (traitsOf(spec.store).storesPorts) return undefined;
-  return `stop that first, or move the stopped cluster with its data: ${suggest('up --port PORT', nameOption(name))}`;
+function portHint({ name, spec }: ClusterState): string | null {
+  if (traitsOf(spec.store).storesPorts) return null;
+  return `move the stopped cluster with its data: ${suggest('up --port PORT', nameOption(name))}`;
 }
 
 /**

@@ -31,7 +31,7 @@ export const posix = {
   busyFileCodes: [],
   programSuffixes: [''],
 
-  hiddenPortOwner: 'another process has it, one of another user probably',
+  hiddenPortOwner: 'it is in use, and kvctl cannot see by what',
 } satisfies Partial<Host>;
 
 /** A service manager may set an empty HOME, which would mean the current directory. */

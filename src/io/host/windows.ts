@@ -53,7 +53,7 @@ export const windows: Host = {
 
   // The path is absolute, because Windows would search the current directory first.
   portOwner: (port) => parseNetstat(outputOf(join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', 'netstat.exe'), ['-ano']), port),
-  hiddenPortOwner: 'another process has it, or Windows has reserved it (`netsh interface ipv4 show excludedportrange protocol=tcp`)',
+  hiddenPortOwner: 'it is in use, or Windows has reserved it (`netsh interface ipv4 show excludedportrange protocol=tcp`)',
   mayListen: () => true,
   // Only nodes of releases that did not run on Windows need this proof.
   isPeerStartedWith: async () => false,

@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { choosePorts, isPortFree, seldomUsedPort } from '../../../src/cluster/drivers/ports.ts';
+import { choosePorts, isPortFree, portTaken, seldomUsedPort } from '../../../src/cluster/drivers/ports.ts';
+import { host } from '../../../src/io/host/host.ts';
 import { isListening } from '../../../src/io/listening.ts';
 import { MAX_FOLLOWERS } from '../../../src/store/core/quorum.ts';
 import { freePorts, occupy } from '../sandbox.ts';
@@ -35,6 +36,15 @@ test('a busy port in the block that was asked for is an error that names the own
   await expect(attempt).rejects.toMatchObject({ code: 'port_taken', exitCode: 1, detail: { port: port + 2, pid: process.pid } });
   const reserved = new Map([[port + 2, 'node n1 of cluster "two"']]);
   await expect(choosePorts({ count: 3, port, reserved })).rejects.toThrow('node n1 of cluster "two"');
+});
+
+test('a port without a visible owner is blamed on no process, and a port in the ephemeral range gets a hint', async () => {
+  // Nothing listens on the port, as when an outgoing connection holds it.
+  const port = await freePorts(1);
+  const { message } = portTaken(port, 'choose other ports with --port');
+  expect(message).toBe(`expected port ${port} to be free, but ${host.hiddenPortOwner}: choose other ports with --port`);
+  expect(message).not.toMatch(/process|user/);
+  expect(portTaken(65_535, null).message).toContain('prefer a port below 32768');
 });
 
 test('without a requested port, a block with a busy or a reserved port is passed over as a whole', async () => {
