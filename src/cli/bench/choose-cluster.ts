@@ -10,7 +10,7 @@ import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
 import { requireProgramFiles } from '../../cluster/lifecycle/restart-after-upgrade.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
-import { type ClusterSpecInput, parseDelayOption, parseTemporarySpec } from '../../cluster/spec/spec.ts';
+import { type ClusterSpecInput, followersNamed, parseDelayOption, parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { isOwnerAlive } from '../../cluster/state/observe.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { readState } from '../../cluster/state/state-file.ts';
@@ -36,7 +36,8 @@ interface ChosenCluster extends Pick<Experiment, 'openTestbed'> {
  * Chooses the cluster: the selected one if it runs, else one that is made for the run. Options that describe a cluster must fit one that the
  * user has named. Throws `usage`, `cluster_differs` and `not_ready`. Does not start anything, and changes only what a killed run has left.
  */
-export async function chooseCluster(context: Context, options: ClusterChoiceOptions, isForecast = false): Promise<ChosenCluster> {
+export async function chooseCluster(context: Context, given: ClusterChoiceOptions, isForecast = false): Promise<ChosenCluster> {
+  const options = context.isClusterNamed ? given : withFollowersOfDelay(given);
   const cluster = await runningCluster(context, options);
   if (cluster === null) return temporaryCluster(context, options);
   const differences = differencesOf(shapeOf(cluster), options);
@@ -60,6 +61,12 @@ export async function chooseCluster(context: Context, options: ClusterChoiceOpti
     context.out.warn(`this is the forecast of a temporary cluster. Without --dry-run, the command fails: ${error.message}`);
     return temporaryCluster(context, options);
   }
+}
+
+/** `--delay n2=1,n3=12` describes a cluster with two followers, whatever cluster happens to run. */
+function withFollowersOfDelay(options: ClusterChoiceOptions): ClusterChoiceOptions {
+  const followers = options.followers ?? followersNamed(parseDelayOption(options.delay));
+  return followers === null ? options : { ...options, followers };
 }
 
 async function useRunning(context: Context, cluster: Cluster, options: ClusterChoiceOptions, isForecast: boolean): Promise<ChosenCluster> {
