@@ -88,10 +88,15 @@ export function whole(value: number): string {
 
 /** Returns a range like `1.70 to 1.94 ms`, or one figure if both ends look the same. */
 export function msRange(values: readonly number[]): string {
-  const [low, high] = [ms(Math.min(...values)), ms(Math.max(...values))];
+  return rangeText(ms(Math.min(...values)), ms(Math.max(...values)));
+}
+
+/** Joins two values like `2.8 s` and `3.2 s` to `2.8 to 3.2 s`. Equal texts are given once. */
+export function rangeText(low: string, high: string): string {
   if (low === high) return high;
-  const [lowUnit, highUnit] = [low, high].map((text) => text.slice(text.indexOf(' ')));
-  return `${lowUnit === highUnit ? low.slice(0, low.indexOf(' ')) : low} to ${high}`;
+  const [lowNumber, lowUnit] = low.split(' ');
+  const [, highUnit] = high.split(' ');
+  return `${lowUnit === highUnit ? lowNumber : low} to ${high}`;
 }
 
 /** Cuts a text to at most `most` characters, of which the last is an ellipsis. */

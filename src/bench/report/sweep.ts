@@ -93,6 +93,12 @@ export function nameValues(parameter: Parameter, texts: readonly string[]): stri
   return unit === '' ? `${name} ${values}` : `${name} ${values} ${unit}`;
 }
 
+/** Returns the position of a swept value on a numeric axis; NaN for a value like `0-100` or `redis`. */
+export function numberOnAxis(parameter: Parameter, value: string): number {
+  const text = withoutUnit(parameter, value);
+  return NUMBER.test(text) ? Number(text) : Number.NaN;
+}
+
 /** Converts a delay like `1s` to ms, because axes and sentences add that unit. Other values stay as they were written. */
 function withoutUnit(parameter: Parameter, value: string): string {
   if (parameter !== 'delay' || !TIME_WITH_UNIT.test(value)) return value;

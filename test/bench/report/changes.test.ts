@@ -1,12 +1,12 @@
 /** The headline, the optional columns and the first plot of a scenario follow from the figures that differ between its rows. */
 import { expect, test } from 'vitest';
 import { addAwayFollowers } from '../../../src/bench/analysis/followers/away-followers.ts';
-import type { Mark, Parameter, QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { LoadLosses, Mark, Parameter, QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
 import { screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { type Lab, makeSweep, type SweptLab } from './bench-fixture.ts';
-import { makeBenchRun, makeRun, makeStale, quorumSweep, type Story, singleLoad } from './run-fixture.ts';
+import { makeBenchRun, makeRun, makeStale, markOf, quorumSweep, type Story, singleLoad } from './run-fixture.ts';
 
 interface Shown {
   readonly headline: string;
@@ -97,25 +97,22 @@ test('a lag that differs gets the headline, a column and a panel; an equal one g
   expect(differing.screen).toContain('| max lag |');
   expect(differing.drawn).toContain('Lag and latency by loss');
   const equal = shown({ sweeps: [lossSweep(150)] });
-  expect(equal.headline).toMatch(/^The loss makes no clear difference in latency\./);
+  expect(equal.headline).toBe('The mean latency is 102 ms in both loads.');
   expect(equal.screen + equal.drawn).not.toMatch(/\blag\b/i);
 });
 
 test.each([
-  [{ 1: 100, 2: 108, 3: 104 }, 1, 1, 'stays between 100 ms and 108 ms.'],
-  [{ 1: 100, 2: 130, 3: 140 }, 30, 1, 'varies between 100 ms and 140 ms, which may be noise.'],
-  [{ 1: 100, 2: 130, 3: 140 }, 5, 1, 'rises from 100 ms at 1 key to 140 ms at 3 keys.'],
-  [{ 1: 140, 2: 143, 3: 100 }, 5, 1, 'falls from 140 ms at 1 key to 100 ms at 3 keys.'],
-  [{ 1: 100, 2: 300, 3: 140 }, 5, 1, 'rises from 100 ms at 1 key to 300 ms at 2 keys, and falls to 140 ms at 3 keys.'],
-  [{ 1: 5, 2: 6, 3: 8 }, 0.1, 8, 'varies between 5.00 ms and 8.00 ms, which may be noise.'],
+  [{ 1: 100, 2: 108, 3: 104 }, 1, 1, 'stays between 100 ms and 108 ms in the 3 loads.'],
+  [{ 1: 100, 2: 130, 3: 140 }, 30, 1, 'varies between 100 ms and 140 ms in the 3 loads, which may be noise.'],
+  [{ 1: 100, 2: 130, 3: 170 }, 5, 1, 'rises from 100 ms at 1 key to 170 ms at 3 keys.'],
+  [{ 1: 117, 2: 108, 3: 100 }, 1, 1, 'falls from 117 ms at 1 key to 100 ms at 3 keys.'],
+  [{ 1: 100, 2: 130, 3: 140 }, 5, 1, 'is 100 ms at 1 key, and 130 to 140 ms at 2 and 3 keys.'],
+  [{ 1: 140, 2: 143, 3: 100 }, 5, 1, 'is 140 to 143 ms at 1 and 2 keys, and 100 ms at 3 keys.'],
+  [{ 1: 100, 2: 300, 3: 140 }, 5, 1, 'is 100 ms at 1 key, 300 ms at 2 keys, and 140 ms at 3 keys.'],
+  [{ 1: 5, 2: 6, 3: 8 }, 0.1, 8, 'varies between 5.00 ms and 8.00 ms in the 3 loads, which may be noise.'],
 ])('of the means %o ± %d ms, with an overhead of %d ms, the latency %s', (means, halfMs, overheadMs, text) => {
   const { headline } = shown({ sweeps: [sweep('keys', [1, 2, 3], undefined, withMeans(means, halfMs, overheadMs))] });
-  const openings: Record<string, string> = {
-    stays: 'The number of keys makes no clear difference in latency. ',
-    varies: 'This run does not show whether the number of keys changes the latency. ',
-  };
-  const opening = openings[text.split(' ')[0] as string] ?? '';
-  expect(headline).toBe(`${opening}The mean latency ${text}`);
+  expect(headline).toBe(`The mean latency ${text}`);
 });
 
 test('of three figures that differ, the headline names two, and the table has all', () => {
@@ -152,20 +149,43 @@ test('two loads that differ in two conditions are both named', () => {
   expect(plot).toBe('latency-by-load');
 });
 
+test.each<[string, string[], Lab, string]>([
+  ['one event', ['kill n6'], { down: ['n6'] }, ' after "kill n6"'],
+  ['two events', ['kill n6', 'kill n5'], { down: ['n5', 'n6'] }, ''],
+  ['an event and more clients', ['kill n6'], { down: ['n6'], concurrency: 11 }, ''],
+])('a change between two loads that differ in %s', (_, events, conditions, ending) => {
+  const delay = '100,n4=800,n5=800';
+  const sweeps = [singleLoad('before', { delay }), singleLoad('after', { delay, ...conditions })];
+  const atMs = makeRun({ sweeps }).result.sweeps[0]!.results[0]!.ended_ms + 1;
+  const { headline } = shown({ sweeps, marks: events.map((text) => markOf('kill', text, atMs, 1e9)) });
+  expect(headline).toContain(`The mean latency rises from 102 ms in "before" to 802 ms in "after"${ending}.`);
+});
+
+test('two single loads are not compared across a sweep', () => {
+  const sweeps = [singleLoad('before', { delay: '100' }), sweep('keys', [1, 2]), singleLoad('after', { delay: '800' })];
+  expect(shown({ sweeps }).headline).toBe('In "sweep", the mean latency is 102 ms in both loads.');
+});
+
+test('a sweep in which nothing differs does not take the headline from one in which something does', () => {
+  const sweeps = [sweep('keys', [1, 2]), sweep('delay', [50, 500], (delay) => ({ delay }), { name: 'delays' })];
+  expect(shown({ sweeps })).toMatchObject({
+    headline: expect.stringMatching(/^In "delays", the mean latency rises/),
+    plot: 'delays-latency-vs-delay',
+  });
+});
+
 test('two steps that sweep the same parameter are compared with each other', () => {
   const step = (name: string, delay: string) => sweep('keys', [1, 2], () => ({ delay }), { name });
   const { headline, plot } = shown({ sweeps: [step('near', '100'), step('far', '800')] });
-  expect(headline).toMatch(/^The mean latency ranges from 10\d ms at \d keys? in "near" to 80\d ms at \d keys? in "far"\.$/);
+  expect(headline).toBe('At 1 key, the mean latency rises from 102 ms in "near" to 802 ms in "far". It also changes at 2 keys.');
   expect(plot).toBe('latency-by-keys');
 });
 
 test('failed writes come first, and their mean keeps its mark in the headline, the table and the plot', () => {
   const each = (delay: string): Lab => ({ delay, timeoutMs: 600 });
   const { headline, screen, drawn } = shown({ sweeps: [sweep('delay', ['100', '300-1500'], each)] });
-  expect(headline).toMatch(
-    /^The share of failed writes ranges from 0 % .*\. The mean latency ranges .* to \d+ ms \(\?\) at delay 300-1500 ms\.$/,
-  );
-  expect(screen).toMatch(/\| 300-1500 \| \d+ \| \d+\? \|/);
+  expect(headline).toMatch(/^The share of failed writes is 0 of 60 .*\. The mean latency is .*, and \d+ ms \(\?\) at delay 300-1500 ms\.$/);
+  expect(screen).toMatch(/\| 300-1500 \| 60 \| 36 \| \d+\? \|/);
   expect(drawn).toMatch(/Failed writes and latency by delay.*"text":"\d+\?"/);
 });
 
@@ -246,7 +266,7 @@ test('a benchmark of the size of the cluster follows the same rules', () => {
   const { input } = makeBenchRun();
   const { result } = makeSweep(sweep('followers', [2, 4], (value) => ({ followers: Number(value) }), { name: 'bench' }));
   const { headline } = documentOf({ ...input, result: { ...input.result, sweeps: [result], parity: [] } });
-  expect(headline.text).toBe('The number of followers makes no clear difference in latency.');
+  expect(headline.text).toBe('The mean latency is 102 ms in both loads.');
 });
 
 test('the caption of several stores names the delay of each, and the store of kvctl', () => {
@@ -316,4 +336,44 @@ test.each([
   const drawn = [...charts.values()].filter((spec) => spec.includes('Lost acknowledged writes')).join();
   expect(drawn).toContain('≥40');
   expect(drawn).not.toMatch(/(> ?|more than )4?0|ended first/);
+});
+
+test('each steady sweep and the single loads have their chart of the changes, whatever they measured', () => {
+  const sweeps = [
+    singleLoad('a'),
+    sweep('delay', [50, 500], (delay) => ({ delay }), { name: 'delays' }),
+    sweep('value_bytes', [16, 64], undefined, { name: 'sizes' }),
+    quorumSweep({ name: 'quorums', values: ['1', '2'], failShare: () => 0.5 }),
+    singleLoad('b'),
+  ];
+  const changes = shown({ sweeps }).files.filter((name) => name.startsWith('changes-by-'));
+  expect(changes).toEqual(['changes-by-load', 'changes-by-delay', 'changes-by-value-bytes']);
+});
+
+const NONE_LOST = { lost: 0, is_exact: true };
+
+/** Returns a run with these losses in its rows, by their swept values or by the names of their loads. */
+function shownWithLosses(sweeps: readonly SweptLab[], losses: Readonly<Record<string, Partial<LoadLosses>>>): Shown {
+  const override = ({ value, row }: QuorumResult) => {
+    const own = losses[value] ?? losses[row.split(' ')[0]!];
+    return { lost_writes: { own: NONE_LOST, later: NONE_LOST, of_earlier_rows: NONE_LOST, ...own } };
+  };
+  return shown({ sweeps: sweeps.map((each) => ({ ...each, override })) });
+}
+
+test('a loss is followed by what avoiding it costs', () => {
+  const { headline } = shownWithLosses([quorumSweep({ values: ['0', '1'] })], { 0: { own: { lost: 2, is_exact: true } } });
+  expect(headline).toMatch(/: 2 at quorum 0\. The mean latency rises from 1\.\d+ ms at quorum 0 to \d+ ms at quorum 1\.$/);
+});
+
+test('a row whose loss is unknown does not read as one without a loss', () => {
+  const losses = { 2: { own: { lost: 0, is_exact: false } }, 5000: { own: { lost: 9, is_exact: true } } };
+  const { headline } = shownWithLosses([sweep('keys', [2, 50, 5000])], losses);
+  expect(headline).toContain(': 9 at 5000 keys. The run does not show whether writes were lost at 2 keys.');
+});
+
+test('the plot of single loads shows the writes that a later step has lost', () => {
+  const { plot, drawn } = shownWithLosses([singleLoad('a'), singleLoad('b')], { b: { later: { lost: 30, is_exact: true } } });
+  expect(plot).toBe('changes-by-load');
+  expect(drawn).toMatch(/Lost acknowledged writes.*"text":"a: 0".*"text":"b: 30"/);
 });

@@ -2,17 +2,23 @@
 import { expect, test } from 'vitest';
 import type { FigureName } from '../../../src/bench/analysis/metrics/figures.ts';
 import { type Line, NO_REQUESTS } from '../../../src/bench/analysis/metrics/line.ts';
-import { explainFigure } from '../../../src/bench/report/loads/changes.ts';
+import { explainMetric } from '../../../src/bench/report/headline/comparisons.ts';
 import { mean, meanInterval95 } from '../../../src/bench/stats/statistics.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { FIRST_SEED } from '../../support/seeds.ts';
 
 const COMPARISONS = 400;
-const CHANGE = / (rises|falls|ranges) from .*? at (\d+) to .*? at (\d+)(?:, and (rises|falls) to .* at (\d+))?\./;
+const DIFFERENCE = / (?:rises|falls) from |, and .* at loss /;
 
-function textOf(name: FigureName, lines: readonly Line[], isOrdered = true): string {
-  const placed = lines.map((line, index) => ({ ...line, where: ` at ${index}`, when: '' }));
-  return explainFigure(name, { lines: placed, loads: [], step: '', isOrdered }).join(' ');
+/** Words the lines as the phases of a load, which begin with the events `1`, `2` and so on, or as the rows of a sweep of the loss. */
+function textOf(name: FigureName, lines: readonly Line[], arrangement: 'phases' | 'rows' = 'phases'): string {
+  const measurements = lines.map((line, index) => {
+    const place = { step: 'a', swept: {}, events: null, afterMs: null };
+    if (arrangement === 'rows') return { ...line, place: { ...place, swept: { loss: `${index}` } } };
+    const events = Array.from({ length: index }, (_, earlier) => `${earlier + 1}`);
+    return { ...line, place: { ...place, events }, event: events.at(-1) };
+  });
+  return explainMetric(name, { measurements, loads: [], isOneOfSeveral: false }).join(' ');
 }
 
 function randomOf(name: string) {
@@ -57,7 +63,7 @@ test.each(CASES)('at most 1 in 20 comparisons of $name in $lines equal lines cla
   for (const share of [0, 0.02, 0.14, 0.5]) {
     const drawLines = (): Line[] => Array.from({ length: lines }, () => draw(random, share));
     const claims = Array.from({ length: COMPARISONS }, drawLines).filter((drawn) =>
-      CHANGE.test(textOf(name, drawn) + textOf(name, drawn, false)),
+      DIFFERENCE.test(textOf(name, drawn) + textOf(name, drawn, 'rows')),
     );
     expect(claims.length, `at the share ${share}`).toBeLessThanOrEqual(COMPARISONS / 20);
   }
@@ -66,23 +72,31 @@ test.each(CASES)('at most 1 in 20 comparisons of $name in $lines equal lines cla
 test.each([
   [[0, 5], [7, 50], '7 of 55 reads were stale.'],
   [[0, 5], [0, 50], 'No read was stale.'],
-  [[0, 50], [15, 50], 'The share of stale reads rises from 0 % at 0 to 30 % at 1.'],
+  [[0, 50], [15, 50], 'The share of stale reads rises from 0 % to 30 % after "1".'],
 ])('%j and %j stale reads: %s', (first, second, sentence) => {
   const lines = [first, second].map(([stale = 0, reads = 0]) => ({ ...NO_REQUESTS, reads, reads_stale: stale }));
   expect(textOf('stale', lines)).toBe(sentence);
 });
 
 test.each([
-  ['2/100 44/100 0/100', 'rises from 2 % at 0 to 44 % at 1, and falls to 0 % at 2.'],
-  ['40/100 70/100 0/100 0/100', 'rises from 40 % at 0 to 70 % at 1, and falls to 0 % at 2.'],
-  ['1/3 100/500 300/500', 'rises from 20 % at 1 to 60 % at 2.'],
-  ['0/100 52/100 50/100', 'rises from 0 % at 0 to 50 % at 2.'],
-])('of the stale reads %s, the share %s', (counts, course) => {
+  ['phases', '2/100 44/100 0/100', 'rises from 2 % to 44 % after "1", and falls to 0 % after "2".'],
+  ['phases', '0/100 52/100 50/100', 'rises from 0 % to 52 % after "1".'],
+  ['phases', '0/100 52/100 50/100 0/100', 'rises from 0 % to 52 % after "1", and falls from 50 % to 0 % after "3".'],
+  ['phases', '1/3 100/500 300/500', 'rises from 20 % to 60 % after "2".'],
+  [
+    'phases',
+    '0/100 90/100 0/100 50/100 5/100',
+    'rises from 0 % to 90 % after "1", falls to 0 % after "2", rises to 50 % after "3", and changes 1 more time.',
+  ],
+  ['rows', '0/100 30/100 90/100', 'rises from 0 % at loss 0 to 90 % at loss 2.'],
+  ['rows', '0/100 52/100 50/100', 'is 0 % at loss 0, and 50 to 52 % at loss 1 and 2.'],
+  ['rows', '40/100 80/100 0/100 0/100', 'is 40 % at loss 0, 80 % at loss 1, and 0 % at loss 2 and 3.'],
+] as const)('in %s with the stale reads %s, the share %s', (arrangement, counts, course) => {
   const lines = counts.split(' ').map((text) => {
     const [stale = 0, reads = 0] = text.split('/').map(Number);
     return { ...NO_REQUESTS, reads, reads_stale: stale };
   });
-  expect(textOf('stale', lines).replace('2.0 %', '2 %')).toBe(`The share of stale reads ${course}`);
+  expect(textOf('stale', lines, arrangement).replace('2.0 %', '2 %')).toBe(`The share of stale reads ${course}`);
 });
 
 /** A line, and the least and the greatest value that it allows. */
@@ -109,25 +123,19 @@ test.each(Object.entries(BOUNDED))('no sentence about %s contradicts a value tha
   const verbs = new Set<string>();
   for (let round = 0; round < 2 * COMPARISONS; round++) {
     const all = Array.from({ length: random.pick([2, 3, 4]) }, () => draw(random));
-    const text = textOf(
-      name as FigureName,
-      all.map(({ line }) => line),
-      round % 2 === 0,
-    );
+    const arrangement = round % 2 === 0 ? 'phases' : 'rows';
+    const lines = all.map(({ line }) => line);
+    const text = textOf(name as FigureName, lines, arrangement);
     const account = `${text} ${JSON.stringify(all.map(({ least, most }) => [least, most]))}`;
-    const [, verb, from = '', to = '', turn, last] = CHANGE.exec(text) ?? [];
-    verbs.add(verb ?? 'none');
-    if (verb === undefined) {
-      if (all.some(({ least, most }) => most > least)) expect(account).toMatch(/^At least | reaches | is ≥.* in each of /);
-      continue;
+    const ofPhases = [...text.matchAll(/(rises|falls) [^,]* after "(\d)"/g)].map(([, verb, to]) => [verb, Number(to) - 1, to]);
+    const ofRows = [...text.matchAll(/(rises|falls) from .* at loss (\d) to .* at loss (\d)/g)].map(([, ...claim]) => claim);
+    for (const [verb, from, to] of [...ofPhases, ...ofRows]) {
+      verbs.add(`${verb} in ${arrangement}`);
+      const [low, high] = verb === 'falls' ? [to, from] : [from, to];
+      expect(all[Number(low)]!.most, account).toBeLessThan(all[Number(high)]!.least);
     }
-    const [low, high] = (verb === 'falls' ? [to, from] : [from, to]).map((index) => all[Number(index)]) as [Bounded, Bounded];
-    expect(low.most, account).toBeLessThan(high.least);
-    if (turn === 'falls') expect(all[Number(last)]!.most, account).toBeLessThan(all[Number(to)]!.least);
-    if (turn === 'rises') expect(all[Number(last)]!.least, account).toBeGreaterThan(all[Number(to)]!.most);
-    if (verb !== 'ranges') continue;
-    for (const other of all.filter((each) => each !== high)) expect(other.most, account).toBeLessThanOrEqual(high.least);
-    for (const other of all.filter((each) => each !== low)) expect(other.least, account).toBeGreaterThanOrEqual(low.most);
+    const hasBound = all.some(({ least, most }) => most > least);
+    if (hasBound && !DIFFERENCE.test(text)) expect(account).toMatch(/^At least | reaches | is ≥/);
   }
-  expect([...verbs].sort()).toEqual(['falls', 'none', 'ranges', 'rises']);
+  expect([...verbs].sort()).toEqual(['falls in phases', 'falls in rows', 'rises in phases', 'rises in rows']);
 });

@@ -23,9 +23,9 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ sweeps: [], staleReads: [makeStale().stale] }),
     run({}),
   ],
-  [/^The mean latency ranges from \d+ ms at quorum 1 and 10+ keys to \d+ ms at quorum 5 and 10+ keys\.$/, grid([1, 3, 5]), grid([1, 3])],
+  [/^At 10 keys, the mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, grid([1, 3, 5]), grid([1, 3])],
   [
-    /^The phases show no clear difference in latency\.$/,
+    /^The mean latency stays between \d+ ms and \d+ ms in both phases\.$/,
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 1e8, until_ms: 1e9 }] }),
   ],

@@ -95,7 +95,7 @@ const run = command({
       block.kind === 'table' && /^(Loads|Outages)/.test(block.title) ? [markdownTable({ ...block.table, notes: [] }, true)] : [],
     );
     const advice = blocks.flatMap((block) =>
-      block.kind === 'table' ? block.table.notes.filter((note) => /^(To expect|During)/.test(note)) : [],
+      block.kind === 'table' ? block.table.notes.filter((note) => /^(To expect|During|The phases)/.test(note)) : [],
     );
     const { headline, verdict } = document;
     const sentences = `${headline.text} ${headline.reason}`.trim().split(/(?<=\.) (?=[A-Z\d])/);

@@ -1,7 +1,7 @@
 /** Line charts of sweeps of one parameter, with a panel for each figure. A series has its single runs behind the pooled lines. */
 
 import { list } from '../../../lib/text.ts';
-import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
+import { FIGURES, type Figure, type FigureName } from '../../analysis/metrics/figures.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
@@ -26,7 +26,7 @@ export interface PlottedSweeps {
 export function seriesChart(plotted: PlottedSweeps, finding: string): Chart {
   const name = 'latency-vs-quorum';
   const rows = plotted.sweeps.flatMap(({ results }) => results);
-  if (rows.every(({ reads }) => reads === null)) return chart(name, { ...figurePanel(plotted, 'latency'), title: finding });
+  if (rows.every(({ reads }) => reads === null)) return chart(name, { ...figurePanel(plotted, FIGURES.latency), title: finding });
   return panelsChart(name, 'Writes, reads and lag', plotted, ['latency', 'stale', 'readLatency', 'lag']);
 }
 
@@ -36,7 +36,8 @@ export function tradeoffChart(prefix: string, plotted: PlottedSweeps): Chart {
 }
 
 /** A figure that no row has gets no panel. */
-function panelsChart(name: string, title: string, plotted: PlottedSweeps, figures: readonly FigureName[]): Chart {
+function panelsChart(name: string, title: string, plotted: PlottedSweeps, names: readonly FigureName[]): Chart {
+  const figures = names.map((each) => FIGURES[each]);
   const measured = figures.filter((figure) => plotted.sweeps.some((sweep) => pointsOf(sweep, figure).length > 0));
   const panels = measured.map((figure) => figurePanel(plotted, figure));
   return chartOfPanels(name, title, panels);
@@ -54,26 +55,26 @@ export function chartOfPanels(name: string, title: string, panels: readonly Pane
   return { ...overviewOf(name, { title, subtitle }, panels, height), alt: panels.map(({ alt }) => alt).join(' '), onPage };
 }
 
-export function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
+export function figurePanel(plotted: PlottedSweeps, figure: Figure): Panel {
   const { sweeps, runs, caption } = plotted;
-  const { title, axis } = FIGURES[name];
-  const format = formatOf(FIGURES[name]);
+  const { title, axis } = figure;
+  const format = formatOf(figure);
   const facts = factsOf(sweeps[0]);
   const lineOf = (sweep: BenchResult, style: Series['style']): Series => {
     const color = lineColor(sweeps.findIndex((each) => each.name === sweep.name));
-    return { label: sweeps.length > 1 ? sweep.name : '', color, style, points: pointsOf(sweep, name) };
+    return { label: sweeps.length > 1 ? sweep.name : '', color, style, points: pointsOf(sweep, figure) };
   };
   const strong = sweeps.map((sweep) => lineOf(sweep, 'strong'));
   const faint = runs.map((run) => lineOf(run, 'faint'));
-  const models = name === 'latency' ? modelsOf(facts.measured) : [];
-  const intervals = sweeps.map((sweep) => barsOf(sweep, name, plotted));
+  const models = figure === FIGURES.latency ? modelsOf(facts.measured) : [];
+  const intervals = sweeps.map((sweep) => barsOf(sweep, figure, plotted));
   const legend: string[] = [];
   if (runs.length > 0) legend.push('faint lines: the single runs');
   if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
   if (strong.some(({ points }) => points.some(({ mark }) => mark))) legend.push(`${CAVEAT_MARK} not reliable`);
-  const marksFailures = name === 'latency' && sweeps.length === 1;
+  const marksFailures = figure === FIGURES.latency && sweeps.length === 1;
   if (marksFailures) legend.push(...failureLegend(facts));
-  legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), FIGURES[name]));
+  legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), figure));
   const described = strong.map(({ label, points }) =>
     `${label} ${list(points.map((point) => `${pointText(point, format)} at ${point.x}`))}`.trim(),
   );
@@ -86,15 +87,15 @@ export function figurePanel(plotted: PlottedSweeps, name: FigureName): Panel {
   };
 }
 
-function barsOf(sweep: BenchResult, name: FigureName, { staleIntervals }: PlottedSweeps): ReturnType<typeof intervalsOf> {
-  if (name === 'latency') return intervalsOf(factsOf(sweep).measured);
-  if (name !== 'stale') return [];
+function barsOf(sweep: BenchResult, figure: Figure, { staleIntervals }: PlottedSweeps): ReturnType<typeof intervalsOf> {
+  if (figure === FIGURES.latency) return intervalsOf(factsOf(sweep).measured);
+  if (figure !== FIGURES.stale) return [];
   return rowsInAxisOrder(sweep).flatMap(({ row, x }) => {
     const interval = staleIntervals?.get(row);
     return interval == null ? [] : { x, ms: 100 * interval[0], high: 100 * interval[1] };
   });
 }
 
-function pointsOf(sweep: BenchResult, name: FigureName): Point[] {
-  return rowsInAxisOrder(sweep).flatMap((row) => pointOf(row, FIGURES[name]) ?? []);
+function pointsOf(sweep: BenchResult, figure: Figure): Point[] {
+  return rowsInAxisOrder(sweep).flatMap((row) => pointOf(row, figure) ?? []);
 }

@@ -10,14 +10,16 @@ import { CAVEAT_MARK } from '../tables/table.ts';
 /**
  * Returns how the latency changes with the quorum, and then what limits that statement: failed writes and exceptions.
  * @param sampleOption the setting that makes the means more precise
+ * @param step the name of the sweep's step, if the run has other sweeps
  */
-export function explainConclusion(facts: Facts, sampleOption = '--writes'): readonly [string, ...string[]] {
+export function explainConclusion(facts: Facts, sampleOption = '--writes', step: string | null = null): readonly [string, ...string[]] {
   const { rows, measured, trend } = facts;
   const fails = totalOf(rows, 'fails');
   const failures = fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(totalOf(rows, 'requests'), 'write')} failed.`];
   // An unreliable row has its own advice.
   const advice = trend === 'undecided' && rows.every(({ caveats }) => caveats.length === 0) ? `: increase ${sampleOption}` : '';
-  return [`${describeTrend(facts)}${advice}.`, ...failures, ...exceptionText(facts)];
+  const inStep = step === null ? '' : ` (step "${step}")`;
+  return [`${describeTrend(facts)}${advice}${inStep}.`, ...failures, ...exceptionText(facts)];
 }
 
 /** Returns the words that the headline of a benchmark and the title of its plot share. */

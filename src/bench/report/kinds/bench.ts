@@ -11,12 +11,13 @@ import { explainConclusion } from '../explain/latency.ts';
 import { explainChance } from '../explain/model.ts';
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails } from '../explain/run.ts';
+import { explainExperiment } from '../headline/comparisons.ts';
+import { explainOnlyReads, explainStaleReads, namedMetricNames } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
-import { explainChanges, notableNames } from '../loads/changes.ts';
-import { focusOfLoads } from '../loads/focus.ts';
-import { explainOnlyReads, explainStaleReads } from '../loads/headline.ts';
+import { sweepExperiment } from '../loads/experiments.ts';
 import { type LabelledLoad, labelledLoads } from '../loads/labels.ts';
-import { changesChart } from '../loads/row-charts.ts';
+import { notableNames } from '../loads/load-table.ts';
+import { changesChart, changesFiles } from '../loads/row-charts.ts';
 import { clusterMethod } from '../method.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { hasSettingsTable } from '../tables/advice-tables.ts';
@@ -39,7 +40,7 @@ export function benchReport(result: Run): ReportKind {
 
 function explainSweep(sweep: BenchResult | undefined, loads: readonly LabelledLoad[]): string[] {
   if (sweep === undefined) return [];
-  if (sweep.sweep.parameter !== 'quorum') return explainChanges(focusOfLoads(loads));
+  if (sweep.sweep.parameter !== 'quorum') return explainExperiment(sweepExperiment(loads));
   return [...explainConclusion(factsOf(sweep)), ...explainSlowFollower(sweep.answer), ...explainStaleReads(loads)];
 }
 
@@ -64,20 +65,21 @@ function measurementsOf(
   const { answer } = sweep;
   const hasWrites = !sweep.results.every(hasOnlyReads);
   const ofLatency = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
-  const shown = hasWrites ? (changesChart(result, focusOfLoads(loads)) ?? ofLatency) : timeChart(result, input.requests);
+  const shown = hasWrites ? (changesChart(result, sweepExperiment(loads), loads) ?? ofLatency) : timeChart(result, input.requests);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
   const comparesSettings = answer !== undefined && hasSettingsTable(answer);
   const sentences = [...explainChance(factsOf(sweep), '--runs 5'), ...explainDetails(sweep)];
   const legend = [...quorumLegend(sweep), ...distortionNotes(result)];
   const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
   const notable = loads.length > 1 ? notableNames(loads) : [];
-  const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, showsReads: true, notable, legend });
+  const named = sweep.sweep.parameter === 'quorum' ? [] : namedMetricNames(sweepExperiment(loads));
+  const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, showsReads: true, notable, named, legend });
   return {
     parts: sweepParts(result, sweep, [...chartBlocks([shown]), ...titledBlocks(hasWrites ? writes : readsTable(result))]),
     summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
     advice: recommendationLines(sweep),
     isAdviceAsked: isRecommendationAsked(answer),
-    fileCharts: hasWrites && ofLatency !== null ? [ofLatency] : [],
+    fileCharts: hasWrites && ofLatency !== null ? [ofLatency, ...changesFiles(result, loads)] : [],
     sections: [
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
       ...(hasWrites ? [readsSection(result)] : []),

@@ -17,8 +17,8 @@ import {
 import { explainConclusion } from '../explain/latency.ts';
 import { explainDetails } from '../explain/run.ts';
 import { quorums } from '../format.ts';
+import { explainOnlyReads } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
-import { explainOnlyReads } from '../loads/headline.ts';
 import { labelledLoads } from '../loads/labels.ts';
 import { warmUpTerms } from '../method.ts';
 import { factsOf } from '../sweep-analysis.ts';

@@ -1,4 +1,4 @@
-/** Arranges the report of `run`. The directory loads/ makes its headline, its verdict, and its first charts and tables. */
+/** Arranges the report of `run`. headline/ makes its headline, and loads/ its verdict and its first charts and tables. */
 
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
@@ -21,15 +21,15 @@ import {
 import { explainChance } from '../explain/model.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency } from '../explain/run.ts';
+import { explainDamage, scenarioHeadline } from '../headline/headline.ts';
+import { chooseExperiment } from '../headline/named-metrics.ts';
 import type { RunInput } from '../input.ts';
-import { type Focus, focusOf } from '../loads/focus.ts';
-import { scenarioHeadline } from '../loads/headline.ts';
+import { type Experiment, findExperiments, findLoadExperiments } from '../loads/experiments.ts';
+import { measurementsOf, onlySteadySweep, steadyCharts } from '../loads/first-screen.ts';
 import { type LabelledLoad, labelledLoads } from '../loads/labels.ts';
 import { phasesTable } from '../loads/load-table.ts';
-import { lossSentences } from '../loads/losses.ts';
-import { measurementsOf, onlySteadySweep, steadyCharts } from '../loads/measurements.ts';
 import { outageTable } from '../loads/outage-table.ts';
-import { changesFile, fileCharts } from '../loads/row-charts.ts';
+import { changesFiles, fileCharts } from '../loads/row-charts.ts';
 import { staleFileCharts, staleSections } from '../loads/stale-reads.ts';
 import { timelineChart } from '../loads/timeline-chart.ts';
 import { scenarioVerdict } from '../loads/verdict.ts';
@@ -46,11 +46,11 @@ import { sweepParts } from './parts.ts';
 
 export function scenarioReport(run: Run): ReportKind {
   const loads = labelledLoads(run);
-  const focus = focusOf(run, loads);
+  const focus = chooseExperiment(findExperiments(run, loads));
   return { headline: scenarioHeadline(run, loads, focus), body: (input) => bodyOf(input, loads, focus) };
 }
 
-function bodyOf(input: RunInput, loads: readonly LabelledLoad[], focus: Focus | null): ReportBody {
+function bodyOf(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): ReportBody {
   const { result } = input;
   const { scenario, why, verdict } = result;
   const shown = measurementsOf(input, loads, focus);
@@ -61,15 +61,15 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[], focus: Focus | 
   const ofLoads = [
     ...steadyCharts(result, loads, focus).map(({ chart }) => chart),
     ...fileCharts(result, loads),
-    changesFile(result, loads),
+    ...changesFiles(result, loads),
   ];
-  const ofFiles = [...ofLoads, ...staleFileCharts(result), ...unprefixedCharts(input), firstLoadTimeline(input, loads)];
-  // A violation displaces the headline, which would name the lost writes of all steps.
-  const losses = verdict === 'violation' ? textBlocks(...lossSentences(result, loads)) : [];
+  const ofFiles = [...ofLoads, ...staleFileCharts(result), ...unprefixedCharts(input), loneLoadsTimeline(input, loads)];
+  // A violation displaces the headline, which would name the lost writes and the outages of all steps.
+  const damage = verdict === 'violation' ? textBlocks(...explainDamage(result, loads)) : [];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts: layout.parts,
-    summary: [...layout.summary, ...expectationBlocks(result, { listsMet: false }), ...losses],
+    summary: [...layout.summary, ...expectationBlocks(result, { listsMet: false }), ...damage],
     advice: plain === undefined || verdict !== 'ok' ? [] : recommendationLines(plain),
     verdict: scenarioVerdict(result),
     circumstances: [...describeConditions(sharedConditions(loads)), ...clusterCircumstances(result)],
@@ -88,10 +88,12 @@ function bodyOf(input: RunInput, loads: readonly LabelledLoad[], focus: Focus | 
   };
 }
 
-/** A lone load gets a timeline. That of an unnamed first sweep keeps its file when a second sweep is appended, because scripts rely on it. */
-function firstLoadTimeline({ requests, lag }: RunInput, loads: readonly LabelledLoad[]): Chart | null {
+/** A load that has nothing to be compared with gets a timeline. Scripts rely on its file, so it exists whatever the headline is about. */
+function loneLoadsTimeline({ requests, lag }: RunInput, loads: readonly LabelledLoad[]): Chart | null {
+  const loneLoads = findLoadExperiments(loads).flatMap((experiment) => (experiment.loads.length === 1 ? experiment.loads : []));
+  // A scenario that begins with an unnamed sweep of one value has this file, and keeps it when a second sweep is appended.
   const ofFirstSweep = loads.filter(({ sweep }) => sweep.name === 'sweep');
-  return ofFirstSweep.length === 1 && loads.length > 1 ? timelineChart(ofFirstSweep, requests, lag) : null;
+  return timelineChart(ofFirstSweep.length === 1 ? ofFirstSweep : loneLoads, requests, lag);
 }
 
 /** Returns the sweep of a scenario that has no other measurement, and no action. */

@@ -12,8 +12,8 @@ import { chartBlocks, type Headline, headlineFrom, type ReportDocument, type Ter
 import { engineFinding } from '../explain/engine.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { lostText } from '../format.ts';
+import { explainOnlyReads, explainStaleReads } from '../headline/headline.ts';
 import type { ReportInput } from '../input.ts';
-import { explainOnlyReads, explainStaleReads } from '../loads/headline.ts';
 import { labelledLoads } from '../loads/labels.ts';
 import { referenceSections, startText } from '../reference.ts';
 import { factsOf } from '../sweep-analysis.ts';

@@ -1,6 +1,6 @@
 /**
- * Decides which figures differ between the lines of a table. The headline, the optional columns and the plot that the terminal names all
- * follow from `notableFigures`.
+ * Decides which figures differ between any two lines of a table. These get their optional columns, and are the candidates for the
+ * headline.
  *
  * A difference must be beyond chance, and must hold for every value that a bound allows.
  */
@@ -48,7 +48,7 @@ export function compareLines<Of extends Line>(name: FigureName, lines: readonly 
 }
 
 /** Returns the greatest value that the reading allows. The figures have only lower bounds. */
-export function atMost(reading: Reading): Reading {
+function atMost(reading: Reading): Reading {
   const { value, bound, counts } = reading;
   if (bound === null) return reading;
   const greatest = value + (bound.within ?? Number.POSITIVE_INFINITY);

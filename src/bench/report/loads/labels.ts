@@ -10,7 +10,6 @@ import {
   sharedConditions,
 } from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
-import type { Line } from '../../analysis/metrics/line.ts';
 import type { BenchResult, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
 import { AMOUNTS, conditionColumn, describeDifferences } from '../captions.ts';
 import { firstRowOf, isSwept, nameValues, type SweptRow } from '../sweep.ts';
@@ -25,14 +24,6 @@ export interface LabelledLoad extends Load {
   readonly swept: Conditions;
   /** The conditions with which it began. */
   readonly conditions: Conditions;
-}
-
-/** Both texts begin with a space, unless they are empty. */
-export interface PlacedLine extends Line {
-  /** Its load, like ` at quorum 2`. */
-  readonly where: string;
-  /** Its time in this load, like ` after "kill n3"`. */
-  readonly when: string;
 }
 
 export function labelledLoads({ loads, sweeps }: Run): LabelledLoad[] {

@@ -18,7 +18,7 @@ import { awayNotes } from '../tables/figure-notes.ts';
 import { loadNotes } from '../tables/latency-tables.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
 import { notableFigures } from './differing-figures.ts';
-import { areSteady } from './focus.ts';
+import { areSteady, isQuorumSweep } from './experiments.ts';
 import { conditionIn, eventsText, type LabelledLoad, labelledConditions, priorityOf, startNote, sweepsOf } from './labels.ts';
 import { beginsLoad, endsLoad, isRowReliable, type LoadLine, loadLines, omitsTimeouts, phaseLines } from './load-lines.ts';
 
@@ -29,6 +29,8 @@ interface OptionalColumn extends Column {
   readonly isShown?: LinesTest;
   /** It also appears if this figure is notable. */
   readonly figure?: FigureName;
+  /** It always appears if the headline names one of these figures. */
+  readonly neededBy?: readonly FigureName[];
   /** True if only the table of all phases has it. */
   readonly isDetail?: true;
 }
@@ -98,10 +100,26 @@ const COLUMNS: readonly OptionalColumn[] = [
     // It must not stay without the column of the concurrency or the rate that explains it.
     priority: 'lowest',
     figure: 'throughput',
+    neededBy: ['throughput'],
     value: rateCell('throughput'),
   },
-  { heading: 'requests', unit: '/s', ...NUMBER, priority: 'lowest', figure: 'requests', value: rateCell('requests') },
-  { heading: 'reads', ...NUMBER, priority: 'high', isShown: inAnyLine(({ reads }) => reads), value: ({ reads }) => `${reads}` },
+  {
+    heading: 'requests',
+    unit: '/s',
+    ...NUMBER,
+    priority: 'lowest',
+    figure: 'requests',
+    neededBy: ['requests'],
+    value: rateCell('requests'),
+  },
+  {
+    heading: 'reads',
+    ...NUMBER,
+    neededBy: ['failedReads'],
+    priority: 'high',
+    isShown: inAnyLine(({ reads }) => reads),
+    value: ({ reads }) => `${reads}`,
+  },
   {
     heading: 'failed reads',
     ...HARM,
@@ -111,16 +129,18 @@ const COLUMNS: readonly OptionalColumn[] = [
   },
   {
     heading: 'read mean',
+    neededBy: ['readLatency'],
     unit: 'ms',
     ...NUMBER,
     wrapAt: 7,
     priority: 'high',
     isShown: (lines) => areSteady(lines.map(({ load }) => load)) && lines.some(({ reads }) => reads > 0),
     isUnreliable: ({ writes, isMeanUnreliable }) => writes === 0 && isMeanUnreliable,
-    value: ({ load }) => latencyCell(load.row.reads?.avg_latency_ms),
+    value: ({ wholeRow }) => latencyCell(wholeRow?.reads?.avg_latency_ms),
   },
   {
     heading: 'stale reads',
+    neededBy: ['stale'],
     ...HARM,
     isShown: inAnyLine((line) => line.readsAtFollowers),
     value: (line) => figureCell(FIGURES.stale, line),
@@ -130,15 +150,17 @@ const COLUMNS: readonly OptionalColumn[] = [
     ...NUMBER,
     priority: 'medium',
     figure: 'lag',
+    neededBy: ['lag'],
     isShown: inAnyLine(({ lag, phase }) => lag && phase !== null),
     value: (line) => figureCell(FIGURES.lag, line),
   },
   { heading: 'lag of', isDetail: true, isShown: inAnyLine(({ lag }) => lag?.max_ms), value: ({ lag }) => (lag?.max_ms ? lag.node : null) },
 ];
 
-export function loadTable(loads: readonly LabelledLoad[]): TitledTable {
+/** @param named the figures whose values the headline gives */
+export function loadTable(loads: readonly LabelledLoad[], named: readonly FigureName[]): TitledTable {
   const lines = loadLines(loads);
-  const values = shownColumns(lines).filter(({ isDetail }) => !isDetail);
+  const values = shownColumns(lines, named).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
   const ofLag = values.some(({ figure: own }) => own === 'lag') ? awayNotes(lines.map(({ lag }) => lag)) : [];
   const notes = [...actionNotes(lines), ...markNotes(lines), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(lines)];
@@ -157,9 +179,19 @@ export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
   return { title: 'Phases', table: tableOf(columns, lines, [startNote(loads), ...markNotes(lines), THIN_NOTE]) };
 }
 
-function shownColumns(lines: readonly LoadLine[]): OptionalColumn[] {
-  const notable = notableFigures(lines);
-  return COLUMNS.filter(({ isShown, figure: own }) => isShown?.(lines) || notable.some(({ name }) => name === own));
+/** Returns the figures that get their optional columns in the table of one sweep. That of the quorum has the same columns in every run. */
+export function notableNames(loads: readonly LabelledLoad[]): FigureName[] {
+  return isQuorumSweep(loads) ? [] : notableFigures(loadLines(loads)).map(({ name }) => name);
+}
+
+/** The columns of the `named` figures stay even in a narrow terminal, so that a reader finds each value of the headline. */
+function shownColumns(lines: readonly LoadLine[], named: readonly FigureName[] = []): OptionalColumn[] {
+  const notable = notableFigures(lines).map(({ name }) => name);
+  return COLUMNS.flatMap((column): OptionalColumn[] => {
+    if (column.neededBy?.some((name) => named.includes(name))) return [{ ...column, priority: 'essential' }];
+    const isNotable = column.figure !== undefined && notable.includes(column.figure);
+    return isNotable || column.isShown?.(lines) ? [column] : [];
+  });
 }
 
 /** The count of a whole load stands in its last line. */
@@ -213,14 +245,15 @@ function outagesCell({ outages, phase, load }: LoadLine): string | null {
   return load.timeline?.outages.some(coversPhase) ? 'ongoing' : null;
 }
 
-/** Names the actions that have no lines of their own. A failover is no action, and its time differs between the rows. */
+/** For a sweep whose phases have no lines, names its actions, and says where the phases are. A failover is no action, and its time differs between the rows. */
 function actionNotes(lines: readonly LoadLine[]): string[] {
   const loads = lines.filter(({ phase, load }) => phase === null && load.timeline !== undefined).map(({ load }) => load);
   return [...Map.groupBy(loads, ({ sweep }) => sweep.step)].flatMap(([step, own]) => {
     const phases = own.flatMap(({ timeline }) => timeline?.phases ?? []);
     const planned = phases.filter(({ events }) => events.some(({ kind }) => kind !== 'takeover'));
     const actions = new Set(planned.map((phase) => `${eventsText(phase)} at ${tenths(phase.from_ms)} s`));
-    return actions.size === 0 ? [] : [`During the rows of "${step}": ${[...actions].join('; ')}.`];
+    const wherePhasesAre = `The phases of "${step}" are in the report, and in the output of --wide.`;
+    return actions.size === 0 ? [wherePhasesAre] : [`During the rows of "${step}": ${[...actions].join('; ')}.`, wherePhasesAre];
   });
 }
 

@@ -36,6 +36,25 @@ export function lossSentences(result: RunResult, loads: readonly LabelledLoad[])
   return sentences;
 }
 
+/** Names the loads whose count is a lower bound of 0. A headline that listed only the proven losses would imply that these lost nothing. */
+export function explainUnknownLosses(loads: readonly LabelledLoad[]): string[] {
+  const unknown = loads.filter(({ lastRow }) => {
+    const losses = lostIn(lastRow);
+    return losses?.lost === 0 && !losses.is_exact;
+  });
+  if (unknown.length === 0) return [];
+  if (loads.length === 1) return ['The run does not show whether writes were lost during the load.'];
+  const places = unknown.map((load) => whereOf(load).trim());
+  return [`The run does not show whether writes were lost ${shortList(places, 'more load')}.`];
+}
+
+/** Returns the writes of a load that it lost itself or that later steps lost; undefined if they were not counted. */
+export function lostInAllSteps(lastRow: RowFigures): LossCount | undefined {
+  if (lastRow.lost_writes === undefined) return lostIn(lastRow);
+  const { own, later } = lastRow.lost_writes;
+  return { lost: own.lost + later.lost, is_exact: own.is_exact && later.is_exact };
+}
+
 function shortList(items: readonly string[], more: string): string {
   const others = items.length - MAX_LISTED;
   return list(others > 0 ? [...items.slice(0, MAX_LISTED), count(others, more)] : items);

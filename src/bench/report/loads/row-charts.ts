@@ -1,7 +1,7 @@
 /** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
 
 import { capitalised, list } from '../../../lib/text.ts';
-import { hasLost, type Run } from '../../analysis/loads.ts';
+import { hasLost } from '../../analysis/loads.ts';
 import { FIGURES, type Figure, type FigureName } from '../../analysis/metrics/figures.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
@@ -15,14 +15,16 @@ import { pointText } from '../charts/series.ts';
 import { shortLabels } from '../charts/short-labels.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
 import { slug } from '../format.ts';
+import { chooseMetrics } from '../headline/named-metrics.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
-import { namedFigures } from './changes.ts';
 import { notableFigures } from './differing-figures.ts';
-import { areSteady, type Focus, focusOf, isQuorumSweep } from './focus.ts';
+import { areSteady, type Experiment, groupComparableLoads, isQuorumSweep } from './experiments.ts';
 import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';
 import { linesPanel } from './lines-panel.ts';
+import { loadLines } from './load-lines.ts';
+import { lostInAllSteps } from './losses.ts';
 
 /** A chart, and the loads that it shows. */
 export interface DrawnLoads {
@@ -37,39 +39,71 @@ const BAR_HEIGHT = 56;
 const MAX_PANELS = 3;
 const UNRELIABLE_SIGN = `${CAVEAT_MARK} not reliable`;
 
+/** The lost writes of a load, including those that later steps lost. Only its last row has them. */
+const LOST_IN_ALL_STEPS: Figure = {
+  ...FIGURES.lost,
+  read: (line) => FIGURES.lost.read({ ...line, lost: line.wholeRow && lostInAllSteps(line.wholeRow) }),
+};
+
 /**
- * Returns a chart with a panel for each figure that the headline names. Null if another chart shows them: that of a
- * sweep of the quorum, or a timeline.
+ * Returns a chart with a panel for each figure that the headline names. Null if another chart shows them: that of a sweep of the quorum,
+ * or a timeline.
  */
-export function changesChart(result: RunResult, focus: Focus): Chart | null {
-  return chartOfFigures(result, focus.loads, namedFigures(focus));
+export function changesChart(result: RunResult, focus: Experiment, all: readonly LabelledLoad[]): Chart | null {
+  if (!hasChangesChart(focus.loads)) return null;
+  // The chart of single loads has all of them, even those that the headline does not compare because another step lies between.
+  const loads = groupComparableLoads(all).find((group) => group.some((load) => focus.loads.includes(load))) ?? focus.loads;
+  const figures = chooseMetrics(focus).map(({ name }) => FIGURES[name]);
+  const hasLoss = loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost);
+  if (hasLoss) figures.unshift(LOST_IN_ALL_STEPS);
+  if (figures.every((figure) => figure === FIGURES.latency)) return latencyChart(result, loads);
+  return chartOfFigures(loads, figures.slice(0, MAX_PANELS));
 }
 
-/** Returns the same chart for the loads alone, with all their notable figures. Scripts rely on its file, whatever the headline is about. */
-export function changesFile(result: Run, loads: readonly LabelledLoad[]): Chart | null {
-  const focus = focusOf({ ...result, stale_reads: [] }, loads);
-  return focus && chartOfFigures(result, focus.loads, notableFigures(focus.lines).slice(0, MAX_PANELS));
+/**
+ * Returns the charts of the changes and of the latency for each group of steady loads. Scripts rely on these files, so they exist
+ * whatever the loads have measured, and whatever the headline is about.
+ */
+export function changesFiles(result: RunResult, all: readonly LabelledLoad[]): Chart[] {
+  const groups = groupComparableLoads(all).filter(hasChangesChart);
+  return groups.flatMap((loads) => {
+    const notable = notableFigures(loadLines(loads)).map(({ name }) => FIGURES[name]);
+    const figures = notable.length === 0 ? [FIGURES.latency] : notable.slice(0, MAX_PANELS);
+    return [chartOfFigures(loads, figures), latencyChart(result, loads)];
+  });
 }
 
-function chartOfFigures(result: RunResult, compared: readonly LabelledLoad[], figures: readonly { name: FigureName }[]): Chart | null {
-  if (compared.length < 2 || isQuorumSweep(compared) || !areSteady(compared)) return null;
-  const names = figures.map(({ name }) => name);
-  const [first, other] = sweepsOf(compared) as [BenchResult, BenchResult?];
-  const areRows = isSwept(first) && first.results.length > 1;
-  const height = areRows ? undefined : BAR_HEIGHT * compared.length;
-  const panelOf = (name: FigureName): Panel => {
-    if (!areRows) return loadsPanel(compared, FIGURES[name]);
-    if (other !== undefined) return linesPanel(compared, FIGURES[name]);
-    return figurePanel({ sweeps: [first], runs: [], caption: sweepCaption(first) }, name);
-  };
-  const [only, second] = names;
-  if (only === undefined) return null;
-  if (only === 'latency' && second === undefined) return areRows ? figureChart(result, compared, only) : meansChart(compared);
-  const name = `changes-by-${areRows ? slug(first.sweep.parameter) : 'load'}`;
-  if (second === undefined) return chart(name, panelOf(only), height);
-  const nouns = capitalised(list(names.map((each) => FIGURES[each].noun)));
-  const title = `${nouns} by ${areRows ? PARAMETERS[first.sweep.parameter].noun : 'load'}`;
-  return chartOfPanels(name, title, names.map(panelOf), height);
+function hasChangesChart(loads: readonly LabelledLoad[]): boolean {
+  return loads.length > 1 && areSteady(loads) && !isQuorumSweep(loads);
+}
+
+/** Returns the first sweep of these loads if it has several rows; undefined if the loads are drawn as bars. */
+function findDrawnSweep(loads: readonly LabelledLoad[]): BenchResult | undefined {
+  const [first] = sweepsOf(loads);
+  return first !== undefined && isSwept(first) && first.results.length > 1 ? first : undefined;
+}
+
+function latencyChart(result: RunResult, loads: readonly LabelledLoad[]): Chart {
+  return findDrawnSweep(loads) === undefined ? meansChart(loads) : figureChart(result, loads, 'latency');
+}
+
+function chartOfFigures(loads: readonly LabelledLoad[], figures: readonly Figure[]): Chart {
+  const sweep = findDrawnSweep(loads);
+  const panels = figures.map((figure) => changesPanel(loads, figure));
+  const name = `changes-by-${sweep === undefined ? 'load' : slug(sweep.sweep.parameter)}`;
+  const height = sweep === undefined ? BAR_HEIGHT * loads.length : undefined;
+  const [only, second] = panels;
+  if (only !== undefined && second === undefined) return chart(name, only, height);
+  const nouns = capitalised(list(figures.map(({ noun }) => noun)));
+  const variable = sweep === undefined ? 'load' : PARAMETERS[sweep.sweep.parameter].noun;
+  return chartOfPanels(name, `${nouns} by ${variable}`, panels, height);
+}
+
+function changesPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
+  const sweep = findDrawnSweep(loads);
+  if (sweep === undefined) return loadsPanel(loads, figure);
+  if (sweepsOf(loads).length > 1) return linesPanel(loads, figure);
+  return figurePanel({ sweeps: [sweep], runs: [], caption: sweepCaption(sweep) }, figure);
 }
 
 /** Returns a chart of the mean latency for each swept parameter. Without a sweep, one chart compares the single loads. */

@@ -12,7 +12,8 @@ import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from 
 import { figure } from '../format.ts';
 import { staleTable } from '../tables/run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
-import { chartNote, labelOf, type PlacedLine, whereOf } from './labels.ts';
+import { chartNote, labelOf, whereOf } from './labels.ts';
+import type { Measurement } from './measurement.ts';
 
 interface StaleRow {
   readonly reads: StaleReads;
@@ -36,23 +37,22 @@ function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
   });
 }
 
-/**
- * Returns by the name of each step the lines of its rows: one for the writes, and one for each time. Shares are compared along one axis: those of several rows at
- * their earliest time, or those of a single row at all its times.
- */
-export function staleLines(result: RunResult): Map<string, PlacedLine[]> {
+/** Returns the measurements of each step. A row has one for its writes, and one for its reads at each time. */
+export function staleMeasurements(result: RunResult): Measurement[][] {
   const byStep = Map.groupBy(rowsOf(result), ({ reads }) => reads.step);
-  const linesOf = (row: StaleRow, isOnlyRow: boolean): PlacedLine[] => {
-    const { writes = 0, failed = 0, points } = row.reads;
-    const where = isOnlyRow ? '' : whereOf({ ...row, step: '' });
-    const inOrder = points.toSorted((a, b) => a.after_ms - b.after_ms);
-    const ofReads = inOrder.map(({ reads, reads_failed: failedReads = 0, stale, after_ms: afterMs }, index): PlacedLine => {
-      const counts = { reads: reads + failedReads, reads_failed: failedReads, reads_stale: index === 0 || isOnlyRow ? stale : undefined };
-      return { ...NO_REQUESTS, ...counts, readsAtFollowers: true, where, when: ` after ${afterMs} ms` };
-    });
-    return [{ ...NO_REQUESTS, writes, failed, where, when: '' }, ...ofReads];
-  };
-  return new Map([...byStep].map(([step, rows]) => [step, rows.flatMap((row) => linesOf(row, rows.length === 1))]));
+  return [...byStep.values()].map((rows) => rows.flatMap((row) => measureRow(row, rows.length === 1)));
+}
+
+/** The only row of a step is compared at all its times. Several rows are compared with each other, at their earliest time. */
+function measureRow({ reads: row, swept }: StaleRow, isOnlyRow: boolean): Measurement[] {
+  const { step, writes = 0, failed = 0, points } = row;
+  const place = { step, swept: isOnlyRow ? {} : swept, events: null, afterMs: null };
+  const inOrder = points.toSorted((a, b) => a.after_ms - b.after_ms);
+  const ofReads = inOrder.map(({ reads, reads_failed: failedReads = 0, stale, after_ms: afterMs }, index): Measurement => {
+    const counts = { reads: reads + failedReads, reads_failed: failedReads, reads_stale: index === 0 || isOnlyRow ? stale : undefined };
+    return { ...NO_REQUESTS, ...counts, readsAtFollowers: true, place: { ...place, afterMs } };
+  });
+  return [{ ...NO_REQUESTS, writes, failed, place }, ...ofReads];
 }
 
 function failureNotes(result: RunResult): string[] {

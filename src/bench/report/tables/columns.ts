@@ -36,6 +36,8 @@ export interface TableFacts {
   readonly showsReads?: boolean;
   /** The figures that differ between the rows, or whose equal values are a result. */
   readonly notable?: readonly FigureName[];
+  /** The figures whose values the headline gives. */
+  readonly named?: readonly FigureName[];
   /** True if a fault began, or the leader changed, during a load. */
   readonly isDisturbed: boolean;
 }
@@ -43,6 +45,8 @@ export interface TableFacts {
 interface Column extends ColumnDefinition<TableLine> {
   readonly tables: readonly TableId[];
   readonly isShown?: (facts: TableFacts) => boolean;
+  /** It always appears, even in a narrow terminal, if the headline names one of these figures. */
+  readonly neededBy?: readonly FigureName[];
 }
 
 const COUNT = { isNumber: true } as const;
@@ -65,6 +69,7 @@ const COLUMNS: readonly Column[] = [
     ...COUNT,
     tables: ['latency'],
     priority: 'high',
+    neededBy: ['failed'],
     isShown: hasUnplannedCount,
     value: of(({ requests }) => `${requests}`),
   },
@@ -127,17 +132,25 @@ const COLUMNS: readonly Column[] = [
   { heading: 'p99', ...percentile('p99_latency_ms'), tables: ['latency'], priority: 'medium', isBrief: true },
   { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details'], priority: 'wide' },
   { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: latency('max_latency_ms') },
-  { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', value: of(throughputIn) },
+  { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', neededBy: ['throughput'], value: of(throughputIn) },
   {
     heading: 'requests',
     ...COUNT,
     unit: '/s',
     tables: ['latency'],
     priority: 'high',
+    neededBy: ['requests'],
     isShown: isNotable('requests'),
     value: of(requestsPerSecond),
   },
-  { heading: 'reads', ...OF_READS, priority: 'medium', isShown: hasReads(), value: ofReads(({ requests }) => `${requests}`) },
+  {
+    heading: 'reads',
+    ...OF_READS,
+    neededBy: ['failedReads'],
+    priority: 'medium',
+    isShown: hasReads(),
+    value: ofReads(({ requests }) => `${requests}`),
+  },
   {
     heading: 'failed reads',
     ...OF_READS,
@@ -146,16 +159,25 @@ const COLUMNS: readonly Column[] = [
   },
   {
     heading: 'read mean',
+    neededBy: ['readLatency'],
     ...OF_READS,
     priority: 'high',
     isShown: hasReads(),
     value: ofReads((reads) => latencyCell(reads.avg_latency_ms)),
   },
-  { heading: 'stale reads', ...OF_READS, isBrief: true, isShown: hasReads(mayHaveStaleReads), value: ofReads(staleShare) },
+  {
+    heading: 'stale reads',
+    ...OF_READS,
+    neededBy: ['stale'],
+    isBrief: true,
+    isShown: hasReads(mayHaveStaleReads),
+    value: ofReads(staleShare),
+  },
   {
     heading: 'max lag',
     ...OF_READS,
     priority: 'high',
+    neededBy: ['lag'],
     isShown: showsLag,
     value: of((row) => figureCell(FIGURES.lag, lineOfRow(row))),
   },
@@ -265,7 +287,11 @@ const COLUMNS: readonly Column[] = [
 ];
 
 export function columnsOf(table: TableId, facts: TableFacts): readonly ColumnDefinition<TableLine>[] {
-  return COLUMNS.filter(({ tables, isShown }) => tables.includes(table) && (isShown?.(facts) ?? true));
+  const candidates = COLUMNS.filter(({ tables }) => tables.includes(table));
+  return candidates.flatMap((column): Column[] => {
+    if (column.neededBy?.some((name) => facts.named?.includes(name))) return [{ ...column, priority: 'essential' }];
+    return (column.isShown?.(facts) ?? true) ? [column] : [];
+  });
 }
 
 function of<Value>(value: (row: SweptRow) => Value): (line: TableLine) => Value | null {

@@ -29,6 +29,8 @@ export interface LatencyOptions {
   readonly showsReads?: boolean;
   /** The figures that get their optional columns. */
   readonly notable?: TableFacts['notable'];
+  /** The figures whose values the headline gives. */
+  readonly named?: TableFacts['named'];
   /** True if a percentile that rests on too few writes is left to the details. */
   readonly omitsThin?: boolean;
   /** True if the run has other sweeps, so that the title names this one. */
@@ -85,7 +87,7 @@ export function detailsTable(sweep: BenchResult): Table {
 
 function tableFacts(
   sweeps: readonly BenchResult[],
-  { marks = [], showsProtection = true, showsReads = false, notable = [] }: LatencyOptions,
+  { marks = [], showsProtection = true, showsReads = false, notable = [], named = [] }: LatencyOptions,
 ): TableFacts {
   const hasKnownRules = sweeps.every(({ cluster }) => traitsOf(cluster.store).hasKnownRules);
   const disturbances = marks.filter(({ kind, until_ms: until }) => until !== null || kind === 'promote' || kind === 'takeover');
@@ -96,6 +98,7 @@ function tableFacts(
     hasKnownRules,
     showsReads,
     notable,
+    named,
     showsProtection: showsProtection && hasKnownRules,
     isDisturbed: sweeps.some(({ results }) => results.some(isDisturbed)),
   };

@@ -1,96 +1,105 @@
-/** Holds the sentences about the figures that differ against the raw data. It shares no code with kvctl. */
+/** Holds the sentences about the metrics against the raw data. It shares no code with kvctl. */
 
 import { peakOf, staleAmong } from './check-followers.ts';
-import { labelOf } from './check-labels.ts';
-import { isTrueOfOutages, type RawOutage } from './check-outages.ts';
-import { hasPhases, isFigure, isPeak, phasesOf } from './check-tables.ts';
+import { countDifferences, expandRows, isAt, type Place, type TableLine, tableLines } from './check-places.ts';
+import { isFigure, isPeak } from './check-tables.ts';
 import { endOf, failuresIn, meanOf, type RawLoad, type RawRun, throughputOf } from './raw-run.ts';
-
-type Line = ReturnType<typeof phasesOf>[number] & { readonly load: RawLoad; readonly where: string };
 
 type Counts = readonly [hits: number, trials: number];
 
-interface Reading {
+/** The true value of a metric in one line of the table. */
+interface RawValue extends Place {
   readonly value: number;
-  readonly where: string;
+  /** The position of its line. */
+  readonly index: number;
   readonly isSaid: (text: string) => boolean;
   /** The requests behind a share. */
   readonly counts?: Counts;
 }
 
-const NO_DIFFERENCE =
-  /^(?:the [a-z]+ (?:show|makes) no clear difference in|this run does not show whether the [a-z]+ (?:differ in|changes the)) [a-z, ]+$/;
-const FIGURE =
-  /^the (share of (?:stale reads|failed writes|failed reads)|throughput|mean latency of a read|mean latency of a write|mean latency|greatest lag) (is|reaches|stays between|varies between|rises from|falls from|ranges from) (.*)$/;
+const OPENING = /^(?:in "([\w-]+)")? ?((?:at|after|in) .*?)?, (?=the |no read|at least|\d+ of )/;
+const METRIC =
+  /^the (share of (?:stale reads|failed writes|failed reads)|throughput|mean latency of a read|mean latency of a write|mean latency|greatest lag) (.*)$/;
+/** Follows a comparison, and names the other series in which the metric differs. */
+const ELSEWHERE = /^(?:it also changes|the rows also differ) (?:at|after|in) /;
 const COUNT = /^(?:at least )?(\d+) of (\d+) (?:(write|read)s? failed|reads? w(?:as|ere) stale)(.*)$/;
+const VALUE = String.raw`\d+ of \d+|[≥<>]?[\d.]+ (?:m?s|%|writes/s|requests/s)`;
+const SUMMARY = new RegExp(
+  String.raw`^(is|reaches|stays between|varies between) (${VALUE})(?: and (${VALUE}))? in (?:both|the \d+|\d+ of \d+|"[\w-]+")`,
+);
+const ONLY_VALUE = new RegExp(`^is (${VALUE})(?: ([^,]*))?$`);
+const TREND = new RegExp(`^(rises|falls) from (${VALUE}) (at .*) to (${VALUE}) (at .*)$`);
+const CHANGE = new RegExp(String.raw`^(rises|falls)(?: from (${VALUE})(?: in "[\w-]+")?)? to (${VALUE}) (.*)$`);
+const LEVEL = new RegExp(String.raw`^(?:(≥?[\d.]+(?: m?s)?) to )?(${VALUE}) (at .*)$`);
 /** Means of at least this many writes each cannot be this many times apart by chance, with the delays that are drawn. */
 const ENOUGH_WRITES = 10;
 const CLEAR_RATIO = 4;
 
-/** The sentences must all be true of the loads of one step, of the sweeps of one parameter, or of the single loads. */
-export function checkChanges(run: RawRun, sentences: readonly string[], outages: readonly RawOutage[], hasHarm: boolean): string[] {
-  if (sentences.length === 0) return ['the headline names no figure'];
-  const [, step] = /^In "([\w-]+)", /.exec(sentences[0] ?? '') ?? [];
-  const clauses = sentences.map((sentence) =>
-    sentence.replace(/^In "[\w-]+", |\.$| \(\?\)/g, '').replace(/^\w/, (letter) => letter.toLowerCase()),
-  );
-  const ofStep = run.loads.filter((load) => step === undefined || load.step === step);
-  const lines = ofStep.flatMap((load) => linesOf(load, run, step === undefined));
-  const isOfStaleStep = ofStep.length === 0;
-  const readingsOf = (subject: string): Reading[] => (isOfStaleStep ? staleStepReadings(run) : loadReadings(subject, lines, run));
-  const holds = (clause: string): boolean =>
-    /resume|outage/.test(clause) ? isTrueOfOutages(clause, ofStep, outages, run) : isTrue(clause, readingsOf, lines.length);
-  const wrong = clauses.filter((clause) => !holds(clause)).map((clause) => `"${clause}" is false, or has no check`);
-  const differing = clauses.filter((clause) => / (?:rises|falls|ranges) from /.test(clause) && !clause.includes('share of'));
-  if (differing.length > 2) wrong.push(`${differing.length} figures are named`);
-  const means = lines.filter(({ writes }) => writes.length - failuresIn(writes) >= ENOUGH_WRITES).map(({ writes }) => meanOf(writes));
-  const isLatencyOwed = !hasHarm && Math.max(...means) > CLEAR_RATIO * Math.min(...means);
-  if (isLatencyOwed && differing.length === 0) wrong.push(`the means ${means} differ, and no figure is named`);
+/** The first sentence names the step of all of them, unless they are about several steps. */
+export function checkChanges(run: RawRun, sentences: readonly string[], hasHarm: boolean): string[] {
+  if (sentences.length === 0) return hasHarm ? [] : ['the headline names no metric'];
+  const texts = sentences.map((sentence) => sentence.replace(/\.$| \(\?\)/g, '').replace(/^\w/, (letter) => letter.toLowerCase()));
+  const [, step] = OPENING.exec(texts[0] ?? '') ?? [];
+  const lines = tableLines(run).filter((line) => step === undefined || line.step === step);
+  const holds = (text: string): boolean => {
+    const [opening = '', , context = ''] = OPENING.exec(text) ?? [];
+    const valuesOf = (subject: string): RawValue[] => {
+      const all = lines.length === 0 ? staleStepValues(run) : loadValues(subject, lines, run);
+      return all.filter((value) => isAt(value, context));
+    };
+    return isTrue(text.slice(opening.length), valuesOf);
+  };
+  const comparisons = texts.filter((text, index) => index === 0 || !ELSEWHERE.test(text));
+  const wrong = comparisons.filter((text) => !holds(text)).map((text) => `"${text}" is false, or has no check`);
+  const namesDifference = texts.some((text) => / (?:rises|falls) from |, and /.test(text));
+  if (!hasHarm && !namesDifference && hasClearChange(lines)) wrong.push('the means of two neighbours differ, and no metric is named');
   return wrong;
 }
 
-function linesOf(load: RawLoad, run: RawRun, namesStep: boolean): Line[] {
-  const { steps, values } = labelOf(load, run);
-  const at = values.length === 0 ? '' : ` at ${values.join(' and ')}`;
-  const inStep = namesStep && steps.length > 0 ? ` in "${steps[0]}"` : '';
-  return phasesOf(load).map((phase) => {
-    const after = [...new Set(phase.events.map(({ text }) => text))].join(' + ');
-    const when = after === '' ? ' at the start' : ` after "${after}"`;
-    return { ...phase, load, where: at + inStep + (hasPhases(load) ? when : '') };
+function hasClearChange(lines: readonly TableLine[]): boolean {
+  const hasEnough = ({ writes }: TableLine): boolean => writes.length - failuresIn(writes) >= ENOUGH_WRITES;
+  return lines.some((line, index) => {
+    const next = lines[index + 1];
+    if (next === undefined || countDifferences(line, next) !== 1 || !hasEnough(line) || !hasEnough(next)) return false;
+    const means = [meanOf(line.writes), meanOf(next.writes)];
+    return line.step === next.step && Math.max(...means) > CLEAR_RATIO * Math.min(...means);
   });
 }
 
-function shareReading(counts: Counts, where: string): Reading[] {
+function shareValue(counts: Counts, place: Place, index: number): RawValue[] {
   const value = (100 * counts[0]) / counts[1];
-  return counts[1] === 0 ? [] : [{ value, where, counts, isSaid: (text) => isFigure(text.replace(/^≥| %$/g, ''), value) }];
+  const isSaid = (text: string): boolean => text === counts.join(' of ') || isFigure(text.replace(/^≥| %$/g, ''), value);
+  return counts[1] === 0 ? [] : [{ ...place, value, index, counts, isSaid }];
 }
 
 /** The reads of these steps are all due at once. */
-function staleStepReadings({ staleQuorums, staleReads }: RawRun): Reading[] {
-  return staleQuorums.flatMap((quorum) => {
+function staleStepValues({ staleQuorums, staleReads }: RawRun): RawValue[] {
+  return staleQuorums.flatMap((quorum, index) => {
     const reads = staleReads.filter(({ row, isStale }) => row.endsWith(`=${quorum}`) && isStale !== null);
-    const where = `${staleQuorums.length === 1 ? '' : ` at quorum ${quorum}`} after 0 ms`;
-    return shareReading([reads.filter(({ isStale }) => isStale).length, reads.length], where);
+    const place = { step: 'stale', values: [`quorum ${quorum}`], time: 'after 0 ms' };
+    return shareValue([reads.filter(({ isStale }) => isStale).length, reads.length], place, index);
   });
 }
 
-function loadReadings(subject: string, lines: readonly Line[], run: RawRun): Reading[] {
-  const readings = lines.flatMap(({ load, writes, reads, lag, where }): Reading | Reading[] => {
-    if (subject === 'greatest lag') return { value: peakOf(lag), where, isSaid: (text) => isPeak(text, lag) && !isOfDownNode(load) };
-    if (subject === 'share of stale reads') return shareReading([staleAmong(reads, load, run), reads.length - failuresIn(reads)], where);
-    if (subject === 'share of failed writes') return shareReading([failuresIn(writes), writes.length], where);
-    if (subject === 'share of failed reads') return shareReading([failuresIn(reads), reads.length], where);
-    const figures: Readonly<Record<string, () => number>> = {
+function loadValues(subject: string, lines: readonly TableLine[], run: RawRun): RawValue[] {
+  const values = lines.flatMap(({ load, writes, reads, lag, ...place }, index): RawValue | RawValue[] => {
+    if (subject === 'greatest lag')
+      return { ...place, index, value: peakOf(lag), isSaid: (text) => isPeak(text, lag) && !isOfDownNode(load) };
+    if (subject === 'share of stale reads')
+      return shareValue([staleAmong(reads, load, run), reads.length - failuresIn(reads)], place, index);
+    if (subject === 'share of failed writes') return shareValue([failuresIn(writes), writes.length], place, index);
+    if (subject === 'share of failed reads') return shareValue([failuresIn(reads), reads.length], place, index);
+    const metrics: Readonly<Record<string, () => number>> = {
       throughput: () => throughputOf(load),
       requests: () => (1000 * (load.requests.length - failuresIn(load.requests))) / endOf(load.requests),
       'mean latency': () => meanOf(writes),
       'mean latency of a write': () => meanOf(writes),
       'mean latency of a read': () => meanOf(reads),
     };
-    const value = figures[subject]?.() ?? Number.NaN;
-    return { value, where, isSaid: (text) => isFigure(text.replace(/^≥| %$| (?:writes|requests)\/s$/g, ''), value) };
+    const value = metrics[subject]?.() ?? Number.NaN;
+    return { ...place, index, value, isSaid: (text) => isFigure(text.replace(/^≥| (?:writes|requests)\/s$/g, ''), value) };
   });
-  return readings.filter(({ value }) => !Number.isNaN(value));
+  return values.filter(({ value }) => !Number.isNaN(value));
 }
 
 /** The lag of a follower that was down during the whole load belongs only in the table. */
@@ -98,46 +107,85 @@ function isOfDownNode({ down, events, lag }: RawLoad): boolean {
   return events.length === 0 && down.some((id) => peakOf(lag.filter((each) => each.node === id)) === peakOf(lag));
 }
 
-function isTrue(clause: string, readingsOf: (subject: string) => Reading[], lines: number): boolean {
-  // The sentences that follow it have the values.
-  if (NO_DIFFERENCE.test(clause)) return lines > 1;
-  if (clause.startsWith('no read was stale')) return readingsOf('share of stale reads').every(({ value }) => value === 0);
-  const [isCount, hits, trials, failed, place] = COUNT.exec(clause) ?? [];
+function isTrue(clause: string, valuesOf: (subject: string) => RawValue[]): boolean {
+  if (clause.startsWith('no read was stale')) return valuesOf('share of stale reads').every(({ value }) => value === 0);
+  const [isCount, hits, trials, failed, place = ''] = COUNT.exec(clause) ?? [];
   if (isCount) {
-    const counted = readingsOf(failed === undefined ? 'share of stale reads' : `share of failed ${failed}s`);
-    const totalOf = (index: 0 | 1): number => counted.reduce((sum, { counts }) => sum + (counts?.[index] ?? 0), 0);
-    return (
-      totalOf(0) === Number(hits) &&
-      totalOf(1) === Number(trials) &&
-      counted.every(({ where }) => (counted.length === 1 ? where === place : where.endsWith(place ?? '')))
-    );
+    const all = valuesOf(failed === undefined ? 'share of stale reads' : `share of failed ${failed}s`);
+    const counted = all.filter((value) => isAt(value, place) || place.includes(`"${value.step}"`));
+    return addCounts(counted) === `${hits} of ${trials}`;
   }
-  const [, subject = '', verb, rest = ''] = FIGURE.exec(clause) ?? [];
-  if (verb === undefined) return false;
-  const readings = readingsOf(rest.includes('requests/s') ? 'requests' : subject);
-  const values = readings.map(({ value }) => value);
-  const [least, most] = [Math.min(...values), Math.max(...values)];
-  const named = (text = ''): Reading[] =>
-    readings.filter(({ where, isSaid }) => text.endsWith(where) && isSaid(text.slice(0, text.length - where.length)));
-  const isValue = (text: string | undefined, value: number): boolean =>
-    readings.some((each) => each.value === value && each.isSaid(text ?? ''));
-  if (verb === 'reaches') return isValue(rest, most);
-  if (verb === 'is') {
-    const [, text, count] = /^(.*) in each of (\d+) measurements$/.exec(rest) ?? [];
-    if (text === undefined) return readings.length === 1 && named(rest).length === 1;
-    return readings.length === Number(count) && readings.every(({ isSaid }) => isSaid(text));
+  const [, subject = '', predicate] = METRIC.exec(clause) ?? [];
+  if (predicate === undefined) return false;
+  const values = valuesOf(predicate.includes('requests/s') ? 'requests' : subject);
+  if (SUMMARY.test(predicate)) return isTrueSummary(predicate, values);
+  const [, only, onlyPlace = ''] = ONLY_VALUE.exec(predicate) ?? [];
+  if (only !== undefined) return values.length === 1 && findValues(values, only, onlyPlace).length === 1;
+  if (predicate.startsWith('is ')) return areTrueLevels(predicate.slice(3), values);
+  return TREND.test(predicate) ? isTrueTrend(predicate, values) : areTrueChanges(predicate, values);
+}
+
+function addCounts(values: readonly RawValue[]): string {
+  const total = (index: 0 | 1): number => values.reduce((sum, { counts }) => sum + (counts?.[index] ?? 0), 0);
+  return `${total(0)} of ${total(1)}`;
+}
+
+function findValues(values: readonly RawValue[], text: string, place: string): RawValue[] {
+  return values.filter((value) => value.isSaid(text) && isAt(value, place));
+}
+
+function isTrueSummary(predicate: string, all: readonly RawValue[]): boolean {
+  const [, verb = '', first = '', second = ''] = SUMMARY.exec(predicate) ?? [];
+  const values = all.filter(({ step }) => !predicate.includes('"') || predicate.includes(`"${step}"`));
+  const ascending = values.toSorted((a, b) => a.value - b.value);
+  const [least, most] = [ascending[0], ascending.at(-1)];
+  if (least === undefined || most === undefined) return false;
+  if (verb === 'is') return values.every(({ isSaid }) => isSaid(first));
+  if (verb === 'reaches') return values.some(({ value, isSaid }) => value === most.value && isSaid(first));
+  return least.isSaid(first) && most.isSaid(second) && most.value <= 1.1 * least.value === (verb === 'stays between');
+}
+
+/** Values within a tenth of each other are never ranked. */
+function isTrueDirection(verb: string, from: RawValue, to: RawValue): boolean {
+  const [low, high] = verb === 'rises' ? [from, to] : [to, from];
+  return high.value > 1.1 * low.value || (high.counts !== undefined && high.value > low.value);
+}
+
+function isTrueTrend(predicate: string, values: readonly RawValue[]): boolean {
+  const [, verb = '', fromText = '', fromPlace = '', toText = '', toPlace = ''] = TREND.exec(predicate) ?? [];
+  return findValues(values, fromText, fromPlace).some((from) =>
+    findValues(values, toText, toPlace).some((to) => countDifferences(from, to) === 1 && isTrueDirection(verb, from, to)),
+  );
+}
+
+/** Each change must lie between two neighbours, of which the second one has the named event or step. */
+function areTrueChanges(predicate: string, values: readonly RawValue[]): boolean {
+  const clauses = predicate.replace(/, and changes \d+ more times?$/, '').split(/, (?:and )?(?=rises|falls)/);
+  return clauses.every((clause) => {
+    const [, verb = '', fromText, toText = '', place = ''] = CHANGE.exec(clause) ?? [];
+    // check-run.ts checks the events between two loads.
+    const ownPlace = place.replace(/^(in "[\w-]+") after .*/, '$1');
+    return findValues(values, toText, ownPlace).some((to) => {
+      const from = values[values.indexOf(to) - 1];
+      if (from === undefined || (fromText !== undefined && !from.isSaid(fromText))) return false;
+      const areNeighbours = to.time === '' || from.index + 1 === to.index;
+      return areNeighbours && countDifferences(from, to) <= 1 && isTrueDirection(verb, from, to);
+    });
+  });
+}
+
+/** The levels must cover all rows of one series, and give the range of each. */
+function areTrueLevels(text: string, values: readonly RawValue[]): boolean {
+  const covered: RawValue[] = [];
+  for (const level of text.split(/, (?:and )?(?=≥?[\d.]+ (?:to ≥?[\d.]+ )?(?:m?s (?:at|to) |%|of |writes\/s|requests\/s))/)) {
+    const [, low, high = '', rowsText = ''] = LEVEL.exec(level) ?? [];
+    const rows = expandRows(rowsText).flatMap((place) => values.filter((value) => isAt(value, place)));
+    const ascending = rows.toSorted((a, b) => a.value - b.value);
+    const unit = high.slice(high.indexOf(' '));
+    const lowText = low === undefined || low.includes(' ') ? (low ?? high) : low + unit;
+    const isTrueRange = ascending[0]?.isSaid(lowText) && ascending.at(-1)?.isSaid(high);
+    if (!isTrueRange && addCounts(rows) !== high) return false;
+    covered.push(...rows);
   }
-  if (verb.endsWith('between')) {
-    const [low, high] = rest.replace(', which may be noise', '').split(' and ');
-    return isValue(low, least) && isValue(high, most) && most <= 1.1 * least === (verb === 'stays between');
-  }
-  const [, course = rest, turn, end] = /^(.*), and (rises|falls) to (.*)$/.exec(rest) ?? [];
-  const [from = [], to = []] = course.split(' to ').map(named);
-  // Values within a tenth of each other are never ranked.
-  if (most <= 1.1 * least) return false;
-  if (verb === 'ranges from') return from.some(({ value }) => value === least) && to.some(({ value }) => value === most);
-  const follows = (later: Reading, earlier: Reading, direction: string): boolean =>
-    readings.indexOf(later) > readings.indexOf(earlier) && earlier.value < later.value === direction.startsWith('rises');
-  const reached = to.filter((each) => from.some((baseline) => follows(each, baseline, verb)));
-  return reached.some((each) => turn === undefined || named(end).some((last) => follows(last, each, turn)));
+  return covered.length === values.length && covered.every((value) => countDifferences(value, covered[0]!) <= 1);
 }

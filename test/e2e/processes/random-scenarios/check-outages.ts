@@ -1,6 +1,7 @@
 /** Holds the sentences about outages against the raw data. It shares no code with kvctl. */
 
 import { labelOf } from './check-labels.ts';
+import { showsPhases } from './check-places.ts';
 import { hasPhases, isFigure, loadOf, OUTAGE, type PrintedTable, silenceOf } from './check-tables.ts';
 import type { RawLoad, RawRun } from './raw-run.ts';
 
@@ -11,8 +12,10 @@ export interface RawOutage {
 }
 
 const UNENDED = /^writes did not resume(?: after "([^"]*)")?(.*)$/;
-const LONGEST = /^the longest outage of writes took (.*?)(?:; (\d+) of \d+ loads had none)?$/;
+const LISTED = /^(?:an outage|outages) of writes(?: after "([^"]*)")? lasted (.*)$/;
 const LENGTH = /^(\S+ m?s)(.*?)(?: after "([^"]*)")?$/;
+const RANGE =
+  /^(?:writes|each of the (\d+) loads|(\d+) of \d+ loads) had .*outages? of (?:([\d.]+)( m?s)? to )?([\d.]+)( m?s)(?: after "([^"]*)")?$/;
 const MAX_LISTED = 3;
 
 /** Takes them from `tables`, which have their own check. */
@@ -25,8 +28,21 @@ export function outagesIn(run: RawRun, tables: readonly PrintedTable[]): RawOuta
   });
 }
 
+/** Each step must have a sentence about its outages that did not end, and one about those that did. */
+export function checkOutages(sentences: readonly string[], outages: readonly RawOutage[], run: RawRun): string[] {
+  const owed = new Set(outages.map(({ load, isOpen }) => `${load.step} ${isOpen}`));
+  const wrong = sentences.filter((sentence) => {
+    const [, step, text = ''] = /^(?:In "([\w-]+)", )?(.*)\.$/.exec(sentence) ?? [];
+    const clause = text.replace(/^\w/, (letter) => letter.toLowerCase());
+    const loads = run.loads.filter((load) => step === undefined || load.step === step);
+    return !isTrueOfOutages(clause, loads, outages, run);
+  });
+  const problems = wrong.map((sentence) => `"${sentence}" is false, or has no check`);
+  return sentences.length === owed.size ? problems : [...problems, `the headline does not name the outages of ${[...owed]}`];
+}
+
 /** `loads` are those of the step that the clause is about. */
-export function isTrueOfOutages(clause: string, loads: readonly RawLoad[], all: readonly RawOutage[], run: RawRun): boolean {
+function isTrueOfOutages(clause: string, loads: readonly RawLoad[], all: readonly RawOutage[], run: RawRun): boolean {
   const outages = all.filter(({ load }) => loads.includes(load));
   const open = outages.filter(({ isOpen }) => isOpen);
   const whereOf = ({ load }: RawOutage): string => {
@@ -34,7 +50,8 @@ export function isTrueOfOutages(clause: string, loads: readonly RawLoad[], all: 
     return values.length === 0 ? '' : ` at ${values.join(' and ')}`;
   };
   const follows = (events: string | undefined, { load }: RawOutage): boolean =>
-    events === undefined || events.split(' + ').every((text) => load.events.some((event) => event.text === text));
+    events === undefined ||
+    (showsPhases(load, run) && events.split(' + ').every((text) => load.events.some((event) => event.text === text)));
 
   const [isUnended, event, places = ''] = UNENDED.exec(clause) ?? [];
   if (isUnended) {
@@ -47,13 +64,20 @@ export function isTrueOfOutages(clause: string, loads: readonly RawLoad[], all: 
     const isOfPlaces = loads.length === 1 ? places === ' before the load ended' : hasCount.includes(places) || hasPlaces;
     return open.length > 0 && isOfPlaces && open.every((each) => follows(event, each));
   }
-  const [isLongest, lengths = '', spared = '0'] = LONGEST.exec(clause) ?? [];
-  const ended = outages.filter(({ isOpen }) => !isOpen).sort((a, b) => b.ms - a.ms);
-  if (!isLongest || open.length > 0) return false;
-  const ofLoads = loads.flatMap((load) => ended.find((each) => each.load === load) ?? []);
-  const owed = ofLoads.length > MAX_LISTED ? ended.slice(0, 1) : ofLoads;
+  const ended = outages.filter(({ isOpen }) => !isOpen);
+  if (ended.length > MAX_LISTED) {
+    const [isRange, all, some, low, lowUnit, high = '', unit = '', after] = RANGE.exec(clause) ?? [];
+    const lengthsMs = ended.map(({ ms }) => ms);
+    const hasLengths =
+      isFigure(`${low ?? high}${lowUnit ?? unit}`, Math.min(...lengthsMs)) && isFigure(high + unit, Math.max(...lengthsMs));
+    const hasCount = Number(all ?? some ?? 1) === new Set(ended.map(({ load }) => load)).size;
+    return isRange !== undefined && hasLengths && hasCount && ended.every((each) => follows(after, each));
+  }
+  const [, sharedEvent, lengths = ''] = LISTED.exec(clause) ?? [];
   const said = lengths.split(/(?:,| and) (?=[\d.]+ m?s\b)/).map((text) => LENGTH.exec(text) ?? []);
   const isSaid = (outage: RawOutage): boolean =>
-    said.some(([, length = '', where, after]) => isFigure(length, outage.ms) && where === whereOf(outage) && follows(after, outage));
-  return said.length === owed.length && owed.every(isSaid) && Number(spared) === loads.length - ofLoads.length;
+    said.some(([, length = '', where, after = sharedEvent]) => {
+      return isFigure(length, outage.ms) && where === whereOf(outage) && follows(after, outage);
+    });
+  return said.length === ended.length && ended.every(isSaid);
 }

@@ -1,10 +1,10 @@
-/** Holds the headline of a scenario against the raw data: it begins with the gravest harm, and is true. It shares no code with kvctl. */
+/** Holds the headline of a scenario against the raw data: it names each loss and outage and the gravest other harm, and is true. It shares no code with kvctl. */
 
 import { checkChanges } from './check-changes.ts';
 import { isTrue } from './check-charts.ts';
 import { staleAmong } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
-import { outagesIn, type RawOutage } from './check-outages.ts';
+import { checkOutages, outagesIn, type RawOutage } from './check-outages.ts';
 import { hasPhases, loadOf, type PrintedTable } from './check-tables.ts';
 import { failuresIn, type RawLoad, type RawRun } from './raw-run.ts';
 
@@ -20,18 +20,29 @@ const LOSS = /^(?:At least )?(\d+) of (\d+) acknowledged writes? w(?:as|ere) los
 /** What `bench` adds to a trend. test/bench/report/audit.ts checks these sentences. */
 const LIMITS_OF_TREND = /^However, |waits? for n\d/;
 
+const OF_LOSSES = /acknowledged writes? w(?:as|ere) lost|^Writes lost during their own load/;
+const OF_UNKNOWN_LOSSES = /^The run does not show whether writes were lost/;
+const OF_OUTAGES = /did not resume|outage/;
+
 /** A sentence without a check is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
 export function checkSentences(run: RawRun, conclusion: string, tables: readonly PrintedTable[]): string[] {
   const losses = lossesIn(run, tables);
   const outages = outagesIn(run, tables);
-  const [ofLosses = '', ofOutage] = conclusion.split(/ (?=(?:In "\w+", w|W)rites did not resume)/);
-  const loss = LOSS.exec(ofLosses);
-  const hasOpenOutage = outages.some(({ isOpen }) => isOpen);
-  if (loss !== null)
-    return [...checkLoss(run, loss, losses), ...(hasOpenOutage || ofOutage ? checkChanges(run, [ofOutage ?? ''], outages, true) : [])];
-  if (losses.some(({ value }) => value > 0)) return [`"${conclusion}" does not begin with the lost writes`];
   const sentences = conclusion.split(/(?<=\.) (?=[A-Z\d])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
-  const harm = gravestHarm(run, outages);
+  const about = (topic: RegExp): string[] => sentences.filter((sentence) => topic.test(sentence));
+  const others = sentences.filter((sentence) => ![OF_LOSSES, OF_UNKNOWN_LOSSES, OF_OUTAGES].some((topic) => topic.test(sentence)));
+  const hasLoss = losses.some(({ value }) => value > 0);
+  return [
+    ...checkLosses(run, about(OF_LOSSES).join(' '), losses),
+    ...checkUnknownLosses(run, about(OF_UNKNOWN_LOSSES).join(' '), losses),
+    ...(hasLoss && !LOSS.test(conclusion) ? [`"${conclusion}" does not begin with the lost writes`] : []),
+    ...checkOutages(about(OF_OUTAGES), outages, run),
+    ...checkMetrics(run, others, hasLoss ? ANY : gravestHarm(run, outages)),
+  ];
+}
+
+/** `harm` is what the first sentence must contain; null without harm. */
+function checkMetrics(run: RawRun, sentences: readonly string[], harm: RegExp | null): string[] {
   const [first = '', ...others] = sentences;
   const [, trend, step] = /^(.* at quorum \d.*?)(?:: increase `writes`)?(?: \(step "(\w+)"\))?\.$/.exec(first) ?? [];
   const sweep = run.loads.filter((load) => /^\w+ quorum=\d$/.test(load.name) && !hasPhases(load) && (step ?? load.step) === load.step);
@@ -40,15 +51,24 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
     sweep.length > 0 &&
     /^(?:The|Unreliable: the|This run does not show whether the) mean latency (?!of a write)/.test(trend);
   if (isLikeBench && isTrue(trend, { name: '', loads: sweep, run })) {
-    if (harm !== null && harm !== STALE) return [`"${conclusion}" does not begin with ${harm}`];
-    return harm === null ? others.map((sentence) => `"${sentence}" has no check`) : checkChanges(run, others, outages, true);
+    if (harm !== null && harm !== STALE && harm !== ANY) return [`"${first}" does not name ${harm}`];
+    return harm === null ? others.map((sentence) => `"${sentence}" has no check`) : checkChanges(run, others, true);
   }
-  if (harm !== null && !harm.test(first)) return [`"${conclusion}" does not begin with ${harm}`];
-  return checkChanges(run, sentences, outages, harm !== null);
+  if (harm !== null && !harm.test(first)) return [`"${first}" does not name ${harm}`];
+  return checkChanges(run, sentences, harm !== null);
+}
+
+/** A load whose cell is `≥0` must be named, because it would otherwise seem to have lost nothing. */
+function checkUnknownLosses(run: RawRun, sentence: string, counted: readonly Reading[]): string[] {
+  const unknown = counted.filter(({ value, words }) => value === 0 && words !== '#');
+  const unnamed = unknown.filter(({ where }) => sentence === '' || (run.loads.length > 1 && !sentence.includes(where.trim())));
+  return unnamed.map(({ where }) => `the headline does not say that the loss${where} is unknown`);
 }
 
 /** `counted` are the counts of the loads. The faults of these scenarios happen within loads, so later steps lose nothing more. */
-function checkLoss(run: RawRun, [sentence, lost, total, rest = '']: RegExpExecArray, counted: Reading[]): string[] {
+function checkLosses(run: RawRun, text: string, counted: readonly Reading[]): string[] {
+  if (text === '') return [];
+  const [sentence = text, lost, total, rest = ''] = LOSS.exec(text) ?? [];
   const writes = run.loads.flatMap((load) => load.writes);
   const sum = counted.reduce((all, { value }) => all + value, 0);
   if (Number(lost) !== sum || Number(total) !== writes.length - failuresIn(writes)) return [`"${sentence}" has wrong counts`];
@@ -63,13 +83,15 @@ function checkLoss(run: RawRun, [sentence, lost, total, rest = '']: RegExpExecAr
 }
 
 const STALE = /stale/;
+/** Lost writes and outages have their own sentences, and any other may follow them. */
+const ANY = /^/;
 
 /** Returns what the first sentence must contain; null without harm. */
 function gravestHarm(run: RawRun, outages: readonly RawOutage[]): RegExp | null {
   const hasOutage = (load: RawLoad): boolean => outages.some((outage) => outage.load === load);
-  if (outages.some(({ isOpen }) => isOpen)) return /did not resume/;
+  if (outages.some(({ isOpen }) => isOpen)) return ANY;
   if (run.loads.some((load) => failuresIn(load.writes) > 0 && !hasOutage(load))) return /failed writes|writes? failed/;
-  if (outages.length > 0) return /longest outage of writes/;
+  if (outages.length > 0) return ANY;
   if (run.loads.some(({ reads }) => failuresIn(reads) > 0)) return /failed reads|reads? failed/;
   const hasStaleRead = run.loads.some((load) => staleAmong(load.reads, load, run) > 0) || run.staleReads.some(({ isStale }) => isStale);
   return hasStaleRead ? STALE : null;

@@ -1,10 +1,12 @@
 /** Chooses the table and the charts with which the report of a scenario begins. */
 
 import type { Run } from '../../analysis/loads.ts';
+import type { FigureName } from '../../analysis/metrics/figures.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { Chart } from '../charts/chart.ts';
 import { type Block, chartBlocks, titledBlocks } from '../document.ts';
+import { namedMetricNames } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
 import { readsTradeoff } from '../kinds/loads.ts';
 import { factsOf } from '../sweep-analysis.ts';
@@ -13,28 +15,30 @@ import { quorumLegend } from '../tables/quorum-tables.ts';
 import { distortionNotes } from '../tables/read-notes.ts';
 import { notableResponses } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
-import { notableNames } from './changes.ts';
-import type { Focus } from './focus.ts';
+import type { Experiment } from './experiments.ts';
 import { type LabelledLoad, sweepsOf } from './labels.ts';
-import { loadTable } from './load-table.ts';
+import { loadTable, notableNames } from './load-table.ts';
 import { changesChart, type DrawnLoads, latencyCharts } from './row-charts.ts';
 import { staleBlocks } from './stale-reads.ts';
 import { timelineChart } from './timeline-chart.ts';
 import { lossAdvice } from './verdict.ts';
 
 /** The first chart is the plot that the terminal names, so it is that of the focus. */
-export function measurementsOf(input: RunInput, loads: readonly LabelledLoad[], focus: Focus | null): Block[] {
+export function measurementsOf(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): Block[] {
   const { result } = input;
   // The table comes first, because a timeline can be higher than the screen.
-  const ofLoads = [...titledBlocks(firstTable(result, loads)), ...loadCharts(input, loads, focus).flatMap((chart) => chartBlocks([chart]))];
+  const ofLoads = [
+    ...titledBlocks(firstTable(result, loads, focus)),
+    ...loadCharts(input, loads, focus).flatMap((chart) => chartBlocks([chart])),
+  ];
   return focus?.loads.length === 0 ? [...staleBlocks(result), ...ofLoads] : [...ofLoads, ...staleBlocks(result)];
 }
 
-function loadCharts({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[], focus: Focus | null): (Chart | null)[] {
+function loadCharts({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): (Chart | null)[] {
   const compared = focus?.loads ?? [];
   const isCompared = (load: LabelledLoad): boolean => compared.includes(load);
   const timed = timedLoads(loads, focus);
-  const changes = focus && changesChart(result, focus);
+  const changes = focus && changesChart(result, focus, loads);
   const areAllShown = changes !== null && loads.every((load) => isCompared(load) || timed.includes(load));
   const others = areAllShown ? [] : steadyCharts(result, loads, focus).filter(({ chart }) => chart?.name !== changes?.name);
   const all = [{ chart: changes, loads: compared }, { chart: timelineChart(timed, requests, lag, compared), loads: timed }, ...others];
@@ -43,7 +47,7 @@ function loadCharts({ result, requests, lag }: RunInput, loads: readonly Labelle
 }
 
 /** Returns the charts of latency and stale reads for the loads that have no timeline. */
-export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: Focus | null): DrawnLoads[] {
+export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: Experiment | null): DrawnLoads[] {
   const timed = timedLoads(loads, focus);
   const steady = loads.filter((load) => !timed.includes(load));
   const tradeoffs = [...Map.groupBy(steady, ({ sweep }) => sweep)].map(([sweep, own]) => ({
@@ -61,10 +65,12 @@ export function onlySteadySweep(loads: readonly LabelledLoad[]): BenchResult | u
   return areSteady && other === undefined ? sweep : undefined;
 }
 
-function firstTable(result: Run, loads: readonly LabelledLoad[]): TitledTable | null {
+function firstTable(result: Run, loads: readonly LabelledLoad[], focus: Experiment | null): TitledTable | null {
   if (loads.length === 0) return null;
   const sweep = onlySteadySweep(loads);
-  const { title, table } = sweep === undefined ? loadTable(loads) : sweepTable(sweep, loads);
+  const isFocusShown = focus !== null && focus.loads.length > 0;
+  const named = isFocusShown ? namedMetricNames(focus) : [];
+  const { title, table } = sweep === undefined ? loadTable(loads, named) : sweepTable(sweep, loads, named);
   const notes = [
     ...table.notes,
     ...distortionNotes(result),
@@ -76,11 +82,12 @@ function firstTable(result: Run, loads: readonly LabelledLoad[]): TitledTable | 
 }
 
 /** Returns the table of `bench`. `loads` are the rows of the sweep. */
-function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[]): TitledTable {
+function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: readonly FigureName[]): TitledTable {
   const { isQuorumSweep } = factsOf(sweep);
   return latencyTable(sweep, {
     legend: isQuorumSweep ? quorumLegend(sweep) : [],
     notable: notableNames(loads),
+    named,
     showsProtection: isQuorumSweep,
     showsReads: true,
     omitsThin: true,
@@ -88,7 +95,7 @@ function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[]): TitledT
 }
 
 /** Returns the loads that are drawn over time. */
-function timedLoads(loads: readonly LabelledLoad[], focus: Focus | null): readonly LabelledLoad[] {
+function timedLoads(loads: readonly LabelledLoad[], focus: Experiment | null): readonly LabelledLoad[] {
   // A sweep is drawn as a whole, even if its actions came too late for some rows.
   const withEvents = sweepsOf(loads.filter(({ timeline }) => timeline !== undefined));
   // A lone load has nothing to be compared with.

@@ -1,0 +1,223 @@
+/** Words the values of the metrics of one experiment, and how they differ. A sentence says what followed what, and claims no cause. */
+
+import { capitalised, count, list } from '../../../lib/text.ts';
+import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
+import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
+import type { Trials } from '../../stats/confidence-intervals.ts';
+import { valueText } from '../figure-text.ts';
+import { rangeText } from '../format.ts';
+import { compareLines } from '../loads/differing-figures.ts';
+import { type Experiment, isSingleLoad } from '../loads/experiments.ts';
+import type { Place } from '../loads/measurement.ts';
+import { CAVEAT_MARK } from '../tables/table.ts';
+import {
+  type Change,
+  type Difference,
+  findDifferences,
+  findTrend,
+  type Levels,
+  type MeasuredValue,
+  type ParallelDifferences,
+} from './differences.ts';
+import { chooseMetrics, type NamedMetric } from './named-metrics.ts';
+import { describePlace, describeRows, joinWords, MAX_LISTED, sharedPlace } from './places.ts';
+import type { Series } from './series.ts';
+
+/** A sentence names at most this many changes, and counts the others. */
+const MAX_CHANGES = 3;
+
+/** A sentence, before it is joined with the name of the step. */
+interface Statement {
+  /** Where it holds, like `at quorum 2`; empty if it is about the whole experiment. */
+  readonly context: string;
+  readonly clause: string;
+}
+
+/** Returns the sentences about the metrics that the headline names. */
+export function explainExperiment(experiment: Experiment): string[] {
+  return explainMetrics(chooseMetrics(experiment), experiment);
+}
+
+/** Returns the sentences about one metric, whether or not it is notable; none if it was not measured. */
+export function explainMetric(name: FigureName, experiment: Experiment): string[] {
+  const { measurements } = experiment;
+  const metric = { ...compareLines(name, measurements), differences: findDifferences(name, measurements) };
+  return metric.readings.length === 0 ? [] : explainMetrics([metric], experiment);
+}
+
+function explainMetrics(metrics: readonly NamedMetric[], experiment: Experiment): string[] {
+  const statements = metrics.flatMap((metric): Statement[] => {
+    if (metric.differences.length === 0) return [{ context: '', clause: describeValues(metric, experiment) }];
+    return metric.differences.flatMap((parallel) => describeDifferences(metric.name, parallel, experiment));
+  });
+  const steps = stepNames(experiment);
+  const inStep = experiment.isOneOfSeveral && steps.length === 1 ? `in "${steps[0]}"` : '';
+  return statements.map(({ context, clause }, index) => {
+    const opening = joinWords([index === 0 ? inStep : '', context]);
+    return capitalised(opening === '' ? `${clause}.` : `${opening}, ${clause}.`);
+  });
+}
+
+function stepNames({ measurements }: Experiment): string[] {
+  return [...new Set(measurements.map(({ place }) => place.step))];
+}
+
+/** The first sentence names the step of an experiment that has only one, so its places do not repeat it. */
+function describePlaceIn(experiment: Experiment, place: Place): string {
+  return describePlace(stepNames(experiment).length === 1 ? { ...place, step: '' } : place);
+}
+
+function describeSubject(name: FigureName, { measurements }: Experiment): string {
+  const isBesideReads = name === 'latency' && measurements.some(({ reads }) => reads > 0);
+  return isBesideReads ? `${FIGURES.latency.subject} of a write` : FIGURES[name].subject;
+}
+
+/** Gives the values of the first series. It also names the others, because a reader would otherwise assume that they do not differ. */
+function describeDifferences(name: FigureName, [first, ...others]: ParallelDifferences, experiment: Experiment): Statement[] {
+  const describeShared = ({ series }: Difference): string => describePlaceIn(experiment, sharedPlace(series));
+  const predicate = first.kind === 'changes' ? describeChanges(name, first.series, first.changes) : describeLevels(name, first);
+  const ofFirst = { context: describeShared(first), clause: `${describeSubject(name, experiment)} ${predicate}` };
+  if (others.length === 0) return [ofFirst];
+  const verb = first.kind === 'changes' ? 'it also changes' : 'the rows also differ';
+  const elsewhere = others.length > MAX_LISTED ? `in ${others.length} more cases` : list(others.map(describeShared));
+  return [ofFirst, { context: '', clause: `${verb} ${elsewhere}` }];
+}
+
+function describeChanges(name: FigureName, series: Series, changes: readonly Change[]): string {
+  const size = ({ before, after }: Change): number => Math.abs(after.value - before.value);
+  const largest = changes.toSorted((a, b) => size(b) - size(a)).slice(0, MAX_CHANGES);
+  const named = changes.filter((change) => largest.includes(change));
+  const clauses = named.map((change, index) => describeChange(name, series, change, named[index - 1]));
+  if (changes.length > MAX_CHANGES) clauses.push(`changes ${count(changes.length - MAX_CHANGES, 'more time')}`);
+  return joinClauses(clauses);
+}
+
+/**
+ * Returns `rises from 128 ms to 762 ms after "kill n2"`. Two loads are named, too, because they may have no single event between them.
+ * @param previous the change that the sentence names before this one; its value is not repeated
+ */
+function describeChange(name: FigureName, { variable }: Series, change: Change, previous: Change | undefined): string {
+  const { before, after } = change;
+  const describeEnd = (end: MeasuredValue): string => {
+    const value = describeValue(name, end);
+    return variable.kind === 'step' ? `${value} in "${end.line.place.step}"` : value;
+  };
+  const origin = previous?.after === before ? '' : `from ${describeEnd(before)}`;
+  const event = after.line.event === undefined ? '' : `after "${after.line.event}"`;
+  return joinWords([describeDirection(change), origin, `to ${describeEnd(after)}`, event]);
+}
+
+/** Names the rows of each level together, in the order of the sweep. */
+function describeLevels(name: FigureName, levels: Levels): string {
+  const { series, low, middle, high } = levels;
+  const describeLevel = (level: readonly MeasuredValue[]): string => {
+    const rows = level.map(({ line }) => line);
+    return `${describeRange(name, level)} ${describeRows(series, rows)}`;
+  };
+  const trend = findTrend(levels);
+  if (trend !== null) return `${describeDirection(trend)} from ${describeLevel([trend.before])} to ${describeLevel([trend.after])}`;
+  const position = (level: readonly MeasuredValue[]): number => levels.values.findIndex((value) => level.includes(value));
+  const inOrder = [low, middle, high].filter((level) => level.length > 0).sort((a, b) => position(a) - position(b));
+  return `is ${joinClauses(inOrder.map(describeLevel))}`;
+}
+
+function describeDirection({ before, after }: Change): string {
+  return after.value > before.value ? 'rises' : 'falls';
+}
+
+/** The clauses have lists of their own, so a comma also precedes the last one. */
+function joinClauses(clauses: readonly string[]): string {
+  return clauses.length === 1 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
+}
+
+/** Gives the values of a metric that differs in no series. It neither ranks them nor calls them equal. */
+function describeValues(metric: NamedMetric, experiment: Experiment): string {
+  const { name, readings: values, isDiffering } = metric;
+  if (FIGURES[name].countText !== undefined) return describeTotal(metric, experiment);
+  const subject = describeSubject(name, experiment);
+  const { lowest, highest } = findExtremes(values);
+  const [lowText, highText] = [describeValue(name, lowest), describeValue(name, highest)];
+  if (values.length === 1) return joinWords([subject, 'is', highText, describePlaceIn(experiment, highest.line.place)]);
+  const scope = describeScope(values, experiment);
+  if (values.every((value) => describeValue(name, value) === highText)) return `${subject} is ${highText} ${scope}`;
+  if (values.some(({ bound }) => bound !== null)) return `${subject} reaches ${highText} ${scope}`;
+  const range = `between ${lowText} and ${highText} ${scope}`;
+  if (highest.value <= (1 + NEARLY_EQUAL) * lowest.value) return `${subject} stays ${range}`;
+  return isDiffering ? `${subject} varies ${range}` : `${subject} varies ${range}, which may be noise`;
+}
+
+/** Says which measurements have these values, like `in the 3 phases` or `in "near" and "far"`. */
+function describeScope(values: readonly MeasuredValue[], experiment: Experiment): string {
+  const { loads, measurements } = experiment;
+  const steps = [...new Set(values.map(({ line }) => `"${line.place.step}"`))];
+  const areSingleLoads = loads.every(isSingleLoad);
+  if (areSingleLoads && steps.length <= MAX_LISTED) return `in ${list(steps)}`;
+  const hasPhases = measurements.some(({ place }) => place.events !== null);
+  const noun = hasPhases ? 'phases' : 'loads';
+  const number = describeNumber(values.length, measurements.length);
+  const namesSteps = !areSingleLoads && experiment.isOneOfSeveral && steps.length > 1;
+  return namesSteps ? `in ${number} ${noun} of ${list(steps)}` : `in ${number} ${noun}`;
+}
+
+function describeNumber(some: number, all: number): string {
+  if (some < all) return `${some} of ${all}`;
+  return all === 2 ? 'both' : `the ${all}`;
+}
+
+/** Adds up the failed or stale requests, like `7 of 55 reads were stale`. */
+function describeTotal({ name, readings, isDiffering }: NamedMetric, experiment: Experiment): string {
+  // If all failures are clearly in one measurement that has no neighbour, a total would spread them over the others.
+  const affected = readings.filter(({ value, bound }) => value > 0 || bound !== null);
+  const values = isDiffering && affected.length === 1 ? affected : readings;
+  const total = addCounts(values);
+  const isBound = values.some(({ bound }) => bound !== null);
+  const place = describeCommonPlace(values, experiment);
+  if (name === 'stale' && total.hits === 0 && !isBound) return joinWords(['no read was stale', place]);
+  return joinWords([isBound ? 'at least' : '', FIGURES[name].countText?.(total) ?? '', place]);
+}
+
+function describeCommonPlace(values: readonly MeasuredValue[], experiment: Experiment): string {
+  const [first, ...others] = values.map(({ line }) => line.place);
+  if (first === undefined) return '';
+  if (others.length === 0) return describePlaceIn(experiment, first);
+  const hasOneTime = first.afterMs !== null && others.every(({ afterMs }) => afterMs === first.afterMs);
+  if (hasOneTime) return `after ${first.afterMs} ms`;
+  // The total does not cover the other steps of the run.
+  const mustNameSteps = experiment.isOneOfSeveral && stepNames(experiment).length > 1;
+  return mustNameSteps ? describeScope(values, experiment) : '';
+}
+
+/** Returns one text for the values of several rows, like `100 to 120 ms`. */
+function describeRange(name: FigureName, values: readonly MeasuredValue[]): string {
+  if (isShownAsCount(name)) return describeCounts(values);
+  const { lowest, highest } = findExtremes(values);
+  const range = rangeText(valueText(FIGURES[name], lowest), valueText(FIGURES[name], highest));
+  return values.some(({ isUnreliable }) => isUnreliable) ? `${range} (${CAVEAT_MARK})` : range;
+}
+
+function describeValue(name: FigureName, value: MeasuredValue): string {
+  return describeRange(name, [value]);
+}
+
+/** The tables have the numbers of failed requests, and not their percentages. */
+function isShownAsCount(name: FigureName): boolean {
+  return name === 'failed' || name === 'failedReads';
+}
+
+function describeCounts(values: readonly MeasuredValue[]): string {
+  const { hits, trials } = addCounts(values);
+  return `${hits} of ${trials}`;
+}
+
+function addCounts(values: readonly MeasuredValue[]): Trials {
+  const hits = values.reduce((sum, { counts }) => sum + (counts?.hits ?? 0), 0);
+  const trials = values.reduce((sum, { counts }) => sum + (counts?.trials ?? 0), 0);
+  return { hits, trials };
+}
+
+/** Needs at least one value. */
+function findExtremes(values: readonly MeasuredValue[]): { readonly lowest: MeasuredValue; readonly highest: MeasuredValue } {
+  const lowest = values.reduce((least, each) => (each.value < least.value ? each : least));
+  const highest = values.reduce((greatest, each) => (each.value > greatest.value ? each : greatest));
+  return { lowest, highest };
+}

@@ -1,0 +1,99 @@
+/** Finds how a metric differs within a series: between neighbours in time, or between the rows of a sweep. */
+
+import { FIGURES, type FigureName, readingsOf } from '../../analysis/metrics/figures.ts';
+import type { Reading } from '../../analysis/metrics/line.ts';
+import { compareLines } from '../loads/differing-figures.ts';
+import type { Measurement } from '../loads/measurement.ts';
+import { findSeries, type Series } from './series.ts';
+
+export type MeasuredValue = Reading<Measurement>;
+
+/** Returns true if `high` exceeds `low` by more than noise. */
+type NoiseTest = (high: MeasuredValue, low: MeasuredValue) => boolean;
+
+/** A difference between an earlier and a later measurement of a series. */
+export interface Change {
+  readonly before: MeasuredValue;
+  readonly after: MeasuredValue;
+}
+
+/** The differences between each phase or load and the next one, in the order of time. */
+interface Changes {
+  readonly kind: 'changes';
+  readonly series: Series;
+  readonly changes: readonly Change[];
+}
+
+/** The values of the rows of a sweep, divided into the lowest, the highest, and all others. Each list is in the order of the sweep. */
+export interface Levels {
+  readonly kind: 'levels';
+  readonly series: Series;
+  readonly values: readonly MeasuredValue[];
+  readonly low: readonly MeasuredValue[];
+  readonly middle: readonly MeasuredValue[];
+  readonly high: readonly MeasuredValue[];
+}
+
+export type Difference = Changes | Levels;
+
+/** The series along one variable in which a metric differs. In a sweep of two parameters, these can be several. */
+export type ParallelDifferences = readonly [Difference, ...Difference[]];
+
+/** Returns an entry for each variable with which the metric differs. */
+export function findDifferences(name: FigureName, measurements: readonly Measurement[]): ParallelDifferences[] {
+  // Each comparison is another chance of a false difference, so the test allows for all measurements of the experiment.
+  const { exceeds } = compareLines(name, measurements);
+  const found: ParallelDifferences[] = [];
+  for (const parallel of findSeries(measurements)) {
+    const [first, ...others] = parallel.flatMap((series) => findDifference(name, series, exceeds) ?? []);
+    if (first !== undefined) found.push([first, ...others]);
+  }
+  return found;
+}
+
+function findDifference(name: FigureName, series: Series, exceeds: NoiseTest): Difference | null {
+  const values = readingsOf(FIGURES[name], series.measurements);
+  const isSequence = series.variable.kind === 'phase' || series.variable.kind === 'step';
+  return isSequence ? findChanges(series, values, exceeds) : findLevels(series, values, exceeds);
+}
+
+function findChanges(series: Series, values: readonly MeasuredValue[], exceeds: NoiseTest): Difference | null {
+  // A write counts for the phase in which it was due. If it then waits through a pause of the next phase, it raises the mean of its own
+  // phase. Such a value must not pass for an effect of the event that began this phase.
+  const isHigher: NoiseTest = (high, low) => !high.line.precedesOutage && exceeds(high, low);
+  const changes: Change[] = [];
+  for (const after of values) {
+    const previous = series.measurements[series.measurements.indexOf(after.line) - 1];
+    // A phase in which every write failed has no latency. The phases around it are no neighbours, so they are not compared.
+    const before = values.find(({ line }) => line === previous);
+    if (before === undefined) continue;
+    if (isHigher(after, before) || isHigher(before, after)) changes.push({ before, after });
+  }
+  return changes.length === 0 ? null : { kind: 'changes', series, changes };
+}
+
+/**
+ * Of 100, 103, 400, 700 and 690 ms, the low rows are those with 100 and 103 ms, and the high rows those with 700 and 690 ms. No low row
+ * exceeds another one by more than noise, and neither does a high row.
+ */
+function findLevels(series: Series, values: readonly MeasuredValue[], exceeds: NoiseTest): Difference | null {
+  const isAboveAnother = (value: MeasuredValue): boolean => values.some((other) => exceeds(value, other));
+  const isBelowAnother = (value: MeasuredValue): boolean => values.some((other) => exceeds(other, value));
+  const low = values.filter((value) => isBelowAnother(value) && !isAboveAnother(value));
+  const high = values.filter((value) => isAboveAnother(value) && !isBelowAnother(value));
+  const middle = values.filter((value) => !low.includes(value) && !high.includes(value));
+  return high.length === 0 ? null : { kind: 'levels', series, values, low, middle, high };
+}
+
+/**
+ * Returns the first and the last row if they are the extremes; otherwise null. Of 100, 690 and 700 ms, the last row is not the only
+ * high one, and "rises from 100 to 700 ms" would put the rise at the wrong value of the sweep.
+ */
+export function findTrend({ series, values, low, high }: Levels): Change | null {
+  const [before, after] = [values[0], values.at(-1)];
+  if (!series.isOrdered || before === undefined || after === undefined) return null;
+  const areExtremes = (low.includes(before) && high.includes(after)) || (high.includes(before) && low.includes(after));
+  // The times of a `stale-reads` step are points on one curve, and no settings to choose from.
+  const areAlone = series.variable.kind === 'time' || (low.length === 1 && high.length === 1);
+  return areExtremes && areAlone ? { before, after } : null;
+}

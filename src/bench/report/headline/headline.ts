@@ -1,0 +1,103 @@
+/**
+ * The headline of a scenario: its failure, or else the claim of its file, or else how its measurements differ. Lost writes and outages
+ * are named in each case.
+ */
+
+import { count } from '../../../lib/text.ts';
+import type { Run } from '../../analysis/loads.ts';
+import type { FigureName } from '../../analysis/metrics/figures.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import { type Headline, headlineFrom } from '../document.ts';
+import { explainConclusion } from '../explain/latency.ts';
+import { explainUnreplicated } from '../explain/load.ts';
+import { explainSlowFollower } from '../explain/recommendation.ts';
+import { areSteady, type Experiment, findLoadExperiments, isQuorumSweep } from '../loads/experiments.ts';
+import { type LabelledLoad, sweepsOf } from '../loads/labels.ts';
+import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
+import { failureSentences, hasShownClaim } from '../loads/verdict.ts';
+import { isSwept } from '../sweep.ts';
+import { factsOf } from '../sweep-analysis.ts';
+import { explainExperiment, explainMetric } from './comparisons.ts';
+import { chooseMetrics, findWorst, isFailure } from './named-metrics.ts';
+import { explainOutages } from './outages.ts';
+
+type Loads = readonly LabelledLoad[];
+
+/** @param focus the experiment whose measurements it compares; null if nothing was measured */
+export function scenarioHeadline(result: Run, loads: Loads, focus: Experiment | null): Headline {
+  const { shows, verdict } = result;
+  const failures = failureSentences(result);
+  if (failures.length > 0) return { ...headlineFrom([...failures, ...explainDamage(result, loads)]), isBad: verdict !== 'interrupted' };
+  if (shows !== undefined && hasShownClaim(result)) return headlineFrom(withClaim(shows, result, loads));
+  const findings = [...explainDamage(result, loads), ...explainFocus(focus, loads)];
+  if (findings.length === 0) return headlineFrom(explainSteps(result));
+  return headlineFrom([...findings, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
+}
+
+/** Returns the sentences about lost writes and outages. */
+export function explainDamage(result: Run, loads: Loads): string[] {
+  const losses = lossSentences(result, loads);
+  const unknownLosses = explainUnknownLosses(loads);
+  const outages = explainOutages(loads);
+  // Without a proven loss, the doubt must not displace a result as the first sentence.
+  return losses.length > 0 ? [...losses, ...unknownLosses, ...outages] : [...outages, ...unknownLosses];
+}
+
+/** Only a loss comes before the claim of the file. */
+function withClaim(claim: string, result: Run, loads: Loads): string[] {
+  return [...lossSentences(result, loads), claim, ...explainOutages(loads), ...explainUnknownLosses(loads)];
+}
+
+function explainFocus(focus: Experiment | null, all: Loads): string[] {
+  if (focus === null) return [];
+  return isLikeBench(focus) ? explainQuorumSweep(focus.loads, all) : explainExperiment(focus);
+}
+
+/** Returns the metrics whose values the headline gives about this experiment. */
+export function namedMetricNames(experiment: Experiment): FigureName[] {
+  if (isLikeBench(experiment)) return ['latency'];
+  return chooseMetrics(experiment).map(({ name }) => name);
+}
+
+/** A sweep of the quorum without failures has a model of its latency, and so a finer test than other experiments. */
+function isLikeBench(experiment: Experiment): boolean {
+  return isQuorumSweep(experiment.loads) && areSteady(experiment.loads) && !chooseMetrics(experiment).some(isFailure);
+}
+
+/** `rows` are the loads of the sweep. It also says what fresher reads cost, as `bench` does. */
+function explainQuorumSweep(rows: Loads, all: Loads): string[] {
+  const [first] = rows;
+  if (first === undefined) return [];
+  const { sweep } = first;
+  const isOnlySweep = sweepsOf(all).filter(isSwept).length === 1;
+  const conclusion = explainConclusion(factsOf(sweep), '`writes`', isOnlySweep ? null : sweep.step);
+  return explainOnlyReads(rows) ?? [...conclusion, ...explainSlowFollower(sweep.answer), ...explainStaleReads(rows)];
+}
+
+/** Returns a sentence if a read of a load was stale. */
+export function explainStaleReads(loads: Loads): string[] {
+  return explainWorst('stale', loads);
+}
+
+/** Returns the result of a run whose loads made no write; null for any other run. */
+export function explainOnlyReads(loads: Loads): string[] | null {
+  if (loads.length === 0 || !loads.every(({ rows }) => rows.every(hasOnlyReads))) return null;
+  const experiments = findLoadExperiments(loads);
+  const stalest = findWorst('stale', experiments) ?? experiments[0];
+  const staleReads = stalest === undefined ? [] : explainMetric('stale', stalest);
+  return [...explainWorst('failedReads', loads), ...explainWorst('readLatency', loads), ...staleReads];
+}
+
+/** Returns the sentences about the experiment with the greatest value of a metric; none if no value is above 0. */
+function explainWorst(name: FigureName, loads: Loads): string[] {
+  const worst = findWorst(name, findLoadExperiments(loads));
+  return worst === undefined ? [] : explainMetric(name, worst);
+}
+
+/** For a scenario without measurements. */
+function explainSteps({ steps }: Run): string[] {
+  const reads = steps.filter(({ kind, status }) => kind === 'get' && status !== 'skipped');
+  const missing = reads.filter(({ contradiction }) => contradiction !== undefined);
+  if (missing.length > 0) return [`${missing.length} of ${count(reads.length, 'read')} missed an acknowledged write.`];
+  return steps.length === 0 ? [] : ['The scenario ran to its end.'];
+}

@@ -1,0 +1,95 @@
+/** Chooses the experiment and the metrics that the headline is about. The first plot and the optional columns show the same ones. */
+
+import { FIGURE_NAMES, FIGURES, type FigureName, readingsOf } from '../../analysis/metrics/figures.ts';
+import { isUnended, type NotableFigure, notableFigures } from '../loads/differing-figures.ts';
+import { areSteady, type Experiment } from '../loads/experiments.ts';
+import { lostInAllSteps } from '../loads/losses.ts';
+import type { Measurement } from '../loads/measurement.ts';
+import { isSwept } from '../sweep.ts';
+import { findDifferences, type ParallelDifferences } from './differences.ts';
+
+export interface NamedMetric extends NotableFigure<Measurement> {
+  /** The headline has a sentence for each of these. Without any, it has one sentence that gives the values. */
+  readonly differences: readonly ParallelDifferences[];
+}
+
+/** Besides failed requests and stale reads, a headline names at most this many metrics that differ. */
+const MAX_DIFFERING = 2;
+const MAX_METRICS = 3;
+/** A metric can differ with several variables, and then needs a comparison for each. */
+const MAX_COMPARISONS = 4;
+
+/** Returns failed requests and stale reads, then the metrics that differ, and then those that do not. */
+export function chooseMetrics({ measurements }: Experiment): NamedMetric[] {
+  const notable = notableFigures(measurements);
+  // Lost writes and outages have their own sentences, which cover the whole run.
+  const comparable = notable.filter((metric) => metric.name !== 'lost' && metric.name !== 'outage' && !isElapsedTime(metric));
+  const metrics = comparable.map((metric) => ({ ...metric, differences: findDifferences(metric.name, measurements) }));
+  const harmful = metrics.filter(({ isHarmful }) => isHarmful);
+  const differing = metrics.filter(({ isHarmful, differences }) => !isHarmful && differences.length > 0);
+  const unchanged = metrics.filter(({ isHarmful, differences }) => !isHarmful && differences.length === 0);
+  // Beside failures or an outage, a steady latency of the remaining writes would only reassure falsely.
+  const shownUnchanged = notable.some(isFailure) ? [] : unchanged;
+  return limitComparisons([...harmful, ...differing.slice(0, MAX_DIFFERING), ...shownUnchanged].slice(0, MAX_METRICS));
+}
+
+function limitComparisons(metrics: readonly NamedMetric[]): NamedMetric[] {
+  const kept: NamedMetric[] = [];
+  let comparisons = 0;
+  for (const metric of metrics) {
+    comparisons += Math.max(1, metric.differences.length);
+    if (comparisons > MAX_COMPARISONS && kept.length > 0) break;
+    kept.push(metric);
+  }
+  return kept;
+}
+
+/** Returns true if requests failed, or if writes had an outage. */
+export function isFailure({ name, isHarmful }: NotableFigure<Measurement>): boolean {
+  return isHarmful && name !== 'stale' && name !== 'lost';
+}
+
+/** The lag of a follower that is away only says how much time has passed. The table has it, with a note. */
+function isElapsedTime({ name, readings }: NotableFigure<Measurement>): boolean {
+  return name === 'lag' && readings.some(({ line }) => line.lag?.away !== undefined);
+}
+
+/** Returns the experiment with the gravest harm, or else the first one in which a metric differs. Null if nothing was measured. */
+export function chooseExperiment(experiments: readonly Experiment[]): Experiment | null {
+  const harmed = findGravestHarm(experiments);
+  if (harmed !== undefined) return harmed;
+  const candidates = experiments.toSorted((a, b) => rankByDesign(a) - rankByDesign(b));
+  const differing = candidates.find((each) => chooseMetrics(each).some(({ differences }) => differences.length > 0));
+  return differing ?? candidates[0] ?? null;
+}
+
+function findGravestHarm(experiments: readonly Experiment[]): Experiment | undefined {
+  const withUnendedOutage = experiments.find(({ measurements }) => readingsOf(FIGURES.outage, measurements).some(isUnended));
+  const withLoss = experiments.find(({ loads }) => loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost));
+  // The figures are listed with the gravest harm first.
+  const harms = FIGURE_NAMES.filter((name) => FIGURES[name].isHarm);
+  const withOtherHarms = harms.flatMap((name) => findWorst(name, experiments) ?? []);
+  return withUnendedOutage ?? withLoss ?? withOtherHarms[0];
+}
+
+/** Returns the experiment that has the greatest value of a metric; undefined if none has a value above 0. */
+export function findWorst(name: FigureName, experiments: readonly Experiment[]): Experiment | undefined {
+  const figure = FIGURES[name];
+  let worst: Experiment | undefined;
+  let greatest = 0;
+  for (const experiment of experiments) {
+    if (figure.isMirror?.(experiment.measurements)) continue;
+    const own = Math.max(0, ...readingsOf(figure, experiment.measurements).map(({ value }) => value));
+    if (own > greatest) [worst, greatest] = [experiment, own];
+  }
+  return worst;
+}
+
+/** A scenario with a sweep is usually about this sweep, and a lone load usually only prepares another step. */
+function rankByDesign({ loads }: Experiment): number {
+  if (loads.some(({ sweep }) => isSwept(sweep))) return 0;
+  if (!areSteady(loads)) return 1;
+  if (loads.length > 1) return 2;
+  const isStaleReadsStep = loads.length === 0;
+  return isStaleReadsStep ? 3 : 4;
+}

@@ -1,0 +1,77 @@
+/** Words the outages of all steps. One outage does not show how much the next one would differ, so no sentence ranks them. */
+
+import { capitalised, count, list } from '../../../lib/text.ts';
+import { durationText, rangeText } from '../format.ts';
+import { eventsText, type LabelledLoad, whereOf } from '../loads/labels.ts';
+import { loadLines } from '../loads/load-lines.ts';
+import { joinWords } from './places.ts';
+
+/** A sentence gives the range of more outages than this. The table has each of them. */
+const MAX_OUTAGES = 3;
+
+/** An outage, with the line of the table in which it began. */
+interface ShownOutage {
+  readonly load: LabelledLoad;
+  readonly ms: number;
+  readonly hasEnded: boolean;
+  /** Like `after "kill n1"`. Empty if it began in the first phase, or if the table has no phases. */
+  readonly when: string;
+}
+
+/** Returns for each step a sentence about its outages that did not end, and one about those that did. */
+export function explainOutages(loads: readonly LabelledLoad[]): string[] {
+  return [...Map.groupBy(loads, ({ step }) => step)].flatMap(([step, loadsOfStep]) => {
+    const outages = findOutages(loadsOfStep);
+    const unended = outages.filter(({ hasEnded }) => !hasEnded);
+    const ended = outages.filter(({ hasEnded }) => hasEnded);
+    const clauses: string[] = [];
+    if (unended.length > 0) clauses.push(describeUnended(unended, loadsOfStep.length));
+    if (ended.length > 0) clauses.push(describeEnded(ended, loadsOfStep.length));
+    return clauses.map((clause) => (step === '' ? `${capitalised(clause)}.` : `In "${step}", ${clause}.`));
+  });
+}
+
+function findOutages(loads: readonly LabelledLoad[]): ShownOutage[] {
+  return loadLines(loads).flatMap((line) => {
+    const when = line.events.length === 0 ? '' : `after "${eventsText(line)}"`;
+    return line.outages.map(({ ms, ended_in: endedIn }) => ({ load: line.load, ms, hasEnded: endedIn !== null, when }));
+  });
+}
+
+/** The length of such an outage only says how long its load was. A load has at most one. */
+function describeUnended(outages: readonly ShownOutage[], loadCount: number): string {
+  const start = joinWords(['writes did not resume', commonTime(outages)]);
+  if (loadCount === 1) return `${start} before the load ended`;
+  if (outages.length === loadCount) return `${start} in any of the ${loadCount} loads`;
+  if (outages.length > MAX_OUTAGES) return `${start} in ${outages.length} of ${loadCount} loads`;
+  return `${start} ${list(outages.map(describeRow))}`;
+}
+
+function describeEnded(outages: readonly ShownOutage[], loadCount: number): string {
+  if (outages.length > MAX_OUTAGES) return summariseEnded(outages, loadCount);
+  const time = commonTime(outages);
+  const lengths = outages.map((outage) => joinWords([durationText(outage.ms), describeRow(outage), time === '' ? outage.when : '']));
+  const subject = outages.length === 1 ? 'an outage of writes' : 'outages of writes';
+  return joinWords([subject, time, 'lasted', list(lengths)]);
+}
+
+/** Returns a clause like `each of the 4 loads had an outage of 2.8 to 3.2 s`. */
+function summariseEnded(outages: readonly ShownOutage[], loadCount: number): string {
+  const lengthsMs = outages.map(({ ms }) => ms);
+  const range = rangeText(durationText(Math.min(...lengthsMs)), durationText(Math.max(...lengthsMs)));
+  if (loadCount === 1) return `writes had ${count(outages.length, 'outage')} of ${range}`;
+  const affected = new Set(outages.map(({ load }) => load)).size;
+  const subject = affected === loadCount ? `each of the ${loadCount} loads` : `${affected} of ${loadCount} loads`;
+  const object = affected === outages.length ? 'an outage' : 'outages';
+  return joinWords([subject, 'had', object, `of ${range}`, commonTime(outages)]);
+}
+
+/** Returns the time of these outages if they all follow the same event; otherwise nothing. */
+function commonTime(outages: readonly ShownOutage[]): string {
+  const [time = '', otherTime] = new Set(outages.map(({ when }) => when));
+  return otherTime === undefined ? time : '';
+}
+
+function describeRow({ load }: ShownOutage): string {
+  return whereOf({ step: '', swept: load.swept }).trim();
+}

@@ -1,0 +1,121 @@
+/**
+ * Divides the measurements of a run into experiments. An experiment is a sweep, a load with phases, single loads that follow each other,
+ * or a `stale-reads` step. The headline compares only within one experiment, because two of them may differ in everything.
+ */
+
+import { type ConditionName, differingConditions } from '../../analysis/conditions.ts';
+import type { Run } from '../../analysis/loads.ts';
+import type { Mark } from '../../analysis/schemas/result-schema.ts';
+import { beginningOf } from '../../analysis/timeline.ts';
+import { isSwept } from '../sweep.ts';
+import { eventsText, type LabelledLoad, sweepsOf } from './labels.ts';
+import { type LoadLine, loadLines } from './load-lines.ts';
+import type { Measurement } from './measurement.ts';
+import { staleMeasurements } from './stale-reads.ts';
+
+type Loads = readonly LabelledLoad[];
+
+export interface Experiment {
+  /** None for a `stale-reads` step. */
+  readonly loads: Loads;
+  /** The lines that the table of the run has for it, in their order. A long sweep has none for its phases. */
+  readonly measurements: readonly Measurement[];
+  /** True if other steps measure too, so that a sentence must say which step it is about. */
+  readonly isOneOfSeveral: boolean;
+}
+
+/** Returns the experiments with loads, and then the `stale-reads` steps. */
+export function findExperiments(run: Run, loads: Loads): Experiment[] {
+  const ofStaleSteps = staleMeasurements(run).map((measurements) => ({ loads: [], measurements }));
+  const all = [...findLoadExperiments(loads, run.marks), ...ofStaleSteps];
+  return all.map((experiment) => ({ ...experiment, isOneOfSeveral: all.length > 1 }));
+}
+
+/** @param marks the events of the run; without them, a change between two loads is given without its event */
+export function findLoadExperiments(loads: Loads, marks: readonly Mark[] = []): Experiment[] {
+  const groups = groupComparableLoads(loads).flatMap((group) => splitAtOtherLoads(group, loads));
+  return groups.map((own) => ({ loads: own, measurements: measureLoads(own, marks), isOneOfSeveral: groups.length > 1 }));
+}
+
+/** Returns the experiment of a run whose loads are the rows of one sweep. */
+export function sweepExperiment(loads: Loads): Experiment {
+  return { loads, measurements: measureLoads(loads, []), isOneOfSeveral: false };
+}
+
+/** Returns the loads that one chart can show: all single loads, all steady sweeps of one parameter, or else the loads of one step. */
+export function groupComparableLoads(loads: Loads): LabelledLoad[][] {
+  const groupName = (load: LabelledLoad): string => {
+    const { step, sweep } = load.sweep;
+    if (isSingleLoad(load)) return 'single loads';
+    const loadsOfStep = loads.filter((other) => other.sweep.step === step);
+    // A sweep of the quorum has a sentence and a plot of its own.
+    const isShared = areSteady(loadsOfStep) && sweep.parameter !== 'quorum';
+    return isShared ? `sweeps of ${sweep.parameter}` : `step ${step}`;
+  };
+  return [...Map.groupBy(loads, groupName).values()];
+}
+
+/** Two single loads are no neighbours if a sweep or a load with phases ran between them. */
+function splitAtOtherLoads(group: Loads, all: Loads): Loads[] {
+  if (!group.every(isSingleLoad)) return [group];
+  const otherLoadsBefore = (load: LabelledLoad): number => all.indexOf(load) - group.indexOf(load);
+  return [...Map.groupBy(group, otherLoadsBefore).values()];
+}
+
+function measureLoads(loads: Loads, marks: readonly Mark[]): Measurement[] {
+  return loadLines(loads).map((line) => {
+    if (line.phase !== null) return measurePhase(line, line.phase);
+    const { load } = line;
+    const place = { step: load.sweep.step, swept: load.swept, events: null, afterMs: null };
+    const previous = loads[loads.indexOf(load) - 1];
+    if (previous === undefined || !isSingleLoad(load)) return { ...line, place };
+    return { ...line, place, event: findOnlyEvent(previous, load, marks) };
+  });
+}
+
+function measurePhase(line: LoadLine, index: number): Measurement {
+  const { sweep, swept, timeline } = line.load;
+  const events = timeline?.phases.slice(1, index + 1).map(eventsText) ?? [];
+  return {
+    ...line,
+    place: { step: sweep.step, swept, events, afterMs: null },
+    event: events.at(-1),
+    precedesOutage: timeline?.outages.some(({ began_in: beganIn }) => beganIn === index + 1) ?? false,
+  };
+}
+
+/**
+ * Returns the event between two loads if nothing else distinguishes them. After `kill n2`, the loads differ in the nodes that are down,
+ * which is the same change. If the second load also has more clients, either change may explain a difference.
+ */
+function findOnlyEvent(before: LabelledLoad, after: LabelledLoad, marks: readonly Mark[]): string | undefined {
+  const between = marks.filter((mark) => beginningOf(mark) >= before.lastRow.ended_ms && beginningOf(mark) <= after.row.began_ms);
+  const [event] = between;
+  // One action has several marks if its nodes recovered at different times.
+  if (event === undefined || between.some(({ text }) => text !== event.text)) return undefined;
+  const differences = differingConditions([before, after]);
+  return differences.every((name) => explainsCondition(event, name, after)) ? event.text : undefined;
+}
+
+/** Returns true if this event has given the next load its value of the condition. */
+function explainsCondition(event: Mark, name: ConditionName, next: LabelledLoad): boolean {
+  // A load can have a quorum of its own, which replaces that of the event.
+  if (event.kind === 'quorum') return name === 'quorum' && event.quorum === next.row.quorum;
+  if (event.kind === 'network') return name === 'delay' || name === 'loss';
+  return name === 'down' || name === 'faults';
+}
+
+export function isSingleLoad({ sweep, timeline }: LabelledLoad): boolean {
+  return !isSwept(sweep) && timeline === undefined;
+}
+
+/** Returns true if these loads are the rows of one sweep of the quorum. */
+export function isQuorumSweep(loads: Loads): boolean {
+  const [sweep, other] = sweepsOf(loads);
+  return sweep?.sweep.parameter === 'quorum' && other === undefined && loads.length > 1;
+}
+
+/** Returns true if nothing happened during any of these loads. */
+export function areSteady(loads: Loads): boolean {
+  return loads.every(({ timeline }) => timeline === undefined);
+}

@@ -1,0 +1,33 @@
+/** A line of a table that the headline can name: its values, and its place in the run. */
+
+import type { Conditions } from '../../analysis/conditions.ts';
+import type { Line } from '../../analysis/metrics/line.ts';
+import type { Parameter } from '../../analysis/schemas/result-schema.ts';
+
+export interface Place {
+  /** The name of its step. */
+  readonly step: string;
+  /** The values that its step sweeps, like `{ delay: '100', quorum: '2' }`; none for a single load. */
+  readonly swept: Conditions;
+  /**
+   * For a phase, the events of its load so far, like `['kill n2', 'kill n4']`. The last one began it, and the first phase has none.
+   * Null for a whole load.
+   */
+  readonly events: readonly string[] | null;
+  /** For the reads of a `stale-reads` step, their time after the acknowledgement; otherwise null. */
+  readonly afterMs: number | null;
+}
+
+export interface Measurement extends Line {
+  readonly place: Place;
+  /** The event that alone distinguishes it from the previous phase or load; absent if there is none, or if several things changed. */
+  readonly event?: string | undefined;
+  /** True for a phase whose last writes may have waited through an outage that began in the next phase. */
+  readonly precedesOutage?: boolean;
+}
+
+/** Returns the value as the scenario file has it; empty if the step does not sweep this parameter. */
+export function sweptValue({ swept }: Place, parameter: Parameter): string {
+  const values: Partial<Record<Parameter, string | null | undefined>> = swept;
+  return values[parameter] ?? '';
+}
