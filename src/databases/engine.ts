@@ -9,6 +9,7 @@ import type { Advice } from '../lib/next-step.ts';
 import { parseJson } from '../lib/text.ts';
 import type { Ms } from '../lib/units.ts';
 import { formatVersion, type Version } from '../store/core/version.ts';
+import type { SnapshotReader } from './snapshot.ts';
 
 /** The server takes no writes because it does not lead, no requests because it starts or ends, or no more connections or requests. */
 export type Refusal = 'not_leader' | 'unreachable' | 'overloaded';
@@ -286,6 +287,8 @@ export interface PrimaryControl {
   keepUnapplied?(node: number): Promise<void>;
   /** Returns which sessions block the replay of a replica, with the statement that ends them; null if none does. Only reads. */
   whyReplayIsBlocked?(node: number): Promise<string | null>;
+  /** Connects to a node that is about to lead this epoch, to read what it has before its first write. */
+  connectForSnapshot(node: number, epoch: number): Promise<SnapshotReader>;
   /** Stops a primary that was fenced, in engines where it cannot become a replica. */
   retire?(node: number): Promise<void>;
   /** True if a replica can receive the log without applying it. Otherwise the gateway has to keep the log back. */

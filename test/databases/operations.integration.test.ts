@@ -16,7 +16,7 @@ import {
   senderFor,
 } from './operation-checks.ts';
 
-const ONLY_GATEWAY: readonly ChangeName[] = ['catchUp', 'hold', 'endHold', 'getStamps'];
+const ONLY_GATEWAY: readonly ChangeName[] = ['catchUp', 'hold', 'endHold', 'getStamps', 'turnSnapshotsOn', 'collectSnapshot'];
 const PAST_FAST_PATH = { 'If-None-Match': '"9.9"' };
 
 test.each(CHANGES)('the sample of %s has every parameter of the table', (name) => {

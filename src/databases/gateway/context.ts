@@ -5,6 +5,7 @@ import type { EngineName } from '../../store/api/store.ts';
 import type { Engine } from '../engine.ts';
 import type { Link } from './link.ts';
 import type { Processes } from './owners.ts';
+import type { PromotionSnapshots } from './promotion-snapshots.ts';
 import type { Reconciler } from './reconciler.ts';
 import type { Records } from './records.ts';
 import type { Servers } from './servers.ts';
@@ -46,4 +47,5 @@ export interface Context extends GatewayState, Omit<Host, 'records' | 'halt'> {
   readonly config: GatewayConfig;
   readonly servers: Servers;
   readonly reconciler: Reconciler;
+  readonly snapshots: PromotionSnapshots;
 }

@@ -23,6 +23,7 @@ import { Monitor } from './monitor.ts';
 import { GatewayNetwork } from './network.ts';
 import { Opening } from './opening.ts';
 import { promote } from './promotion.ts';
+import { PromotionSnapshots } from './promotion-snapshots.ts';
 import { EarlierQuorums } from './quorum.ts';
 import { changeQuorum } from './quorum-change.ts';
 import { Readings } from './readings.ts';
@@ -46,6 +47,7 @@ export class Gateway {
   readonly engine: Pick<Engine, 'read' | 'list' | 'scan' | 'stamps' | 'hidesPending' | 'comparesVersions'>;
   readonly servers: Servers;
   readonly trace: GatewayTrace;
+  readonly snapshots: Pick<PromotionSnapshots, 'turnOn' | 'collect'>;
   /** Called when a replica has started and accepts connections. */
   onReplicaStart: () => void = () => undefined;
   readonly #context: Context;
@@ -74,7 +76,10 @@ export class Gateway {
     this.config = config;
     this.engine = engine;
     this.servers = new Servers({ state, engine, time, processes, ids, title: traitsOf(config.engine).title });
-    this.#context = { ...state, ...host, config, servers: this.servers, reconciler: new Reconciler(state, engine, links) };
+    const reconciler = new Reconciler(state, engine, links);
+    const snapshots = new PromotionSnapshots(host);
+    this.snapshots = snapshots;
+    this.#context = { ...state, ...host, config, servers: this.servers, reconciler, snapshots };
     this.#opening = new Opening(this.#context);
     this.#monitor = new Monitor(this.#context, this.#opening, () => this.onReplicaStart());
     this.#backoff = new Backoff(this.#context, this.#opening);

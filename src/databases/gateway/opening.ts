@@ -210,11 +210,13 @@ export class Opening {
 
   async #install(phase: Phase): Promise<void> {
     if (phase.name !== 'installing') return;
-    const { leadership, reconciler, refills, rewinds, engine } = this.#context;
-    const { primary } = leadership.roles;
+    const { leadership, reconciler, refills, rewinds, snapshots, engine } = this.#context;
+    const { primary, epoch } = leadership.roles;
     const { incarnation } = phase;
     if (incarnation !== this.#version.incarnation) this.#version = { incarnation, text: await engine.version(primary) };
     await reconciler.reconcile(primary);
+    // In another phase, the reconciler may not have made the node the primary.
+    if (phase === leadership.phase) await snapshots.begin(epoch);
     const position = await engine.control?.positionOf?.(primary);
     if (phase === leadership.phase && engine.control !== null) {
       refills.primaryOpened(primary, incarnation);

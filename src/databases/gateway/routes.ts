@@ -22,6 +22,7 @@ import type { Handlers, Input, RequestRules } from '../../store/node/operation-r
 import { requestedWrite, writeHeaders, writeResponse } from '../../store/node/routes/write.ts';
 import { isInPage } from '../../store/node/store/key-order.ts';
 import { formatSeq, seqOf } from '../engine.ts';
+import { traitsOf } from '../traits.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import type { Gateway } from './gateway.ts';
 import { writeIf } from './preconditions.ts';
@@ -59,6 +60,7 @@ export function createServers(gateway: Gateway, { token, log, cluster = null, ro
       ...statusHandlers(shared, prover),
       ...adminHandlers(shared),
       ...stampsHandler(shared),
+      ...(traitsOf(gateway.config.engine).successor !== 'elected' && snapshotHandlers(gateway)),
       ...(rolePorts !== null && applicationHandlers(gateway, rolePorts)),
     };
     const serve = createApiApp(handlers, {
@@ -257,6 +259,17 @@ function stampsHandler({ gateway, node }: RouteContext): Handlers {
       const stamps = await gateway.servers.awaitResponse(node, STAMPS_MS, stampsOf(node, body.keys));
       return { stamps: [...stamps] };
     },
+  };
+}
+
+function snapshotHandlers({ snapshots }: Gateway): Handlers {
+  return {
+    turnSnapshotsOn: () => {
+      snapshots.turnOn();
+      return { is_on: true };
+    },
+
+    collectSnapshot: async () => ({ snapshot: await snapshots.collect() }),
   };
 }
 

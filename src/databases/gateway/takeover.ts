@@ -45,7 +45,7 @@ export class Takeover {
 
   /** Returns when the promotion has committed. After an error it has not, and the caller aborts it. */
   async run(before: Assessment): Promise<TakeoverResult> {
-    const { leadership, replicas, quorums, engine } = this.#context;
+    const { leadership, replicas, quorums, snapshots, engine } = this.#context;
     const { candidate, quorum } = this.#order;
     const assessment = await this.#stopWrites(before);
     const transfer = this.#transferOf(assessment);
@@ -57,6 +57,8 @@ export class Takeover {
     const seen = await this.#observeUnchanged(candidate, assessment);
     quorums.willUse(quorum);
     leadership.commitPromotion(candidate, { ...seen, position: seen.hasReplayFailed ? seen.position : seen.received }, quorum);
+    // A primary that is promoted again still has its clients, which could write before the snapshot begins.
+    if (candidate !== this.#oldPrimary) snapshots.prepare(candidate, leadership.roles.epoch);
     replicas.promoted(candidate);
     replicas.replaced(this.#oldPrimary, seen.received);
     return { assessment, candidate: seen };

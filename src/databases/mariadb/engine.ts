@@ -66,6 +66,7 @@ import {
   stepDown,
 } from './roles.ts';
 import { DATABASE, USERS } from './schema.ts';
+import { MariadbSnapshotReader } from './snapshot.ts';
 import { hasFirstStatement, hasWholeLog } from './whole-log.ts';
 
 /** Below max_connections of the configuration that kvctl writes, so that the control connection can always be opened. */
@@ -120,6 +121,7 @@ export class MariadbEngine implements Engine {
     positionOf: async (node) => (await this.#roleOf(node)).position,
     isLogRequest: (message) => message[PACKET_NUMBER_AT] === 0 && message[COMMAND_AT] === COM_BINLOG_DUMP,
     keepUnapplied: (node) => this.#replaced.keep(node),
+    connectForSnapshot: async (node) => new MariadbSnapshotReader(await this.#connectClient(node, 'repeatable read')),
     pausesReplay: true,
     setHeld: (node, isHeld) => this.#connections.withControl(node, (server) => (this.#appliers[node] as Applier).setHeld(server, isHeld)),
     whyReplayIsBlocked: async (node) =>
@@ -145,7 +147,8 @@ export class MariadbEngine implements Engine {
     this.#refusals = options.ports.map(() => new Refusals());
     this.#appliers = options.ports.map((_, node) => new Applier(() => this.#connect(node, USERS.admin, POOL_CONNECT_MS)));
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
-      openPooled: (node) => this.#connectClient(node),
+      // The gap locks of the server's default isolation level would make kvctl's writes block each other.
+      openPooled: (node) => this.#connectClient(node, 'read committed'),
       openControl: (node) => this.#connect(node, USERS.admin, CONTROL_CONNECT_MS),
       identify: startIdOf,
       close: (connection) => connection.close(),
@@ -404,10 +407,9 @@ export class MariadbEngine implements Engine {
     return (await this.status(primary)).position <= (await this.status(node)).position;
   }
 
-  /** Uses READ COMMITTED, because the gap locks of the server's default isolation level would make kvctl's writes block each other. */
-  async #connectClient(node: number): Promise<Connection> {
+  async #connectClient(node: number, isolation: 'read committed' | 'repeatable read'): Promise<Connection> {
     const client = await this.#connect(node, USERS.client, POOL_CONNECT_MS);
-    await client.query('set session transaction isolation level read committed').catch((error: unknown) => {
+    await client.query(`set session transaction isolation level ${isolation}`).catch((error: unknown) => {
       client.close();
       throw error;
     });

@@ -43,12 +43,14 @@ import {
   type WriteOutcome,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
+import type { SnapshotReader } from '../snapshot.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { managedClient } from './client.ts';
 import { readDrifts } from './drift.ts';
 import { FENCED } from './fence.ts';
 import { describeLowLimit, LIMITS_QUERY, type LimitsRow } from './limits.ts';
 import { BLOCKING_SESSIONS } from './locks.ts';
+import { PostgresSnapshotReader } from './snapshot.ts';
 import { compareWal } from './wal.ts';
 import { compareCopiedWal } from './wal-files.ts';
 
@@ -182,6 +184,7 @@ export class PostgresEngine implements Engine {
         await this.#query<BlockingSession>(node, BLOCKING_SESSIONS),
         (id) => `select pg_terminate_backend(${id})`,
       ),
+    connectForSnapshot: (node) => this.#connectForSnapshot(node),
     pausesReplay: true,
     setHeld: (node, isHeld) => this.#setHeld(node, isHeld),
     retire: async (node) => void (await this.#query(node, SHUT_DOWN)),
@@ -258,6 +261,11 @@ export class PostgresEngine implements Engine {
     } catch (error) {
       return error instanceof DatabaseError && error.code === CANNOT_CONNECT_NOW && !error.message.includes('shutting down');
     }
+  }
+
+  async #connectForSnapshot(node: number): Promise<SnapshotReader> {
+    const { client } = await this.#connect(node, POOL_CONNECT_MS);
+    return new PostgresSnapshotReader(client);
   }
 
   async version(node: number): Promise<string> {

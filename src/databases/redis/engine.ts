@@ -44,6 +44,7 @@ import {
 import { Connections } from '../gateway/connections.ts';
 import { ReconnectingClient } from '../reconnecting-client.ts';
 import { ReplacedData } from '../replaced-data.ts';
+import type { SnapshotContents, SnapshotReader } from '../snapshot.ts';
 import { shareSettings } from './accounts.ts';
 import {
   type AppendOnlyFile,
@@ -163,6 +164,7 @@ export class RedisEngine implements Engine {
     fence: (node, isPromoting = false) => this.#fence(node, isPromoting),
     keepData: (node, source) => this.#keepData(node, source),
     isLogRequest: (message) => message.includes('SYNC\r\n'),
+    connectForSnapshot: async (_, epoch) => this.#snapshotReader(epoch),
     pausesReplay: false,
     setHeld: async (node, isHeld) =>
       void (isHeld && (await this.#connections.withControl(node, (client) => client.sendCommand(NO_TIMEOUT)))),
@@ -178,6 +180,8 @@ export class RedisEngine implements Engine {
   readonly #writable = new Set<number>();
   /** By node: why the data of this incarnation could not be set aside at the last attempt. */
   readonly #notKept = new Map<number, { readonly incarnation: string; readonly finding: string }>();
+  /** The number of the newest write that the last promoted node had before its epoch. */
+  #inherited: { readonly epoch: number; readonly head: number } | null = null;
   #lastSerial = 0;
   #sentMarks = 0;
   /** By node: the file that has a mark, and the offset at which the node has the first mark of its session. */
@@ -211,6 +215,7 @@ export class RedisEngine implements Engine {
       const counter = await client.sendCommand<string | null>(['GET', COUNTER]);
       const seq = Number(counter ?? 0);
       const seqInEpoch = (epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE);
+      if (seq < seqInEpoch) this.#inherited = { epoch, head: seq };
       const commands = [UNFENCE, UNPAUSE, this.#nextMark(epoch)];
       // In the log, a needless SET would look like the write of a client.
       if (counter === null || seqInEpoch !== seq) commands.push(['SET', COUNTER, `${seqInEpoch}`]);
@@ -219,6 +224,18 @@ export class RedisEngine implements Engine {
       this.#writable.add(node);
       this.#marked.set(node, { ...report, file });
     });
+  }
+
+  /**
+   * One script numbers and stores each write, so the counter shows which writes a node has. `lead` moves the counter into the new epoch,
+   * so the snapshot is the value that `lead` has found, and needs no call.
+   */
+  #snapshotReader(epoch: number): SnapshotReader {
+    const read = async (): Promise<SnapshotContents> => {
+      if (this.#inherited?.epoch !== epoch) throw new Error(`${COUNTER} was beyond the earlier epochs`);
+      return { head: this.#inherited.head };
+    };
+    return { begin: async () => undefined, read, close: () => undefined };
   }
 
   async #fence(node: number, isPromoting: boolean): Promise<void> {

@@ -161,6 +161,21 @@ export const endHoldResponse = z.object({ was_held: z.boolean() });
 export const stampsResponse = z.object({ stamps: z.array(z.string()) });
 export const stampsRequest = z.strictObject({ keys: z.array(z.string()).check(z.minLength(1)) });
 
+/** What a promoted node of a database had before the first write of its epoch. It has either `head` or `rows`. */
+const promotionSnapshot = z.object({
+  epoch: z.int(),
+  head: described(z.optional(versionText), 'For Redis: the newest write that the node had'),
+  rows: described(
+    z.optional(z.array(z.object({ key: z.string(), version: versionText }))),
+    'For PostgreSQL and MariaDB: the newest write that the node had of each key, which may be a delete',
+  ),
+});
+export type PromotionSnapshot = z.infer<typeof promotionSnapshot>;
+export const snapshotsOnResponse = z.object({ is_on: z.boolean() });
+export const collectedSnapshotResponse = z.object({
+  snapshot: described(z.nullable(promotionSnapshot), 'Null if all snapshots were collected'),
+});
+
 const engineFacts = z.object({
   /** The name of the database with its version, for example `PostgreSQL 15.18`. */
   version: z.string(),

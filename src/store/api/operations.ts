@@ -263,6 +263,24 @@ export const OPERATIONS = {
     body: { schema: 'stampsRequest', example: '{"keys": ["a"]}' },
     response: 'stampsResponse',
   },
+  turnSnapshotsOn: {
+    method: 'POST',
+    path: '/admin/snapshots',
+    summary: 'From now on, record what each promoted node has before its first write',
+    only: WITH_APPLICATIONS,
+    isStrict: true,
+    body: 'empty',
+    response: 'snapshotsOnResponse',
+  },
+  collectSnapshot: {
+    method: 'POST',
+    path: '/admin/snapshots/collect',
+    summary: 'Return and remove the oldest snapshot of a promotion',
+    only: WITH_APPLICATIONS,
+    isStrict: true,
+    body: 'empty',
+    response: 'collectedSnapshotResponse',
+  },
 } as const satisfies Record<string, Operation>;
 
 export type Operations = typeof OPERATIONS;

@@ -11,6 +11,7 @@ import type * as z from 'zod/mini';
 import { type HttpRequest, type HttpResponse, sendRequest } from '../../io/http.ts';
 import {
   catchUpsResponse,
+  collectedSnapshotResponse,
   type Dump,
   type DumpHeader,
   dumpHeader,
@@ -30,6 +31,7 @@ import {
   nodeStatus,
   type PromoteRequest,
   type PromoteResponse,
+  type PromotionSnapshot,
   promoteResponse,
   quorumResponse,
   type ReadResponse,
@@ -40,6 +42,7 @@ import {
   rolledBackHeader,
   rolledBackItem,
   seenResponse,
+  snapshotsOnResponse,
   stampsResponse,
   type TraceItem,
   traceResponse,
@@ -248,6 +251,17 @@ export class KvClient {
   /** Throws `not_found` if the leader's database cannot tell which keys were written. */
   async stamps(url: string, keys: readonly string[]): Promise<readonly string[]> {
     return (await this.#call({ method: 'POST', url, path: '/admin/stamps' }, stampsResponse, JSON.stringify({ keys }))).stamps;
+  }
+
+  /** Makes the gateway of a database record what each promoted node has before its first write. Throws `not_found` if it cannot. */
+  async turnSnapshotsOn(url: string): Promise<void> {
+    await this.#call({ method: 'POST', url, path: '/admin/snapshots' }, snapshotsOnResponse, '{}');
+  }
+
+  /** Returns the oldest of these snapshots, which the gateway then forgets; null if there is none. */
+  async collectSnapshot(url: string, signal: AbortSignal): Promise<PromotionSnapshot | null> {
+    const path = '/admin/snapshots/collect';
+    return (await this.#call({ method: 'POST', url, path, signal }, collectedSnapshotResponse, '{}')).snapshot;
   }
 
   /** Like `logStatus`, but throws `not_caught_up` if a running follower has not applied the log in time. */

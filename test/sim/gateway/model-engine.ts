@@ -14,6 +14,7 @@ import {
   unknownOutcome,
   type WriteOutcome,
 } from '../../../src/databases/engine.ts';
+import type { SnapshotReader } from '../../../src/databases/snapshot.ts';
 import { byReseeding } from '../../../src/databases/stuck-replica.ts';
 import { type Time, within } from '../../../src/io/wait.ts';
 import type { Advice } from '../../../src/lib/next-step.ts';
@@ -52,6 +53,7 @@ export class ModelEngine implements Engine {
       ...(flavor === 'mariadb' && { positionOf: async (node) => (await this.status(node)).position }),
       fence: (node) => this.#change('fence', node, (server) => server.fence()),
       maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
+      connectForSnapshot: (node) => this.#connectForSnapshot(node),
       whyReplayIsBlocked: (node) => this.#call(node, ({ isBlocked }) => (isBlocked ? 'a session blocks its replay' : null)),
       setHeld: (node, isHeld) => this.#change('hold', node, (server) => Object.assign(server, { isHeld })),
       ...(flavor === 'mariadb' && { keepUnapplied: (node) => this.#call(node, (server) => server.setAside()) }),
@@ -146,6 +148,21 @@ export class ModelEngine implements Engine {
       }
       Object.assign(server, { role: wanted, isFenced: true, rejectedIn: 0, hasConnected: role === 'replica' && rejectedIn <= epoch });
     });
+  }
+
+  /** Each record of the model has a key of its own. */
+  async #connectForSnapshot(node: number): Promise<SnapshotReader> {
+    this.#cluster.observer.sent?.('snapshot', node);
+    const connectedTo = await this.#call(node, ({ starts }) => starts, false);
+    const onConnection = <T>(work: (server: ModelServer) => T): Promise<T> => {
+      if (this.#cluster.server(node).starts !== connectedTo) return Promise.reject(new Error('the connection broke'));
+      return this.#call(node, work, false);
+    };
+    const seqByKey = new Map<string, number>();
+    const begin = ({ log, applied }: ModelServer): void => {
+      for (const record of log.slice(0, applied)) if (record.key !== null) seqByKey.set(record.key, seqOf(record));
+    };
+    return { begin: () => onConnection(begin), read: () => onConnection(() => ({ seqByKey })), close: () => undefined };
   }
 
   async #keepData(node: number, source: number): Promise<void> {

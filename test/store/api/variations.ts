@@ -25,6 +25,8 @@ export const SAMPLES: Readonly<Record<ChangeName, Sample>> = {
   hold: { query: CATCH_UP, body: {} },
   endHold: { query: {}, body: {} },
   getStamps: { query: {}, body: { keys: ['a'] } },
+  turnSnapshotsOn: { query: {}, body: {} },
+  collectSnapshot: { query: {}, body: {} },
 };
 
 export interface Variation extends Readonly<Record<Part, Pairs>> {
