@@ -12,8 +12,19 @@ import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 /** @param primary its status, which was read just before */
 export async function replicaStatuses(context: Context, primary: EngineStatus): Promise<ReplicaStatus[]> {
   const { servers, leadership, time } = context;
+  const { epoch } = leadership.roles;
+  const isPromotedButClosed = leadership.promotedAtPosition !== null;
   const isSampled = (await tryWithin(POLL_TIMEOUT_MS, servers.samplePrimary(), time)) !== null;
-  return Promise.all(servers.except(leadership.roles.primary).map((node) => replicaStatus(context, node, { ...primary, isSampled })));
+  const replicas = servers.except(leadership.roles.primary);
+  const statuses = await Promise.all(replicas.map((node) => replicaStatus(context, node, { ...primary, isSampled })));
+  // From the commit of a promotion until the new primary opens, the nodes change their roles and their logs. A node that has all writes
+  // then seems to be in another log than the primary, and would be reported as lacking every write since the start of the cluster.
+  const hasMetChangeOfRoles = isPromotedButClosed || leadership.roles.epoch !== epoch;
+  return hasMetChangeOfRoles ? statuses.map(withUnknownLag) : statuses;
+}
+
+function withUnknownLag({ is_behind: _, ...status }: ReplicaStatus): ReplicaStatus {
+  return { ...status, lag_records: null };
 }
 
 interface Primary extends EngineStatus {

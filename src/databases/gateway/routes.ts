@@ -226,6 +226,8 @@ function adminHandlers({ gateway, node, id }: RouteContext): Handlers {
       gateway.requireLeader(node);
       const status = await gateway.servers.observe(node, NODE_STATUS_TIMEOUT_MS);
       const replicas = await gateway.replicas(status);
+      // A promotion may have replaced the node meanwhile, and its report would then carry the epoch of its successor.
+      gateway.requireLeader(node);
       return { node: id, epoch: gateway.roles.epoch, head: formatSeq(status.head), replicas };
     },
 

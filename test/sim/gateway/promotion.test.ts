@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Gateway } from '../../../src/databases/gateway/gateway.ts';
 import { Prng } from '../../../src/lib/prng.ts';
+import { knownLagMs } from '../../../src/store/api/lag.ts';
 import { consecutiveSeeds } from '../../support/seeds.ts';
 import { ModelCluster } from './model-cluster.ts';
 import type { Flavor } from './model-server.ts';
@@ -42,6 +43,21 @@ async function promoteDuring({ time }: ModelCluster, gateway: Gateway, action: (
 }
 
 describe.each(PROMOTED_BY_GATEWAY)('a promotion of %s', (flavor) => {
+  test('invents no lag for a node that has all writes', async () => {
+    const IDLE_MS = 20_000;
+    for (const seed of SEEDS) {
+      const { cluster, gateway } = await startWithWrite(flavor, seed);
+      await cluster.time.run(cluster.time.delay(IDLE_MS));
+      const lagsMs: number[] = [];
+      await promoteDuring(cluster, gateway, async () => {
+        const { replicas } = await gateway.status(gateway.roles.primary);
+        lagsMs.push(...replicas.flatMap((replica) => knownLagMs(replica) ?? []));
+      });
+      expect(lagsMs).toContain(0);
+      expect(Math.max(...lagsMs), `seed ${seed}`).toBeLessThan(IDLE_MS);
+    }
+  });
+
   test('has a snapshot with all earlier writes, and with no write of the new primary', async () => {
     for (const seed of SEEDS) {
       const { cluster, gateway } = await startWithWrite(flavor, seed);
