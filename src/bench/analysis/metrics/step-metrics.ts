@@ -150,7 +150,8 @@ export const ACCOUNT_METRICS: readonly Metric<LossAccount>[] = [
     names: ['lost_total'],
     meaning: 'number of acknowledged writes of all steps that [were lost](verdicts.md#lost-writes)',
     covers: 'lost_writes',
-    needs: 'a leader at the end. It is only a lower bound if a key is written again during the load in which the leader changes',
+    needs:
+      'a leader at the end. It may be only a lower bound if a load writes a key again after the leader has changed, unless that was a promotion of PostgreSQL, MariaDB or Redis',
     value: ({ lost, is_exact: isExact }) => (isExact ? lost : { atLeast: lost }),
     bound: ({ is_exact: isExact }) => (isExact ? null : MORE_LOST_IN_TOTAL),
   },

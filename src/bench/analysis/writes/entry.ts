@@ -24,13 +24,14 @@ export interface Entry extends Write {
    * - `kept`: the leader had it when it was last read. A later change of the leader can still lose it.
    * - `lost`: see loss-proof.ts.
    * - `unknown`: its key was written again between a change of the leader and the next reading, which may hide a loss.
+   *   The snapshot of a database's promotion prevents that (snapshot-chain.ts).
    *
    * The last two are final, so a loss is counted once, and stays counted.
    */
   fate: 'open' | 'kept' | 'lost' | 'unknown';
 }
 
-type Fates = Record<'lost' | 'unknown', number>;
+export type Fates = Record<'lost' | 'unknown', number>;
 
 /** What became of the writes of one step. Each row of a sweep is a step. */
 export class StepTally {

@@ -1,16 +1,22 @@
 /**
- * Has each acknowledged write on one cluster, with its step and its fate (entry.ts). A reading of the leader settles the fates.
+ * Records each acknowledged write on one cluster, with its step and its fate (entry.ts).
+ *
+ * A write is `open` at first. After a change of the leader, write-audit.ts reads the rows of the new leader, and passes this *reading* to
+ * `judge`. A final reading *settles* the ledger: each write becomes `lost` (loss-proof.ts), `unknown` or `kept`. A later change of the
+ * leader can still lose a kept write, so the next reading judges it again.
  *
  * The kept writes of a key form a stack. A leader that has a write also has those below it, so a reading looks only at the top. Its
  * cost therefore depends on the keys and on the new writes, and not on the writes that earlier readings have settled.
  */
 import { compareDumpedVersions, isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
+import type { PromotionSnapshot } from '../../../store/api/api.ts';
 import type { Contradiction, Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
-import type { Entry, StepTally, Version, Write } from './entry.ts';
+import type { Entry, Fates, StepTally, Version, Write } from './entry.ts';
 import { LeaderHistory, threatTo } from './leader-history.ts';
 import { type LeaderRows, LossProof, type Traits } from './loss-proof.ts';
+import { SnapshotChain } from './snapshot-chain.ts';
 
 export interface Reading {
   readonly atMs: Ms;
@@ -26,6 +32,12 @@ export interface LossPeriod {
   readonly toMs: Ms;
 }
 
+/** The last final reading. */
+interface Settlement extends Omit<Reading, 'isFinal'> {
+  /** How many of `LeaderHistory.changes` came before it. */
+  readonly changes: number;
+}
+
 export class WriteLedger {
   readonly history: LeaderHistory;
   readonly lossPeriods: LossPeriod[] = [];
@@ -34,31 +46,38 @@ export class WriteLedger {
   readonly #traits: Traits;
   /** The writes since the last final reading, in the order of their acknowledgements. */
   #recent: Entry[] = [];
-  /** By key, in ascending order of the versions. A quorum can decide the fate of a whole stack, so the writes that had one have their own. */
+  /** The snapshots of the promotions since the last final reading. */
+  #snapshots = new SnapshotChain();
+  /**
+   * The stacks of kept writes by key, each in ascending order of the versions. The top of a stack decides for all of it, and a quorum can
+   * prove that a write has survived. So the writes that had the full quorum have stacks of their own.
+   */
   readonly #kept = { withQuorum: new Map<string, Entry[]>(), others: new Map<string, Entry[]>() };
   readonly #newest = new Map<string, Entry>();
   /** When each key was last deleted. A delete that failed may still have happened. */
   readonly #deletedMs = new Map<string, Ms>();
-  /** The last final reading, and the number of the changes before it. */
-  #settled = { atMs: Number.NEGATIVE_INFINITY, epoch: 0, rows: new Map() as LeaderRows, changes: 0 };
+  #settled: Settlement = { atMs: Number.NEGATIVE_INFINITY, epoch: 0, rows: new Map(), changes: 0 };
+  /** The highest epoch of the last final reading and the writes since. */
   #newestEpoch = 0;
-  /** The number of counted writes that can still be lost, and the steps that have threatened them since the last final reading. */
+  /** The number of counted writes (`isCounted`) that are open or kept, and so can still be lost. */
   #countedAtStake = 0;
-  readonly #pending = new Set<StepTally>();
+  /** The steps that may have lost some of them since the last final reading. */
+  readonly #pendingSteps = new Set<StepTally>();
 
   constructor(traits: Traits, leader: string) {
     this.#traits = traits;
     this.history = new LeaderHistory(leader);
   }
 
-  /** True if the leader has changed since the last final reading. */
+  /** True if the leader has changed since the last final reading, and any write came before that, even one of a warm-up. */
   get needsReading(): boolean {
-    return this.isPending || (this.#newest.size > 0 && this.history.changedMs > this.#settled.atMs);
+    const hasLeaderChanged = this.history.changedMs > this.#settled.atMs;
+    return this.isCountPending || (hasLeaderChanged && this.#newest.size > 0);
   }
 
-  /** True if that may have lost a write which the account counts. */
-  get isPending(): boolean {
-    return this.#pending.size > 0;
+  /** True if a step may have lost a counted write, and no final reading has followed. Until one does, the count is not exact. */
+  get isCountPending(): boolean {
+    return this.#pendingSteps.size > 0;
   }
 
   /** The newest acknowledged write of each key. */
@@ -101,20 +120,25 @@ export class WriteLedger {
   addThreat(step: StepTally): void {
     if (this.#countedAtStake === 0) return;
     step.isPending = true;
-    this.#pending.add(step);
+    this.#pendingSteps.add(step);
   }
 
-  /** Frees memory in a run without an account, whose later reads depend only on the newest write of each key. */
+  /** Call it before `judge` for the first reading after the promotion. */
+  addSnapshot(snapshot: PromotionSnapshot): void {
+    this.#snapshots.add(snapshot);
+  }
+
+  /** Frees memory in a run that does not count lost writes. Its later reads depend only on the newest write of each key. */
   forgetOverwritten(): void {
     this.#recent = this.#recent.filter((entry) => this.#newest.get(entry.key) === entry);
   }
 
   /** Returns true for a leader that has missed its own replacement. Its data do not show what the cluster has. */
   isOutdated(epoch: number): boolean {
-    return this.#followsOwnRules && epoch < this.#newestEpoch;
+    return this.#hasOwnGuarantees && epoch < this.#newestEpoch;
   }
 
-  /** Returns what a reading proves, or without one, what the versions alone prove. Only a final reading settles the fates. */
+  /** Returns what a reading proves, or without one, what the versions and snapshots prove. Only a final reading settles the fates. */
   judge(reading: Reading | null): LossProof {
     const proof = new LossProof({
       traits: this.#traits,
@@ -122,6 +146,7 @@ export class WriteLedger {
       rows: reading?.rows ?? null,
       settledMs: this.#settled.atMs,
       recent: this.#recent,
+      snapshots: this.#snapshots,
       mayBeDeleted: (write) => this.mayBeDeleted(write),
     });
     if (reading !== null) this.lastRead = { atMs: reading.atMs, proof };
@@ -132,14 +157,19 @@ export class WriteLedger {
   /** Closes the writes that are proven to be lost, and returns them. */
   closeLost(proof: LossProof): Entry[] {
     const lost = this.#recent.filter((entry) => entry.fate === 'open' && proof.isLost(entry));
-    for (const stack of this.#stacks()) while (stack.length > 0 && proof.isLost(stack.at(-1) as Entry)) lost.push(stack.pop() as Entry);
+    for (const stack of this.#stacks()) {
+      const lastSurvivor = stack.findLastIndex((entry) => !proof.isLost(entry));
+      for (const entry of stack.splice(lastSurvivor + 1)) lost.push(entry);
+    }
     this.#close(lost, 'lost');
     return lost;
   }
 
   /**
-   * Counts the lost writes of one load, by its own proof if the reading was not final. This count includes the warm-up, so the account
-   * then includes its lost writes, too.
+   * Returns the metrics `lost` and `lost_unprotected` of one load. It accepts the proof of a reading that was not final.
+   *
+   * These metrics include the warm-up of the load, which the count of the run leaves out. So that the run does not report fewer lost writes
+   * than its load, the lost writes of the warm-up are added to the step here.
    */
   countLost(ofLoad: readonly Entry[], proof: LossProof): { readonly lost: number; readonly unprotected: number } {
     const proven = ofLoad.filter((entry) => entry.fate === 'open' && proof.isLost(entry));
@@ -163,89 +193,125 @@ export class WriteLedger {
     const isMissed = version === null ? !this.mayBeDeleted(newest) : this.#precedes(version, newest);
     if (!isMissed) return null;
     if (newest.fate === 'lost') return newest.kind === 'delete' ? 'lost_delete' : 'lost';
-    const isThreatened = this.history.changedMs >= this.#seenMs(newest) || (newest.fate === 'open' && newest.node !== this.history.leader);
-    if (isThreatened || newest.fate === 'unknown') return 'stale_or_lost';
+    const hasLeaderChanged = this.history.changedMs >= this.#lastSeenMs(newest);
+    const isOfReplacedLeader = newest.fate === 'open' && newest.node !== this.history.leader;
+    if (hasLeaderChanged || isOfReplacedLeader || newest.fate === 'unknown') return 'stale_or_lost';
     return newest.kind === 'delete' ? 'deleted' : 'stale';
   }
 
-  /** A replaced leader acknowledges lower versions than its successor did before. */
+  /**
+   * Returns true if a version of the write's key came before the write. That is usually a lower version. But a replaced leader can
+   * acknowledge 1.5 after its successor has acknowledged 2.1, and then the times decide.
+   */
   #precedes(version: Version, write: Entry): boolean {
     const order = compareDumpedVersions(version, write.version);
     if (order <= 0) return order < 0;
-    const others = [this.#recent, ...Object.values(this.#kept).map((stacks) => stacks.get(write.key) ?? [])].flat();
-    return others.some((other) => compareDumpedVersions(other.version, version) === 0 && other.acknowledgedMs < write.sentMs);
+    const { withQuorum, others } = this.#kept;
+    const candidates = [...this.#recent, ...(withQuorum.get(write.key) ?? []), ...(others.get(write.key) ?? [])];
+    return candidates.some((other) => compareDumpedVersions(other.version, version) === 0 && other.acknowledgedMs < write.sentMs);
   }
 
-  /** Only the rules of kvctl's own nodes are known. They do not hold for nodes that may all have lost their data. */
-  get #followsOwnRules(): boolean {
+  /**
+   * True if the guarantees of kvctl's own protocol apply: epochs only grow, and a safe promotion keeps each write that had its quorum.
+   * They do not apply to a database, or after a restart of nodes that keep their data only in memory.
+   */
+  get #hasOwnGuarantees(): boolean {
     const { hasGateway, isDurable } = this.#traits;
-    return !hasGateway && (isDurable || this.history.restartSince(this.#settled.atMs) === undefined);
+    if (hasGateway) return false;
+    return isDurable || this.history.restartSince(this.#settled.atMs) === undefined;
   }
 
   #settle(proof: LossProof, { atMs, epoch, rows }: Reading): void {
     const lost = this.closeLost(proof);
-    // The account needs more than the promise of a quorum, and any loss shows that the promise was broken.
-    const isPromiseProven = this.#followsOwnRules && lost.length === 0;
-    const hasDestroyedEarlierRows = lost.some((entry) => this.#destroyerOf(entry) !== undefined);
-    const isInDoubt = (entry: Entry): boolean => {
-      if (isPromiseProven && entry.quorum === 'full' && this.history.isProtected(entry, this.#seenMs(entry))) return false;
-      // All rows of a sweep write the same keys, and the followers catch up between two rows.
-      if (!hasDestroyedEarlierRows && this.#destroyerOf(entry) !== undefined) return false;
+    // Any loss shows that the quorum cannot be relied on in this run.
+    const isQuorumReliable = this.#hasOwnGuarantees && lost.length === 0;
+    // Row 2 of a sweep overwrites the keys of row 1, which could hide that a write of row 1 was lost. kvctl waits for the reachable
+    // followers between rows, so it assumes that a new leader in row 2 has the writes of row 1, unless one of them is proven to be lost.
+    const areEarlierRowsIntact = lost.every((entry) => !this.#isThreatenedByLaterRow(entry));
+    const isUnknown = (entry: Entry): boolean => {
+      if (isQuorumReliable && entry.quorum === 'full' && this.history.isProtected(entry, this.#lastSeenMs(entry))) return false;
+      if (areEarlierRowsIntact && this.#isThreatenedByLaterRow(entry)) return false;
       return this.#mayHideLoss(entry, proof);
     };
-    for (const stack of this.#stacks()) if (stack.length > 0 && isInDoubt(stack.at(-1) as Entry)) this.#close(stack.splice(0), 'unknown');
+
+    for (const stack of this.#stacks()) {
+      const top = stack.at(-1);
+      if (top !== undefined && isUnknown(top)) this.#close(stack.splice(0), 'unknown');
+    }
     const open = this.#recent.filter(({ fate }) => fate === 'open');
-    const { doubtful = [], kept = [] } = Object.groupBy(open, (entry) => (isInDoubt(entry) ? 'doubtful' : 'kept'));
-    this.#close(doubtful, 'unknown');
-    for (const entry of kept.sort((a, b) => compareDumpedVersions(a.version, b.version))) this.#keep(entry);
-    for (const step of this.#pending) step.isPending = false;
-    this.#pending.clear();
+    const { unknown = [], kept = [] } = Object.groupBy(open, (entry) => (isUnknown(entry) ? 'unknown' : 'kept'));
+    this.#close(unknown, 'unknown');
+    kept.sort((a, b) => compareDumpedVersions(a.version, b.version));
+    for (const entry of kept) this.#keep(entry);
+
+    for (const step of this.#pendingSteps) step.isPending = false;
+    this.#pendingSteps.clear();
     this.#recent = [];
+    this.#snapshots = new SnapshotChain();
     this.#settled = { atMs, epoch, rows, changes: this.history.changes.length };
     this.#newestEpoch = epoch;
   }
 
-  /** Returns true if the key has a newer version from a leader that may not have had the write. A database keeps its epoch in a restart. */
+  /** Returns true if the key has a newer version from a leader that may not have had the write. */
   #mayHideLoss(entry: Entry, proof: LossProof): boolean {
     const stored = proof.rows?.get(entry.key)?.version;
     if (stored === undefined || !isNewer(stored, entry.version)) return false;
-    const seenEpoch = entry.fate === 'kept' ? this.#settled.epoch : entry.version.epoch;
-    if (stored.epoch > seenEpoch) return true;
-    const restart = this.history.restartSince(this.#seenMs(entry));
+    return this.#isOverwrittenAfterUnobservedChange(entry, stored) || this.#isOverwrittenAfterRestart(entry, stored, proof);
+  }
+
+  /** Returns true if the stored version is from a later epoch, and the snapshots do not lead back to a leader that had the write. */
+  #isOverwrittenAfterUnobservedChange(entry: Entry, stored: Version): boolean {
+    const lastSeenEpoch = entry.fate === 'kept' ? this.#settled.epoch : entry.version.epoch;
+    const inherited = this.#snapshots.traceBack(entry.key, stored, lastSeenEpoch);
+    return inherited === null || inherited.epoch > lastSeenEpoch;
+  }
+
+  /** A database keeps its epoch in a restart, so the stored version does not show whether it was written after the restart. */
+  #isOverwrittenAfterRestart(entry: Entry, stored: Version, proof: LossProof): boolean {
+    const restart = this.history.restartSince(this.#lastSeenMs(entry));
     if (restart === undefined) return false;
-    const overwrite = proof.acknowledgementOf(stored);
+    const overwrite = proof.lastWriteWith(stored);
     if (overwrite !== undefined) return overwrite.acknowledgedMs >= beginningOf(restart);
+    // The stored version was not acknowledged recently. It is older than the restart only if the last final reading had it already.
     const storedBefore = this.#settled.rows.get(entry.key)?.version;
     return storedBefore === undefined || isNewer(stored, storedBefore);
   }
 
   /** Returns when a leader was last known to have the write. */
-  #seenMs({ sentMs }: Entry): Ms {
+  #lastSeenMs({ sentMs }: Entry): Ms {
     return Math.max(sentMs, this.#settled.atMs);
   }
 
-  /** Returns the step in which the leader changed first since it had the write. */
-  #causeOf(entry: Entry): StepTally {
+  /** Returns the step that is blamed if the write is lost: the one with the first change of the leader since a leader had the write. */
+  #blamedStep(entry: Entry): StepTally {
     const { changes } = this.history;
     const change = entry.fate === 'kept' ? changes[this.#settled.changes] : threatTo(entry, changes);
-    const isOfReplacedLeader = change !== undefined && entry.fate === 'open' && change.mark.at_ms < entry.sentMs;
-    return change === undefined || isOfReplacedLeader ? entry.step : change.step;
+    if (change === undefined) return entry.step;
+    // A step that writes to a leader which an earlier step has replaced loses that write itself.
+    const isOfReplacedLeader = entry.fate === 'open' && change.mark.at_ms < entry.sentMs;
+    return isOfReplacedLeader ? entry.step : change.step;
   }
 
-  /** Returns that step if it is a later row of the write's sweep. */
-  #destroyerOf(entry: Entry): StepTally | undefined {
-    const cause = this.#causeOf(entry);
-    return cause !== entry.step && cause.sweep === entry.step.sweep ? cause : undefined;
+  /** Returns true if the blamed step is a later row of the write's sweep. */
+  #isThreatenedByLaterRow(entry: Entry): boolean {
+    const blamed = this.#blamedStep(entry);
+    return blamed !== entry.step && blamed.sweep === entry.step.sweep;
   }
 
+  /** Returns the tally in which the write is counted if it is lost, or if its fate is unknown. */
+  #tallyFor(entry: Entry): Fates {
+    const blamed = this.#blamedStep(entry);
+    if (blamed === entry.step) return entry.step.own;
+    return this.#isThreatenedByLaterRow(entry) ? blamed.ofEarlierRows : entry.step.later;
+  }
+
+  /** Gives the writes their final fate. */
   #close(entries: readonly Entry[], fate: 'lost' | 'unknown'): void {
     let fromMs = Number.POSITIVE_INFINITY;
     for (const entry of entries) {
-      if (entry.kind !== 'fill') fromMs = Math.min(fromMs, this.#seenMs(entry));
+      if (entry.kind !== 'fill') fromMs = Math.min(fromMs, this.#lastSeenMs(entry));
       if (isCounted(entry)) {
-        const { step } = entry;
-        const fates = this.#destroyerOf(entry)?.ofEarlierRows ?? (this.#causeOf(entry) === step ? step.own : step.later);
-        fates[fate] += 1;
+        this.#tallyFor(entry)[fate] += 1;
         this.#countedAtStake -= 1;
       }
       entry.fate = fate;
@@ -266,11 +332,12 @@ export class WriteLedger {
   }
 }
 
+/** Returns true if the count of the run includes the write. */
 function isCounted({ kind }: Write): boolean {
   return kind === 'put' || kind === 'delete';
 }
 
-/** Versions order only concurrent writes, because they begin again if all nodes lose their data. */
+/** A write that was sent after the other one's acknowledgement is newer even with a lower version, as after a restart without data. */
 function supersedes(write: Write, previous: Write | undefined): boolean {
   return previous === undefined || write.sentMs > previous.acknowledgedMs || isNewer(write.version, previous.version);
 }

@@ -1,14 +1,16 @@
 /**
- * Says which acknowledged writes are gone, by what is known at one moment. Each of these proves a loss:
- * - The leader lacks the key, or has an older version of it.
- * - A later epoch counts on from before the write. kvctl's own nodes continue the sequence numbers, so that leader never had it.
- * - The number of the write was given out again, as after a restart of all nodes without their data.
+ * Says which acknowledged writes are lost, by what is known at one moment. Each of these proves the loss of write 1.17:
+ * - The leader lacks its key, or has an older version of it, such as 1.12.
+ * - The leader has overwritten the key, but the snapshot of a promotion lacks the write (snapshot-chain.ts).
+ * - There is a write 2.15. kvctl's own nodes continue the sequence numbers in a new epoch, so that leader had only the writes up to 14.
+ * - Another write was acknowledged as 1.17 later, as after a restart of all nodes without their data.
  */
 import { isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { StoreTraits } from '../../../databases/traits.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Version, Write } from './entry.ts';
 import type { LeaderHistory } from './leader-history.ts';
+import type { SnapshotChain } from './snapshot-chain.ts';
 
 export type Traits = Pick<StoreTraits, 'hasGateway' | 'isDurable' | 'keepsTombstones'>;
 
@@ -20,74 +22,122 @@ interface Evidence {
   readonly history: LeaderHistory;
   /** Null if the leader could not be read. */
   readonly rows: LeaderRows | null;
-  /** When the ledger was last settled, and the writes since then in the order of their acknowledgements. */
+  /** When the ledger was last settled. */
   readonly settledMs: Ms;
+  /** The writes since then, in the order of their acknowledgements. */
   readonly recent: readonly Write[];
+  /** The snapshots of the promotions since then. */
+  readonly snapshots: SnapshotChain;
   readonly mayBeDeleted: (write: Write) => boolean;
 }
+
+/** By epoch: the lowest sequence number that was seen in it. */
+type FirstSeqs = Map<number, number>;
 
 export class LossProof {
   readonly rows: LeaderRows | null;
   readonly #evidence: Evidence;
-  readonly #lastByVersion: ReadonlyMap<string, Write>;
-  /** The lowest sequence number of each epoch among the rows. */
-  readonly #ofRows = new Map<number, number>();
-  /** The same among the recent writes, by the restart after them at which the numbers may have begun again. */
-  readonly #ofWrites = new Map<Ms, Map<number, number>>();
-  readonly #reusedFrom = new Map<string, number>();
+  readonly #lastWriteByVersion: ReadonlyMap<string, Write>;
+  readonly #firstSeqsOfRows: FirstSeqs = new Map();
+  /**
+   * The same for the recent writes. A store that is not durable may begin its numbers again at each restart, so the writes are grouped by
+   * the time of the next restart, which is Infinity for the last group.
+   */
+  readonly #firstSeqsUntilRestart = new Map<Ms, FirstSeqs>();
+  /** Caches `#firstReusedSeq`, which is the same for many writes. */
+  readonly #firstReusedSeqs = new Map<string, number>();
 
   constructor(evidence: Evidence) {
     const { rows, recent, history, traits } = evidence;
     this.rows = rows;
     this.#evidence = evidence;
-    this.#lastByVersion = new Map(recent.map((write) => [nameOf(write.version), write]));
-    for (const { version } of rows?.values() ?? []) noteVersion(this.#ofRows, version);
+    this.#lastWriteByVersion = new Map(recent.map((write) => [versionText(write.version), write]));
+    for (const { version } of rows?.values() ?? []) noteVersion(this.#firstSeqsOfRows, version);
     for (const { version, acknowledgedMs } of recent) {
-      const untilMs = (traits.isDurable ? undefined : history.restartSince(acknowledgedMs)?.at_ms) ?? Number.POSITIVE_INFINITY;
-      if (!this.#ofWrites.has(untilMs)) this.#ofWrites.set(untilMs, new Map());
-      noteVersion(this.#ofWrites.get(untilMs) as Map<number, number>, version);
+      const nextRestart = traits.isDurable ? undefined : history.restartSince(acknowledgedMs);
+      const restartMs = nextRestart?.at_ms ?? Number.POSITIVE_INFINITY;
+      const firstSeqs = this.#firstSeqsUntilRestart.get(restartMs) ?? new Map();
+      noteVersion(firstSeqs, version);
+      this.#firstSeqsUntilRestart.set(restartMs, firstSeqs);
     }
   }
 
-  /** The write must be older than this proof. */
+  /** Returns false for a write that has survived, and for one whose fate is unknown. The write must be older than this proof. */
   isLost(write: Write): boolean {
+    if (this.#isMissingFromLeader(write) || this.#isMissingFromSnapshot(write)) return true;
     const isRecent = write.acknowledgedMs >= this.#evidence.settledMs;
-    const isAcknowledgedAgain = isRecent && (this.acknowledgementOf(write.version) ?? write) !== write;
-    return this.#isMissing(write) || isAcknowledgedAgain || write.version.seq >= this.#firstReusedSeq(write, isRecent);
+    if (isRecent && this.#isAcknowledgedAgain(write)) return true;
+    return write.version.seq >= this.#firstReusedSeq(write, isRecent);
   }
 
   /** Returns the last of the recent writes that has this version. */
-  acknowledgementOf(version: Version): Write | undefined {
-    return this.#lastByVersion.get(nameOf(version));
+  lastWriteWith(version: Version): Write | undefined {
+    return this.#lastWriteByVersion.get(versionText(version));
   }
 
-  #isMissing(write: Write): boolean {
+  #isMissingFromLeader(write: Write): boolean {
     if (this.rows === null) return false;
     const row = this.rows.get(write.key);
     if (row !== undefined) return isNewer(write.version, row.version);
+    // Without tombstones, a deleted key has no row either.
     return this.#evidence.traits.keepsTombstones || !this.#evidence.mayBeDeleted(write);
   }
 
+  #isMissingFromSnapshot({ key, version }: Write): boolean {
+    const latest = this.#latestVersion(key);
+    if (latest === null || latest.epoch <= version.epoch) return false;
+    const inherited = this.#evidence.snapshots.traceBack(key, latest, version.epoch);
+    return inherited === null || isNewer(version, inherited);
+  }
+
+  /** Returns the leader's version of a key. If the leader could not be read, the beginning of the last promotion's epoch stands for it. */
+  #latestVersion(key: string): Version | null {
+    if (this.rows !== null) return this.rows.get(key)?.version ?? null;
+    const { newestEpoch } = this.#evidence.snapshots;
+    return newestEpoch === null ? null : { epoch: newestEpoch, seq: 0 };
+  }
+
+  #isAcknowledgedAgain(write: Write): boolean {
+    const last = this.lastWriteWith(write.version);
+    return last !== undefined && last !== write;
+  }
+
+  /** Returns the lowest sequence number of the write's epoch that a later leader has given out again; Infinity if there is none. */
   #firstReusedSeq({ version: { epoch }, acknowledgedMs }: Write, isRecent: boolean): number {
     const { traits, history } = this.#evidence;
-    // Nodes that have all lost their data begin with the first epoch again, so the epochs before a restart are not later ones.
-    const sinceMs = (traits.isDurable ? undefined : history.restartBefore(acknowledgedMs)?.at_ms) ?? Number.NEGATIVE_INFINITY;
-    const question = `${epoch} ${sinceMs} ${isRecent}`;
-    const known = this.#reusedFrom.get(question);
-    if (known !== undefined) return known;
-    const ofWrites = [...this.#ofWrites].flatMap(([untilMs, firstSeqs]) => (untilMs > sinceMs ? [...firstSeqs] : []));
-    const ofLaterEpochs = traits.hasGateway ? [] : [...this.#ofRows, ...ofWrites].filter(([other]) => other > epoch);
-    const ofOwnEpoch = isRecent ? [] : ofWrites.filter(([other]) => other === epoch);
-    const first = Math.min(...[...ofLaterEpochs, ...ofOwnEpoch].map(([, seq]) => seq));
-    this.#reusedFrom.set(question, first);
-    return first;
+    // Nodes that have all lost their data begin with epoch 1 again. An epoch 2 from before that restart did not follow the new epoch 1.
+    const previousRestart = traits.isDurable ? undefined : history.restartBefore(acknowledgedMs);
+    const sinceMs = previousRestart?.at_ms ?? Number.NEGATIVE_INFINITY;
+    const cacheKey = `${epoch} ${sinceMs} ${isRecent}`;
+    const cached = this.#firstReusedSeqs.get(cacheKey);
+    if (cached !== undefined) return cached;
+
+    const ofRecentWrites = this.#firstSeqsSince(sinceMs);
+    let firstReused = Number.POSITIVE_INFINITY;
+    // The numbers of a database do not show where a later epoch has continued.
+    if (!traits.hasGateway) {
+      for (const [otherEpoch, seq] of [...this.#firstSeqsOfRows, ...ofRecentWrites])
+        if (otherEpoch > epoch) firstReused = Math.min(firstReused, seq);
+    }
+    // All recent writes came after a settled one, so in the same epoch they must have higher numbers.
+    if (!isRecent) {
+      for (const [otherEpoch, seq] of ofRecentWrites) if (otherEpoch === epoch) firstReused = Math.min(firstReused, seq);
+    }
+    this.#firstReusedSeqs.set(cacheKey, firstReused);
+    return firstReused;
+  }
+
+  /** Returns the first sequence numbers of the recent writes since a restart. An epoch can occur once for each later restart. */
+  #firstSeqsSince(sinceMs: Ms): [epoch: number, seq: number][] {
+    const groups = [...this.#firstSeqsUntilRestart].filter(([restartMs]) => restartMs > sinceMs);
+    return groups.flatMap(([, firstSeqs]) => [...firstSeqs]);
   }
 }
 
-function noteVersion(firstSeqs: Map<number, number>, { epoch, seq }: Version): void {
+function noteVersion(firstSeqs: FirstSeqs, { epoch, seq }: Version): void {
   firstSeqs.set(epoch, Math.min(seq, firstSeqs.get(epoch) ?? seq));
 }
 
-function nameOf({ epoch, seq }: Version): string {
+function versionText({ epoch, seq }: Version): string {
   return `${epoch}.${seq}`;
 }

@@ -204,7 +204,7 @@ export class ClusterTestbed implements Testbed {
     assert(isOnCluster(run.plan), 'only a plan for a cluster opens one');
     const warmUp = warmUpOf(run.plan, rebuild);
     const context = this.#contextOf(run);
-    this.#audit.open(context);
+    await this.#audit.open(context);
     // A node loads code at its first change of the network. An empty change lets a later partition begin at all nodes together.
     if (!isEngine(cluster.store) && run.plan.steps.some(({ kind }) => kind === 'partition'))
       await Promise.allSettled(cluster.nodes.map(({ url }) => cluster.client.setNetwork(url, { nodes: {} })));

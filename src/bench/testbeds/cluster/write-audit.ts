@@ -3,6 +3,9 @@
  *
  * After the leader was killed, restarted or replaced, that is at the end of the load, before the next step that could overwrite a lost
  * write, when a `get` misses a write, and at the end. While the leader stays the same, it is read only for the `lost` of a load.
+ *
+ * A load can overwrite a lost write before it ends. So the gateway of a database takes a snapshot at each promotion, and each reading of
+ * the leader collects these.
  */
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import { traitsOf } from '../../../databases/traits.ts';
@@ -22,6 +25,7 @@ import type { LossProof } from '../../analysis/writes/loss-proof.ts';
 import { earlierWrites, readableWrites } from '../../analysis/writes/readable-writes.ts';
 import { type DataStep, type ExperimentPlan, isScenario, type MeasureStep, type Step } from '../../plan/plan.ts';
 import { type AuditedRun, electsLeader, findLeader, hasFinalLeader, leaderTimeoutMs, readLeader } from './read-leader.ts';
+import { collectSnapshots, turnSnapshotsOn } from './read-snapshots.ts';
 
 /** The actions by which a cluster can lose writes. */
 const LOSING_ACTIONS: readonly string[] = ['kill', 'restart', 'promote'];
@@ -59,6 +63,8 @@ export class WriteAudit {
   /** Failovers between two steps, which the run does not mark. */
   readonly #takeovers: Mark[] = [];
   readonly #contradictions = new Map<string, Contradiction>();
+  /** True if the present cluster takes a snapshot at each promotion. */
+  #hasSnapshots = false;
   #isDisturbed = false;
   #hasEndedWithoutLeader = false;
   #isComplete = false;
@@ -72,9 +78,11 @@ export class WriteAudit {
   }
 
   /** Call it for each cluster, before its first writes are entered. */
-  open({ cluster, nowMs }: AuditedRun): void {
+  async open(context: AuditedRun): Promise<void> {
+    const { cluster, nowMs } = context;
     this.#ledgers.push(new WriteLedger(traitsOf(cluster.store), cluster.leader.id));
     if (this.#steps.length > 0) this.#markedMs = nowMs();
+    this.#hasSnapshots = keepsAccount(context) && (await turnSnapshotsOn(context));
   }
 
   /** Returns true if a write of this key was acknowledged on the present cluster. */
@@ -142,7 +150,7 @@ export class WriteAudit {
     ledger.add([{ ...write, version: versionOf(version), quorum: quorum === 0 ? 'none' : strength, acknowledgedMs: nowMs() }], this.#step);
     const isOfReplacedLeader = write.node !== cluster.leader.id;
     if (isOfReplacedLeader) ledger.addThreat(this.#step);
-    this.#isDisturbed ||= ledger.isPending;
+    this.#isDisturbed ||= ledger.isCountPending;
   }
 
   addFailedDelete({ nowMs }: AuditedRun, key: string): void {
@@ -164,12 +172,13 @@ export class WriteAudit {
     await findLeader(context);
     this.#noteMarks(context);
     const isSettled = async (): Promise<true | null> => {
-      if (this.#ledger.isPending) await this.#settle(context);
-      return this.#ledger.isPending ? null : true;
+      if (this.#ledger.isCountPending) await this.#settle(context);
+      return this.#ledger.isCountPending ? null : true;
     };
     await until(isSettled, { withinMs: leaderTimeoutMs(context), everyMs: POLL_MS, signal });
     // Ctrl-C has ended the wait, so there may be a leader.
-    if (signal.aborted || !this.#ledger.isPending) return;
+    if (signal.aborted || !this.#ledger.isCountPending) return;
+    await this.#collectSnapshots(context);
     this.#ledger.closeLost(this.#ledger.judge(null));
     this.#hasEndedWithoutLeader = true;
   }
@@ -206,7 +215,7 @@ export class WriteAudit {
       ledger.addMark(takeover, this.#step);
     }
     this.#markedMs = untilMs;
-    this.#isDisturbed ||= ledger.isPending;
+    this.#isDisturbed ||= ledger.isCountPending;
   }
 
   /** Settles the ledger if it needs that, and if a leader accepts writes. */
@@ -224,7 +233,14 @@ export class WriteAudit {
     if (!isFinal && !acceptsAny) return null;
     // The search may have found another leader.
     this.#noteMarks(context);
-    return readLeader(context, ledger, isFinal);
+    const reading = await readLeader(context, ledger, isFinal);
+    await this.#collectSnapshots(context);
+    return reading;
+  }
+
+  async #collectSnapshots(context: AuditedRun): Promise<void> {
+    if (!this.#hasSnapshots) return;
+    for (const snapshot of await collectSnapshots(context)) this.#ledger.addSnapshot(snapshot);
   }
 }
 

@@ -75,6 +75,61 @@ test('after any number of leaders, each of which missed the last writes of the o
   );
 });
 
+describe('the snapshots of promotions', () => {
+  const TWO_EPOCHS = 'put a 1.1, put a 1.2, force, put a 2.2, force';
+
+  test.each<[string, string, [acknowledged: number, lost: number, unknown: number]]>([
+    ['show that an overwritten write has survived', 'put a 1.1, promote, put a 2.2, snapshot 2 a=1.1, read 2 a=2.2', [2, 0, 0]],
+    [
+      'prove an overwritten loss',
+      'put a 1.1, put a 1.2, put b 1.3, force, put a 2.2, put b 2.3, snapshot 2 a=1.1, read 2 a=2.2 b=2.3',
+      [5, 2, 0],
+    ],
+    ['decide by the head, too', 'put a 1.1, put b 1.2, force, put a 2.2, put b 2.3, head 2 1.1, read 2 a=2.2 b=2.3', [4, 1, 0]],
+    ['lead back through two promotions', `${TWO_EPOCHS}, put a 3.3, snapshot 2 a=1.1, snapshot 3 a=2.2, read 3 a=3.3`, [4, 1, 0]],
+    ['follow a node that has missed an epoch', `${TWO_EPOCHS}, put a 3.3, snapshot 2, snapshot 3 a=1.2, read 3 a=3.3`, [4, 1, 0]],
+    ['leave a doubt if the first is missing', `${TWO_EPOCHS}, put a 3.3, snapshot 3 a=2.2, read 3 a=3.3`, [4, 0, 2]],
+    ['leave a doubt if the last is missing', `${TWO_EPOCHS}, put a 3.3, snapshot 2 a=1.2, read 3 a=3.3`, [4, 0, 3]],
+    ['say nothing about a key that was written first', 'put a 1.1, force, put a 2.2, snapshot 2 a=2.2, read 2 a=2.2', [2, 0, 1]],
+    ['do not cover a later restart', 'put a 1.1, force, restart, put a 2.2, snapshot 2 a=1.1, read 2 a=2.2', [2, 0, 1]],
+    ['judge a kept write', 'put a 1.1, put a 1.2, force, read 2 a=1.2, force, put a 3.2, snapshot 3 a=1.1, read 3 a=3.2', [3, 1, 0]],
+    ['judge a late write of the replaced leader', 'force, put a 2.1, put a 1.5 n1, snapshot 2, read 2 a=2.1', [2, 1, 0]],
+  ])('%s', (_, story, expected) => {
+    expect(totalsOf(new Story('postgres', story))).toEqual(expected);
+  });
+
+  test('prove a loss without a leader', () => {
+    const story = new Story('postgres', 'put a 1.1, put a 1.2, force, put a 2.2, kill, snapshot 2 a=1.1');
+    const lost = story.ledger.closeLost(story.ledger.judge(null));
+    expect(lost.map(({ version }) => version)).toEqual([versionOf('1.2')]);
+  });
+
+  test('make the count exact, whichever earlier log each leader begins with', async () => {
+    const term = fc.record({ keys: fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 6 }), source: fc.nat(), missed: fc.nat(4) });
+    await fc.assert(
+      fc.property(fc.array(term, { minLength: 1, maxLength: 5 }), fc.boolean(), (terms, hasHeads) => {
+        const events: string[] = [];
+        /** The log of each leader so far, with entries like `a=1.1`. */
+        const logs: string[][] = [];
+        for (const [index, { keys, source, missed }] of terms.entries()) {
+          const epoch = index + 1;
+          const sourceLog = logs[source % epoch] ?? logs.at(-1) ?? [];
+          const inherited = sourceLog.slice(0, Math.max(0, sourceLog.length - missed));
+          const snapshot = hasHeads ? ['head', epoch, inherited.at(-1)?.slice(2) ?? '1.0'] : ['snapshot', epoch, ...inherited];
+          if (epoch > 1) events.push('force', snapshot.join(' '));
+          const own = keys.map((key, place) => `${key}=${epoch}.${inherited.length + place + 1}`);
+          events.push(...own.map((write) => `put ${write.replace('=', ' ')}`));
+          logs.push([...inherited, ...own]);
+        }
+        const lastLog = logs.at(-1) ?? [];
+        events.push(['read', terms.length, ...lastLog].join(' '));
+        const written = terms.flatMap(({ keys }) => keys).length;
+        expect(totalsOf(new Story('redis', events.join(', ')))).toEqual([written, written - lastLog.length, 0]);
+      }),
+    );
+  });
+});
+
 test('the faults of a loss are those from its write to the change of the leader', () => {
   const faultsOf = (text: string): readonly string[] => {
     const { audit, marks } = new Story('sqlite', text);
@@ -86,7 +141,7 @@ test('the faults of a loss are those from its write to the change of the leader'
 
 test('only a change after a counted write leaves the account pending, and a replaced leader is not read', () => {
   const stories = ['force, put a 2.1', 'fill a 1.1, force', 'put a 1.1, force', 'put a 1.1, force, read 2 a=1.1'];
-  expect(stories.map((story) => new Story('sqlite', story).ledger.isPending)).toEqual([false, false, true, false]);
+  expect(stories.map((story) => new Story('sqlite', story).ledger.isCountPending)).toEqual([false, false, true, false]);
   expect([1, 2].map((epoch) => new Story('sqlite', 'put a 2.1, force').ledger.isOutdated(epoch))).toEqual([true, false]);
   expect(new Story('memory', 'put a 2.1, restart').ledger.isOutdated(1)).toBe(false);
 });

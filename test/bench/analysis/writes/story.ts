@@ -26,6 +26,7 @@ const WRITES: Readonly<Record<string, Partial<Write>>> = {
  *   `put a 1.1 n1` is acknowledged by n1, even if another node leads.
  * - `promote`, `force`, `kill`, `restart`, `quorum 0`, `partition 99` (until 99 ms). `restart 25` is done at 25 ms.
  * - `read 2 a=1.1 b=2.2`: the leader of epoch 2 has these rows. After `peek`, it is not final, and after `unread`, there is none.
+ * - `snapshot 2 a=1.1`: the leader of epoch 2 began with these rows. After `head 2 1.1`, it began with all writes up to 1.1.
  * - `step x` begins a step, and `row x` a row of a sweep.
  */
 export class Story {
@@ -42,8 +43,8 @@ export class Story {
   }
 
   get audit(): Audit {
-    const { isPending, lossPeriods } = this.ledger;
-    const ending = { isComplete: true, isDisturbed: true, hasEndedWithoutLeader: isPending };
+    const { isCountPending, lossPeriods } = this.ledger;
+    const ending = { isComplete: true, isDisturbed: true, hasEndedWithoutLeader: isCountPending };
     return { ...ending, steps: this.#steps, lossPeriods, takeovers: [], contradictions: new Map() };
   }
 
@@ -70,7 +71,11 @@ export class Story {
       this.#load = { beganMs: atMs, earlier: earlierWrites(ledger, atMs), own: [] };
       this.#proof = null;
     } else if (verb === 'unread') this.#proof = ledger.judge(null);
-    else if (verb === 'read' || verb === 'peek') {
+    else if (verb === 'head') ledger.addSnapshot({ epoch: Number(first), head: others[0] });
+    else if (verb === 'snapshot') {
+      const rows = others.map((each) => each.split('=')).map(([key = '', version = '']) => ({ key, version }));
+      ledger.addSnapshot({ epoch: Number(first), rows });
+    } else if (verb === 'read' || verb === 'peek') {
       const pairs = others.map((each) => each.split('='));
       const rows = new Map(pairs.map(([key = '', version = '']) => [key, { version: versionOf(version), isDeleted: false }]));
       this.#proof = ledger.judge({ atMs, epoch: Number(first), rows, isFinal: verb === 'read' });
