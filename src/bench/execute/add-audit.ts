@@ -1,7 +1,7 @@
 /** Adds what became of the writes to the result of a run, and judges the thresholds on the account. */
 import { boundOfLeft, lookupOf } from '../analysis/metrics/metric.ts';
 import { ACCOUNT_METRICS } from '../analysis/metrics/step-metrics.ts';
-import { judge, type Threshold } from '../analysis/metrics/threshold.ts';
+import { isUndecided, judge, type Threshold } from '../analysis/metrics/threshold.ts';
 import type { ExpectationResult, LossAccount, QuorumResult } from '../analysis/schemas/result-schema.ts';
 import { type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import type { Unconcluded } from '../analysis/verdict/run-verdict.ts';
@@ -43,7 +43,9 @@ export function withAudit({ result, findings }: Recorded, audit: Audit, plan: Ex
 function judgeAccount(threshold: Threshold, account: LossAccount | null): ExpectationResult {
   const subject = { step: WHOLE_RUN, threshold: threshold.text };
   if (account === null) return { ...subject, got: null, is_met: false };
-  const { got, isMet } = judge(threshold, lookupOf(ACCOUNT_METRICS, account));
+  const lookup = lookupOf(ACCOUNT_METRICS, account);
+  const { got, isMet } = judge(threshold, lookup);
   const bound = boundOfLeft(threshold, ACCOUNT_METRICS, account);
-  return bound === undefined ? { ...subject, got, is_met: isMet } : { ...subject, got: account.lost, is_met: isMet, bound };
+  const judged = bound === undefined ? { ...subject, got, is_met: isMet } : { ...subject, got: account.lost, is_met: isMet, bound };
+  return isUndecided(threshold, lookup) ? { ...judged, is_undecided: true } : judged;
 }

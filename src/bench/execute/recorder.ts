@@ -16,7 +16,7 @@ import { boundOfLeft, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from
 import type { RowEvidence } from '../analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
-import { judge, termsIn } from '../analysis/metrics/threshold.ts';
+import { isUndecided, judge, termsIn } from '../analysis/metrics/threshold.ts';
 import { counterfactual } from '../analysis/programs/counterfactual.ts';
 import { reliabilityOf } from '../analysis/rows/caveats.ts';
 import {
@@ -363,11 +363,16 @@ export class Recorder {
   /** The result is reported under `name`. */
   #judgeExpectation<Data>(expectation: Expectation, metrics: readonly Metric<Data>[], data: Data, name = expectation.subject): void {
     const { threshold } = expectation;
-    const { got, isMet } = judge(threshold, lookupOf(metrics, data));
+    const lookup = lookupOf(metrics, data);
+    const { got, isMet } = judge(threshold, lookup);
     this.#judged.add(expectation);
     const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, metrics, data);
     const bound = got === null ? undefined : boundOfLeft(threshold, metrics, data);
-    const remarks = { ...(bound && { bound }), ...(isTooSlow && { is_inconclusive: true as const }) };
+    const remarks = {
+      ...(bound && { bound }),
+      ...(isUndecided(threshold, lookup) && { is_undecided: true as const }),
+      ...(isTooSlow && { is_inconclusive: true as const }),
+    };
     this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...remarks });
     const doubts = isMet ? doubtsAbout(threshold, metrics, data) : [];
     this.recordFindings(doubts.map((doubt) => uncheckedFinding(wholeStep(name), doubt)));

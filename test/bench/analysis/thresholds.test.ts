@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { lookupOf } from '../../../src/bench/analysis/metrics/metric.ts';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../../src/bench/analysis/metrics/step-metrics.ts';
-import { judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/analysis/metrics/threshold.ts';
+import { isUndecided, judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/analysis/metrics/threshold.ts';
 import type { QuorumResult, StalePoint } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { command, text } from '../../support/datadriven/command.ts';
@@ -84,6 +84,24 @@ goldenTests(import.meta, () => {
   });
   const zeroesCommand = command({ args: { subject }, run: (input) => zeroes(...input.subject).join(', ') || 'none' });
   return { commands: { values, judge: judgeCommand, zeroes: zeroesCommand } };
+});
+
+test.each([
+  ['gap<3000', true],
+  ['gap>3000', true],
+  ['gap==2000', true],
+  ['gap!=2000', true],
+  ['2*gap<=3000', true],
+  ['gap<1000', false],
+  ['gap==0', false],
+  ['gap>1000', false],
+  ['mean<1', false],
+  ['lost==0', false],
+  ['parity==match', false],
+])('with an outage of at least 1483 ms, %s is undecided: %s', (text, expected) => {
+  const [vocabulary, find] = subjects()['row-down'] as [Vocabulary, Lookup];
+  const parsed = parseThreshold(text, vocabulary);
+  expect(parsed.ok && isUndecided(parsed.value, find)).toBe(expected);
 });
 
 test('nothing throws, whatever the text', async () => {

@@ -76,7 +76,16 @@ steps:
   - { load: { rate: 10, duration: 8s, keys: 1 }, during: [{ at: 0s, promote: n2 }] }
 expect: { all: [lost_total==0] }`;
   const { result, screen } = await run('1', scenario, 99);
-  expect(result.expectations.at(-1)).toEqual({ step: 'all', threshold: 'lost_total==0', got: 0, bound: 'lower', is_met: false });
+  expect(result.expectations.at(-1)).toEqual({
+    step: 'all',
+    threshold: 'lost_total==0',
+    got: 0,
+    bound: 'lower',
+    is_met: false,
+    is_undecided: true,
+  });
+  expect(screen).toContain('which got ≥0; the true value may meet it, but kvctl measured only a bound.');
+  expect(screen).toContain('`lost_total` needs a leader at the end. It may be only a lower bound');
   // Every load writes `key0` sooner or later.
   expect(screen).not.toContain('use more `keys`');
 }, 120_000);

@@ -73,6 +73,7 @@ const COMPARISONS: Readonly<Record<string, (a: Range, b: Range) => boolean>> = {
   '==': (a, b) => a[0] === b[1] && a[1] === b[0],
   '!=': (a, b) => a[1] < b[0] || a[0] > b[1],
 };
+const OPPOSITES: Readonly<Record<string, string>> = { '<': '>=', '<=': '>', '>': '<=', '>=': '<', '==': '!=', '!=': '==' };
 const ARITHMETIC: Readonly<Record<string, (a: Range, b: Range) => Range>> = {
   '+': (a, b) => [a[0] + b[0], a[1] + b[1]],
   '-': (a, b) => [a[0] - b[1], a[1] - b[0]],
@@ -160,6 +161,19 @@ export function judge({ comparison: { left, operator, right } }: Threshold, look
   const wanted = evaluate(right, lookup);
   if (!isKnown(got) || !isKnown(wanted)) return { got: null, isMet: false };
   return { got: textOf(got), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
+}
+
+/**
+ * Returns true if a value is only a bound, and the threshold depends on the true value. For a count of at least 3, `lost_total<5` is
+ * undecided, but `lost_total==0` is certainly missed.
+ */
+export function isUndecided(threshold: Threshold, lookup: Lookup): boolean {
+  const { left, operator, right } = threshold.comparison;
+  const got = evaluate(left, lookup);
+  const wanted = evaluate(right, lookup);
+  if (!isKnown(got) || !isKnown(wanted)) return false;
+  const isCertain = (comparison: string): boolean => COMPARISONS[comparison]?.(rounded(got), rounded(wanted)) ?? false;
+  return !isCertain(operator) && !isCertain(OPPOSITES[operator] ?? operator);
 }
 
 function wordOf(value: Value): UncertainWord | null {

@@ -147,6 +147,8 @@ export const runSchema = z.object({
       /** Present if `got` is only a bound of the true value. */
       bound: z.enum(['lower', 'upper']).optional(),
       is_met: z.boolean(),
+      /** Present if it is not met only because a value is a bound, so that the true value may meet it. */
+      is_undecided: z.literal(true).optional(),
       /** Present if it is not met, and the scenario accepts that a slow machine misses it. */
       is_inconclusive: z.literal(true).optional(),
     }),

@@ -154,12 +154,13 @@ export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult)
   return isMeasured || steps.some(({ status, kind }) => status === 'done' && kind !== 'durability');
 }
 
-/** Like `describeGot`, with the cause of a missing value if the run shows it. */
+/** Like `describeGot`, with the cause of a missing value if the run shows it, and with the reason why a bound misses the threshold. */
 export function explainGot(expectation: ExpectationResult, run: Measured): string {
   const { metrics, step } = resolveThreshold(expectation, run);
   const hasNewLeader = run.loads.some((load) => load.name === step && load.has_new_leader);
   const isLostWithLeader = expectation.got === null && hasNewLeader && metrics.some(({ needsOneLeader }) => needsOneLeader);
   const got = describeGot(expectation);
+  if (expectation.is_undecided) return `${got}; the true value may meet it, but kvctl measured only a bound`;
   return isLostWithLeader ? `${got}, because the leader changed during the load` : got;
 }
 

@@ -61,7 +61,7 @@ export function expectationBlocks(run: Run, { listsMet = true } = {}): Block[] {
 /** Returns the metrics that may have had no value, or the one that had only a lower bound like `>900`. */
 function unmeasuredMetrics(expectation: ExpectationResult, run: Run): readonly Metric[] {
   const { metrics } = resolveThreshold(expectation, run);
-  const isBound = metrics.length === 1 && `${expectation.got}`.startsWith('>');
+  const isBound = metrics.length === 1 && (expectation.is_undecided || `${expectation.got}`.startsWith('>'));
   return expectation.got === null || isBound ? metrics : [];
 }
 
