@@ -1,49 +1,10 @@
 /** Runs a random scenario whose steps may lose writes, and holds its result against a judge that reads the leader after every step. */
 
-import { join } from 'node:path';
-import { expect, onTestFinished, vi } from 'vitest';
-import { stringify } from 'yaml';
-import type { PlanRun, StepData, StepOutcome } from '../../../../src/bench/execute/execute-plan.ts';
-import type { Step } from '../../../../src/bench/plan/plan.ts';
-import { type Experiment, runExperiment } from '../../../../src/bench/run-experiment.ts';
-import { loadScenario } from '../../../../src/bench/scenario/loader.ts';
-import { planScenario } from '../../../../src/bench/scenario/plan-scenario.ts';
-import { startTemporaryCluster } from '../../../../src/bench/testbeds/cluster/open-cluster.ts';
-import { ClusterTestbed } from '../../../../src/bench/testbeds/cluster/testbed.ts';
+import { expect } from 'vitest';
 import { runHere } from '../../../cli/here.ts';
-import { homeOfTest } from '../../home-per-test.ts';
 import { drawLossScenario } from './draw-losses.ts';
 import { LossJudge } from './loss-judge.ts';
-
-const ignore = (): void => undefined;
-const UNOBSERVED = { onStart: ignore, onEvent: ignore, onEnd: async () => undefined, whileReporting: async () => null };
-
-/** Opens the usual testbed, and lets the judge look after each of its steps. */
-function judgedTestbed(judge: LossJudge): NonNullable<Experiment['openTestbed']> {
-  return async (plan, options) => {
-    if (plan.testbed.kind !== 'temporary') throw new Error('expected a temporary cluster');
-    const cluster = await startTemporaryCluster(plan.testbed.spec, options);
-    const testbed = await ClusterTestbed.open(plan, async () => cluster);
-    const execute = testbed.execute.bind(testbed);
-    testbed.execute = async (step: Step, run: PlanRun): Promise<StepOutcome | null> => {
-      const keep = (data: StepData): Promise<void> => {
-        const writes = (data.samples ?? []).filter(({ op, ok, phase }) => op === 'put' && ok && phase === 'load');
-        const acknowledged = writes.map(({ key, version }) => ({ key, version: version as string }));
-        judge.add(step.step, acknowledged, isRow(step.step));
-        return run.keep(data);
-      };
-      const outcome = await execute(step, { ...run, keep });
-      const written = (step.kind === 'put' || step.kind === 'del') && outcome?.isMet ? step.key : undefined;
-      await judge.look(
-        step.step,
-        cluster.nodes.map(({ url }) => url),
-        written,
-      );
-      return outcome;
-    };
-    return testbed;
-  };
-}
+import { runWatched } from './run-watched.ts';
 
 function isRow(step: string): boolean {
   return /^sweep \w+=\d+$/.test(step);
@@ -51,25 +12,14 @@ function isRow(step: string): boolean {
 
 /** Returns a summary. Scenarios with an even seed have a sweep. */
 export async function checkLosses(seed: number, store: string): Promise<string> {
-  const home = homeOfTest();
-  vi.stubEnv('KVCTL_HOME', home.path);
-  onTestFinished(() => void vi.unstubAllEnvs());
-  const text = stringify(await drawLossScenario(seed, store, seed % 2 === 0), { collectionStyle: 'flow', aliasDuplicateObjects: false });
-  const loaded = loadScenario(text);
-  const plan = loaded.ok ? planScenario(loaded.value, { clusterName: 'losses', target: null, seed }) : loaded;
-  if (!plan.ok) throw new Error(`${plan.message}\n${text}`);
   const judge = new LossJudge();
-  const out = join(home.path, 'run');
-  const experiment = {
-    plan: { ...plan.value, initialWarmUp: 0 },
-    description: [],
-    out,
-    report: false,
-    openTestbed: judgedTestbed(judge),
-  };
-  const context = { out: { note: ignore, warn: ignore }, observer: UNOBSERVED, command: 'kvctl run', isWide: false };
-  const { error, result } = await runExperiment(experiment, { ...context, signal: new AbortController().signal });
-  expect(error, text).toBeNull();
+  const scenario = await drawLossScenario(seed, store, seed % 2 === 0);
+  const { result, text, home, out } = await runWatched(scenario, seed, async ({ step, outcome, writes, cluster }) => {
+    judge.add(step.step, writes, isRow(step.step));
+    const written = (step.kind === 'put' || step.kind === 'del') && outcome?.isMet ? step.key : undefined;
+    const urls = cluster.nodes.map(({ url }) => url);
+    await judge.look(step.step, urls, written);
+  });
   // A restart without data during a row also loses the writes that had a quorum.
   expect(store === 'memory' ? ['ok', 'inconclusive', 'violation'] : ['ok', 'inconclusive']).toContain(result.verdict);
 

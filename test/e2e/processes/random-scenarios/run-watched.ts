@@ -1,0 +1,75 @@
+/** Runs a scenario on the usual testbed, and lets a test look at the cluster after each step. */
+import { join } from 'node:path';
+import { expect, onTestFinished, vi } from 'vitest';
+import { stringify } from 'yaml';
+import type { RunResult } from '../../../../src/bench/analysis/schemas/result-schema.ts';
+import type { PlanRun, StepData, StepOutcome } from '../../../../src/bench/execute/execute-plan.ts';
+import type { Step } from '../../../../src/bench/plan/plan.ts';
+import { type Experiment, runExperiment } from '../../../../src/bench/run-experiment.ts';
+import { loadScenario } from '../../../../src/bench/scenario/loader.ts';
+import { planScenario } from '../../../../src/bench/scenario/plan-scenario.ts';
+import { type ExperimentCluster, startTemporaryCluster } from '../../../../src/bench/testbeds/cluster/open-cluster.ts';
+import { ClusterTestbed } from '../../../../src/bench/testbeds/cluster/testbed.ts';
+import type { Home } from '../../../cli/kvctl.ts';
+import { homeOfTest } from '../../home-per-test.ts';
+import type { Acknowledged } from './loss-judge.ts';
+
+interface EndedStep {
+  readonly step: Step;
+  readonly outcome: StepOutcome | null;
+  /** The acknowledged writes of its load. */
+  readonly writes: readonly Acknowledged[];
+  readonly cluster: ExperimentCluster;
+}
+
+type Watcher = (ended: EndedStep) => Promise<void>;
+
+interface WatchedRun {
+  readonly result: RunResult;
+  /** The scenario's file. */
+  readonly text: string;
+  readonly home: Home;
+  /** The run folder. */
+  readonly out: string;
+}
+
+const ignore = (): void => undefined;
+const UNOBSERVED = { onStart: ignore, onEvent: ignore, onEnd: async () => undefined, whileReporting: async () => null };
+
+export async function runWatched(scenario: object, seed: number, afterStep: Watcher): Promise<WatchedRun> {
+  const home = homeOfTest();
+  vi.stubEnv('KVCTL_HOME', home.path);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const text = stringify(scenario, { collectionStyle: 'flow', aliasDuplicateObjects: false });
+  const loaded = loadScenario(text);
+  const plan = loaded.ok ? planScenario(loaded.value, { clusterName: 'losses', target: null, seed }) : loaded;
+  if (!plan.ok) throw new Error(`${plan.message}\n${text}`);
+  const out = join(home.path, 'run');
+  const openTestbed = watchedTestbed(afterStep);
+  const experiment = { plan: { ...plan.value, initialWarmUp: 0 }, description: [], out, report: false, openTestbed };
+  const context = { out: { note: ignore, warn: ignore }, observer: UNOBSERVED, command: 'kvctl run', isWide: false };
+  const { error, result } = await runExperiment(experiment, { ...context, signal: new AbortController().signal });
+  expect(error, text).toBeNull();
+  return { result, text, home, out };
+}
+
+function watchedTestbed(afterStep: Watcher): NonNullable<Experiment['openTestbed']> {
+  return async (plan, options) => {
+    if (plan.testbed.kind !== 'temporary') throw new Error('expected a temporary cluster');
+    const cluster = await startTemporaryCluster(plan.testbed.spec, options);
+    const testbed = await ClusterTestbed.open(plan, async () => cluster);
+    const execute = testbed.execute.bind(testbed);
+    testbed.execute = async (step: Step, run: PlanRun): Promise<StepOutcome | null> => {
+      const writes: Acknowledged[] = [];
+      const keep = (data: StepData): Promise<void> => {
+        for (const { op, ok, phase, key, version } of data.samples ?? [])
+          if (op === 'put' && ok && phase === 'load') writes.push({ key, version: version as string });
+        return run.keep(data);
+      };
+      const outcome = await execute(step, { ...run, keep });
+      await afterStep({ step, outcome, writes, cluster });
+      return outcome;
+    };
+    return testbed;
+  };
+}
