@@ -72,6 +72,18 @@ export function quorumLimit(store: MeasuredStore, followers: number): { readonly
   return { most: mostQuorum, why: `(${title} waits for no more followers)` };
 }
 
+/** Returns why a cluster cannot have this write quorum; null if it can. */
+export function whyQuorumRefused(store: MeasuredStore, followers: number, quorum: number): string | null {
+  const { title, onlyQuorum } = traitsOf(store);
+  if (onlyQuorum !== null) {
+    const majority = onlyQuorum(followers);
+    const why = `${title} always waits for a majority of its ${followers + 1} members`;
+    return quorum === majority ? null : `expected quorum ${majority}, because ${why}, got ${quorum}`;
+  }
+  const { most, why } = quorumLimit(store, followers);
+  return Number.isInteger(quorum) && quorum >= 0 && quorum <= most ? null : `expected a quorum from 0 to ${most} ${why}, got ${quorum}`;
+}
+
 /** @param system the operating system of a run, as `environmentOf` records it */
 export function waitsForDriveOn(store: MeasuredStore, system = ''): boolean {
   const { waitsForDrive } = traitsOf(store);

@@ -8,7 +8,7 @@ import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { parseAddress } from '../../databases/address.ts';
 import { openExisting } from '../../databases/databases.ts';
 import { type ExternalDatabase, type FoundDatabase, requireWritable } from '../../databases/existing.ts';
-import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
+import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { Zones } from '../../lib/zones.ts';
@@ -132,10 +132,9 @@ function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load 
   if (hasSeparateLoads && alwaysWaits)
     throw usage(`--separate-loads: every commit of this ${title} waits for replicas, so no load can have quorum 0: omit the option`);
   if (onlyQuorum !== null) {
-    const majority = onlyQuorum(replicas.length);
-    if (wanted !== null && `${wanted}` !== `${majority}`)
-      throw usage(`--quorums: expected ${majority}, because ${title} always waits for a majority, got ${wanted}`);
-    return [{ quorum: majority, method: 'waited' }];
+    const [refusal] = wanted?.flatMap((quorum) => whyQuorumRefused(engine, replicas.length, quorum) ?? []) ?? [];
+    if (refusal !== undefined) throw usage(`--quorums: ${refusal}`);
+    return [{ quorum: onlyQuorum(replicas.length), method: 'waited' }];
   }
   const { most, why } = quorumLimit(engine, replicas.length);
   const quorums = wanted ?? Array.from({ length: most + 1 }, (_, quorum) => quorum);

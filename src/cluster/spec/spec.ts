@@ -3,7 +3,7 @@
  * here, so all other code may rely on the ranges below.
  */
 
-import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
+import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
 import { checkDelays, type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -55,12 +55,9 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
   const followers = integer('--followers', input.followers ?? followersNamed(delays) ?? DEFAULT_FOLLOWERS, 0, MAX_FOLLOWERS);
   const store = parseStore(input.store ?? 'sqlite');
   const { onlyQuorum } = traitsOf(store);
-  const { most, why } = quorumLimit(store, followers);
+  const { most } = quorumLimit(store, followers);
   const quorum = input.quorum ?? onlyQuorum?.(followers) ?? Math.min(DEFAULT_QUORUM, most);
-  if (!Number.isInteger(quorum) || quorum < 0 || quorum > most) {
-    throw usage('--quorum', `expected an integer from 0 to ${most} ${why}, got ${quorum}`);
-  }
-  if (onlyQuorum !== null) requireMajority(store, followers, onlyQuorum(followers), quorum);
+  requireQuorum(store, followers, quorum);
   const port = input.port ?? null;
   // Ports below 1024 need root, and the last port must exist, too.
   if (port !== null) integer('--port', port, 1024, 65_536 - portCount({ followers, store }));
@@ -97,14 +94,11 @@ export function portCount({ followers, store }: Pick<ClusterSpec, 'followers' | 
 }
 
 /** Throws `usage`. */
-function requireMajority(store: StoreName, followers: number, majority: number, quorum: number): void {
-  if (quorum === majority) return;
-  const advice = 'omit --quorum, and change the number of members with --followers 2,4,6';
-  throw usage(
-    '--quorum',
-    `expected ${majority}, ` +
-      `because ${traitsOf(store).title} always waits for a majority of its ${followers + 1} members, got ${quorum}: ${advice}`,
-  );
+function requireQuorum(store: StoreName, followers: number, quorum: number): void {
+  const refusal = whyQuorumRefused(store, followers, quorum);
+  if (refusal === null) return;
+  const isFixed = traitsOf(store).onlyQuorum !== null;
+  throw usage('--quorum', isFixed ? `${refusal}: omit --quorum, and change the number of members with --followers 2,4,6` : refusal);
 }
 
 /** Throws `usage` if there are any: only kvctl's own nodes have them. */

@@ -3,6 +3,7 @@
  * from their number. The members elect their leader themselves. At its start, the gateway transfers leadership to the node that
  * led before; afterwards it follows the elected leader.
  */
+
 import type { Socket } from 'node:net';
 import { buildConnector } from 'undici';
 import { tryWithin, within } from '../../io/wait.ts';
@@ -31,6 +32,7 @@ import {
   type WriteOutcome,
 } from '../engine.ts';
 import { adviceWhenFull, FULL } from '../full.ts';
+import { whyQuorumRefused } from '../traits.ts';
 import { EtcdClient, EtcdError, encode, PROBE } from './client.ts';
 import { type KeyValue, PageReader } from './page-reader.ts';
 import { hasSpaceAlarm, isSpaceError, reclaimSpace } from './space.ts';
@@ -132,14 +134,19 @@ export class EtcdEngine implements Engine {
     return { 'initial-cluster': `${this.#options.ports.length} members: a write waits for a majority of them` };
   }
 
-  whyQuorumUnsupported(quorum: number, clusterQuorum: number): string | null {
-    return quorum === clusterQuorum || quorum === 0 ? null : majorityOnlyMessage(this.#options.ports.length);
+  whyQuorumUnsupported(quorum: number): string | null {
+    return quorum === 0 ? null : this.#whyQuorumRefused(quorum);
   }
 
   /** Throws `invalid_quorum` for anything but a majority. */
   requireClusterQuorum(quorum: number): void {
-    const { length } = this.#options.ports;
-    if (quorum !== Math.floor(length / 2)) throw new KvctlError('invalid_quorum', majorityOnlyMessage(length), { got: quorum });
+    const refusal = this.#whyQuorumRefused(quorum);
+    if (refusal !== null) throw new KvctlError('invalid_quorum', refusal, { got: quorum });
+  }
+
+  #whyQuorumRefused(quorum: number): string | null {
+    const refusal = whyQuorumRefused('etcd', this.#options.ports.length - 1, quorum);
+    return refusal === null ? null : `${refusal}: change the number of members instead, with --followers 2,4,6`;
   }
 
   /**
@@ -383,14 +390,6 @@ function statusInMetrics(metrics: ReadonlyMap<string, number>): EngineStatus {
   const head = metrics.get('etcd_debugging_mvcc_current_revision');
   if (head === undefined) throw new Error('it reports neither its status nor its metrics');
   return { head, position: head, received: head, isStreaming: metrics.get('etcd_server_has_leader') === 1 };
-}
-
-function majorityOnlyMessage(members: number): string {
-  const majority = Math.floor(members / 2);
-  return (
-    `etcd always waits for a majority, which is the leader and ${majority} of ${members - 1} followers: ` +
-    `expected quorum ${majority}; change their number instead, with --followers 2,4,6`
-  );
 }
 
 function rowOf({ key, value = '', mod_revision }: KeyValue): EngineRow {

@@ -103,7 +103,7 @@ test('a wrong option is refused by its name', () => {
     `"usage: --followers: expected an integer from 0 to 31, got -1 {"option":"--followers"}"`,
   );
   expect(refusalOf(() => parseSpec({ quorum: 6 }))).toMatchInlineSnapshot(
-    `"usage: --quorum: expected an integer from 0 to 5 (the number of followers), got 6 {"option":"--quorum"}"`,
+    `"usage: --quorum: expected a quorum from 0 to 5 (the number of followers), got 6 {"option":"--quorum"}"`,
   );
   expect(refusalOf(() => parseSpec({ delay: '5-1' }))).toMatchInlineSnapshot(
     `"usage: --delay: expected the smaller delay first, got "5-1" {"option":"--delay"}"`,
