@@ -42,7 +42,8 @@ test('the quorum that an operator set is that of the next leader, and a write th
   await first.kill();
   const others = cluster.nodes.filter((node) => node !== first);
   expect(await atLeader(others, (url) => client.quorum(url))).toMatchObject({ write_quorum: 2 });
-  const risk = "this write may be lost in a failover: it waited for only 1 follower, and the cluster's quorum is 2";
+  const risk =
+    'this write may be lost in a failover: it waited for only 1 follower, and a failover is safe only for writes that waited for 2';
   expect(await atLeader(others, (url) => client.put(url, 'a', '1', { quorum: 1 }))).toMatchObject({ required: 1, risk });
   expect(await atLeader(others, (url) => client.del(url, 'a', { quorum: 1 }))).toMatchObject({ risk });
   // It needs both followers, and one is dead.

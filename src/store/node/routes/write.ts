@@ -51,11 +51,14 @@ export function writeResponse(node: string, { key, value }: SentWrite, result: A
   return `{${item},${quorum},"node":"${node}"${riskMember(result)}}`;
 }
 
-/** A write that asked for fewer acks than the cluster's quorum takes that risk for itself. */
+/**
+ * A write is at risk if it has asked for a lower quorum than the cluster's, or if a lower quorum was forced and no majority has stored it
+ * yet. In the second case, `clusterQuorum` is the earlier quorum, on which the next leader may still rely.
+ */
 function riskMember({ quorum, clusterQuorum }: AcceptedWrite): string {
   if (quorum >= clusterQuorum) return '';
   const asked = quorum === 0 ? 'no follower' : `only ${quorum} follower${quorum === 1 ? '' : 's'}`;
-  return `,"risk":"this write may be lost in a failover: it waited for ${asked}, and the cluster's quorum is ${clusterQuorum}"`;
+  return `,"risk":"this write may be lost in a failover: it waited for ${asked}, and a failover is safe only for writes that waited for ${clusterQuorum}"`;
 }
 
 /** Returns the header Server-Timing, with times in ms since the leader accepted the write. */
