@@ -32,7 +32,18 @@ interface Chance {
 /** What the gateway uses of a link. */
 export type Link = Pick<
   ProxyLink,
-  'delayMs' | 'loss' | 'isCut' | 'isDelaySkipped' | 'admits' | 'blocked' | 'chunks' | 'busyWaitMs' | 'seed' | 'setHeld' | 'reset'
+  | 'delayMs'
+  | 'loss'
+  | 'isCut'
+  | 'isDelaySkipped'
+  | 'admits'
+  | 'blocked'
+  | 'chunks'
+  | 'remainingDelayMs'
+  | 'busyWaitMs'
+  | 'seed'
+  | 'setHeld'
+  | 'reset'
 >;
 
 interface LinkHooks {
@@ -92,6 +103,11 @@ export class ProxyLink {
   /** How long the event loop has busy-waited to end delays precisely (clock.ts). */
   get busyWaitMs(): Ms {
     return [...this.#acceptedOnPort].reduce((sum, connection) => sum + connection.busyWaitMs, this.#endedBusyWaitMs);
+  }
+
+  /** How long the chunks on their way still wait for their delay. They keep it if `delayMs` is lowered, and later chunks wait behind them. */
+  get remainingDelayMs(): Ms {
+    return Math.max(0, ...[...this.#controlled].map((connection) => connection.remainingDelayMs));
   }
 
   seed(seed: number): void {
@@ -204,6 +220,8 @@ class Connection {
   readonly #queue: Chunk[] = [];
   readonly #clock = new Clock(() => this.#forwardDueChunks());
   #queuedBytes = 0;
+  /** When the delays of all chunks so far have passed. */
+  #delayedUntil: Ms = 0;
   #isHeld = false;
   #isCut = false;
 
@@ -216,7 +234,9 @@ class Connection {
       if (!isManagedServer(port)) this.end();
     });
     this.#primary.on('data', (data) => {
-      this.#queue.push({ data, leaveAt: performance.now() + drawDelay() });
+      const leaveAt = performance.now() + drawDelay();
+      this.#queue.push({ data, leaveAt });
+      this.#delayedUntil = Math.max(this.#delayedUntil, leaveAt);
       this.#queuedBytes += data.length;
       // A primary whose data pile up closes the connection, which would end a hold.
       if (this.#queuedBytes > MAX_QUEUED_BYTES && !this.#isHeld) this.#primary.pause();
@@ -238,6 +258,10 @@ class Connection {
     return this.#clock.spunMs;
   }
 
+  get remainingDelayMs(): Ms {
+    return Math.max(0, this.#delayedUntil - performance.now());
+  }
+
   setCut(isCut: boolean): void {
     this.#isCut = isCut;
     if (isCut) {
@@ -255,6 +279,7 @@ class Connection {
   }
 
   endDelays(): void {
+    this.#delayedUntil = 0;
     for (const chunk of this.#queue) chunk.leaveAt = Math.min(chunk.leaveAt, performance.now());
     this.#clock.disarm();
     this.#forwardDueChunks();

@@ -9,9 +9,12 @@ import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { formatSeq, isRefused } from '../engine.ts';
 import { isExternalReplica } from '../external-replicas.ts';
 import type { Context } from './context.ts';
+import type { Link } from './link.ts';
 import { type Opening, whyOutdated } from './opening.ts';
 import { encodeAdvice, replicaStatuses } from './replica-status.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
+
+const NOTICEABLE_DELAY_MS = 1_000;
 
 /** How long a status waits for the comparisons after a rewind. Until they end, the primary would seem to need a successor. */
 const REOPEN_MS: Ms = 2_000;
@@ -91,6 +94,7 @@ export class Reporter {
       one_way: null,
       // The link between the primary and a follower is that follower's.
       blocked: [node, other].includes(primary) ? (links[node === primary ? other : node]?.blocked ?? 0) : 0,
+      ...(node === primary && earlierDelayOf(links[other])),
     });
     const nodes = Object.fromEntries(servers.except(node).map((other) => [servers.idOf(other), settingOf(other)]));
     return { seed: network.seeding.seed, writes_since_seed: network.seeding.writes, nodes };
@@ -158,4 +162,10 @@ export class Reporter {
       rss_bytes: process.memoryUsage.rss(),
     };
   }
+}
+
+/** Returns for how long a higher delay of the past still holds up the link, if that is long enough to be noticed. */
+function earlierDelayOf(link: Link | undefined): Pick<NetworkResponse['nodes'][string], 'earlier_delay_ms'> {
+  if (link === undefined || link.remainingDelayMs < link.delayMs + NOTICEABLE_DELAY_MS) return {};
+  return { earlier_delay_ms: Math.round(link.remainingDelayMs) };
 }

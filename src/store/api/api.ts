@@ -387,6 +387,9 @@ const linkSetting = z.object({
   is_partitioned: described(z.boolean(), 'True if no message passes in either direction'),
   one_way: oneWay,
   blocked: described(z.int(), 'The number of messages from or to the other node that this node has dropped since its start'),
+  earlier_delay_ms: z.optional(
+    described(z.int(), 'Present on a database after the delay was lowered by a second or more: how long earlier messages still wait'),
+  ),
 });
 /**
  * The response to `GET /admin/network` and `POST /admin/network`: this

@@ -27,6 +27,7 @@ export class ModelLink implements Link {
   readonly blocked = 0;
   readonly chunks = 0;
   readonly busyWaitMs = 0;
+  readonly remainingDelayMs = 0;
   admits = async (): Promise<boolean> => true;
   readonly #ends: Ends;
   readonly #flavor: Flavor;
