@@ -8,16 +8,18 @@
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
+import { traitsOf } from '../../databases/traits.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Conditions } from '../analysis/conditions.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
 import { boundOfLeft, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
-import type { RowEvidence } from '../analysis/metrics/row-metric.ts';
+import { type RowEvidence, withoutSuspension } from '../analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { isUndecided, judge, termsIn } from '../analysis/metrics/threshold.ts';
 import { counterfactual } from '../analysis/programs/counterfactual.ts';
+import { MIN_TIMEOUT_SHARE, QUORUM_TIMEOUT_SETTING } from '../analysis/quorums/quorum-timeout.ts';
 import { reliabilityOf } from '../analysis/rows/caveats.ts';
 import {
   actionsCondition,
@@ -163,7 +165,7 @@ export class Recorder {
     addComparison('last ack', measurements.comparedAtMs.atLastAck, measurements.atLastAck);
     addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
     for (const expectation of this.#expectationsOf(stepName)) {
-      if (segments.length === 0 || !isAboutLatency(expectation)) this.#judgeExpectation(expectation, ROW_METRICS, measurements);
+      if (segments.length === 0 || !isAboutLatency(expectation)) this.#judgeRow(expectation, measurements);
     }
     for (const segment of segments) this.#judgeSegment(segment, rowResult);
   }
@@ -204,7 +206,7 @@ export class Recorder {
       if (!applies) continue;
       const isMetBy = (evidence: RowEvidence): boolean => judge(threshold, lookupOf(ROW_METRICS, evidence)).isMet;
       const needsChange = !isMetBy(ofAll) && isMetBy(afterChange);
-      this.#judgeExpectation(expectation, ROW_METRICS, needsChange ? afterChange : ofAll, name);
+      this.#judgeRow(expectation, needsChange ? afterChange : ofAll, name);
       const remark = `${threshold.text} leaves out the requests that were sent before the change had taken effect`;
       if (needsChange) this.recordFindings([findingAt({ step, row: name }, 'unchecked', remark)]);
     }
@@ -212,7 +214,7 @@ export class Recorder {
 
   /** Judges a load that is in no table. */
   judgeLoad(step: string, evidence: RowEvidence): void {
-    this.#judge(step, ROW_METRICS, evidence);
+    for (const expectation of this.#expectationsOf(step)) this.#judgeRow(expectation, evidence);
     this.recordFindings(failedRequests(wholeStep(step), 'write', evidence.row.fails, evidence.row.requests));
   }
 
@@ -360,18 +362,31 @@ export class Recorder {
     for (const expectation of this.#expectationsOf(subject)) this.#judgeExpectation(expectation, metrics, data);
   }
 
-  /** The result is reported under `name`. */
-  #judgeExpectation<Data>(expectation: Expectation, metrics: readonly Metric<Data>[], data: Data, name = expectation.subject): void {
+  #judgeRow(expectation: Expectation, evidence: RowEvidence, name = expectation.subject): void {
+    const awake = withoutSuspension(evidence);
+    const isMetAwake = awake !== null && judge(expectation.threshold, lookupOf(ROW_METRICS, awake)).isMet;
+    this.#judgeExpectation(expectation, ROW_METRICS, evidence, { name, isMetAwake });
+  }
+
+  /** The result is reported under `name`. `isMetAwake` is true if the threshold is met without the failures during a suspension. */
+  #judgeExpectation<Data>(
+    expectation: Expectation,
+    metrics: readonly Metric<Data>[],
+    data: Data,
+    { name = expectation.subject, isMetAwake = false } = {},
+  ): void {
     const { threshold } = expectation;
     const lookup = lookupOf(metrics, data);
     const { got, isMet } = judge(threshold, lookup);
     this.#judged.add(expectation);
     const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, metrics, data);
     const bound = got === null ? undefined : boundOfLeft(threshold, metrics, data);
+    const wasSuspended = !isMet && isMetAwake;
     const remarks = {
       ...(bound && { bound }),
       ...(isUndecided(threshold, lookup) && { is_undecided: true as const }),
-      ...(isTooSlow && { is_inconclusive: true as const }),
+      ...((isTooSlow || wasSuspended) && { is_inconclusive: true as const }),
+      ...(wasSuspended && { was_suspended: true as const }),
     };
     this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...remarks });
     const doubts = isMet ? doubtsAbout(threshold, metrics, data) : [];
@@ -383,7 +398,7 @@ export class Recorder {
 function tableRow(
   step: MeasureStep,
   whole: RowMeasurements,
-  { row, value, afterChange }: SegmentEvidence,
+  { row, value, afterChange, cluster }: SegmentEvidence,
 ): Omit<QuorumResult, 'conditions'> {
   const load = {
     name: step.step,
@@ -396,7 +411,14 @@ function tableRow(
   const earlyFails = row.fails - (afterChange?.row ?? row).fails;
   const early = earlyFails > 0 && { fails_before_change: earlyFails };
   const inherited = step.quorumFrom !== undefined && row.quorum === step.quorum && { quorum_from: step.quorumFrom };
-  return { ...row, ...early, ...inherited, value, load };
+  return { ...row, ...early, ...inherited, ...exceededTimeout(step, row, cluster), value, load };
+}
+
+/** The plan has the probability of a timeout only for the delays and the followers with which the load begins. */
+function exceededTimeout({ timeout, during }: MeasureStep, row: RowFigures, { store }: ClusterFacts): Pick<RowFigures, 'quorum_timeout'> {
+  const isCause = timeout !== undefined && timeout.share >= MIN_TIMEOUT_SHARE && during.length === 0;
+  if (!isCause || row.errors?.['quorum_not_met'] === undefined) return {};
+  return { quorum_timeout: { ms: timeout.afterMs, ...(!traitsOf(store).hasGateway && { setting: QUORUM_TIMEOUT_SETTING }) } };
 }
 
 /** A row shows the quorum that was in force. A split load that ended before its first change has its name in place of a time. */

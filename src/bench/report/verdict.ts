@@ -102,7 +102,13 @@ export function loadVerdict(result: RunResult): Line | null {
   return verdict === 'ok' && findings.length === 0 ? null : verdictLine(result);
 }
 
-/** Missed thresholds and unreliable means are only counted, because the report lists them above. */
+/** Returns true for a benchmark of a cluster, unless an older version has not counted the reasons. */
+function hasReasonsOfFailures({ kind, database, lab, sweeps }: RunResult): boolean {
+  const isOfCluster = kind === 'bench' && database === undefined && lab === undefined;
+  return isOfCluster && sweeps.some(({ results }) => results.some(({ errors = {} }) => Object.keys(errors).length > 0));
+}
+
+/** Missed thresholds, unreliable means and the failed writes of a benchmark are only counted, because the report lists them above. */
 function shownReason(result: RunResult): string {
   const deciding = decidingFindings(result.findings ?? []);
   const verb = deciding.length === 1 ? 'is' : 'are';
@@ -116,7 +122,9 @@ function shownReason(result: RunResult): string {
     }
     case 'failed_writes':
     case 'failed_reads':
-      return isScenario ? `${result.reason}; to expect that, add\n  ${expectLine(result, deciding)}` : result.reason;
+      if (isScenario) return `${result.reason}; to expect that, add\n  ${expectLine(result, deciding)}`;
+      if (deciding[0].kind === 'failed_reads' || !hasReasonsOfFailures(result)) return result.reason;
+      return `${count(deciding.length, 'row')} ${deciding.length === 1 ? 'has' : 'have'} failed writes; the reason is below the latency table`;
     default:
       return result.reason;
   }
@@ -137,8 +145,12 @@ export function expectLine({ sweeps }: RunResult, findings: readonly Finding[]):
 }
 
 /** Returns what the exit code does not cover. Equal lines of several rows are merged. */
-export function uncheckedLines({ findings = [] }: RunResult): string[] {
-  return [...Map.groupBy(findings, whatIsUnchecked)].flatMap(([text, [first, ...others]]) => {
+export function uncheckedLines({ findings = [], expectations }: RunResult): string[] {
+  // The finding of such a threshold names its own reason, and nothing was assumed about the speed of the machine.
+  const wasSuspended = ({ kind, row }: Finding): boolean =>
+    kind === 'slow_machine' && expectations.some((each) => each.step === row && each.was_suspended);
+  const others = findings.filter((finding) => !wasSuspended(finding));
+  return [...Map.groupBy(others, whatIsUnchecked)].flatMap(([text, [first, ...others]]) => {
     if (text === null || first === undefined) return [];
     const row = others.length === 0 ? first.row : `${first.row} and ${others.length} more`;
     return [describeFinding({ ...first, row, text })];

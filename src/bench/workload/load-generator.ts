@@ -13,7 +13,7 @@
 
 import { setImmediate as immediate } from 'node:timers/promises';
 import { sleepUntil } from '../../io/clock.ts';
-import { measureStalls } from '../../io/standstill.ts';
+import { measureStalls, stillMsBetween } from '../../io/standstill.ts';
 import { sleep } from '../../io/wait.ts';
 import { NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';
@@ -278,6 +278,7 @@ class Load {
       key: request.key,
       intendedMs: this.#spec.rate === null ? startMs : pace.intendedMs,
       ...response,
+      ...(hasTimedOutInSuspension(response) && { wasSuspended: true }),
       startMs,
       endMs: response.endMs - this.#originMs,
     });
@@ -289,4 +290,12 @@ class Load {
   #nowMs(): Ms {
     return performance.now() - this.#originMs;
   }
+}
+
+/** The errors with which a server ends a request when its own timeout expires. */
+const SERVER_TIMEOUTS: readonly (string | null)[] = ['quorum_not_met', 'not_caught_up', 'request_timeout'];
+
+/** A sleep of the machine stops the nodes, too. When they wake, the timeouts of all waiting requests have expired. */
+function hasTimedOutInSuspension({ error, startMs, endMs }: LoadResponse): boolean {
+  return SERVER_TIMEOUTS.includes(error) && stillMsBetween(startMs, endMs) > 0;
 }

@@ -26,6 +26,7 @@ export const sampleSchema = z.object({
     .optional()
     .describe('what the server responded, if the code is `storage_failed`, or `overloaded` of a database'),
   isUnreplicated: z.literal(true).optional().describe('present if a database committed this failed write without its copies'),
+  wasSuspended: z.literal(true).optional().describe('present if the request timed out, and kvctl was suspended while it waited'),
   version: z.string().nullable().describe('the version that was written or read'),
   acks: z.number().nullable().describe('how many followers had confirmed the write at its response'),
   storeMs: z.number().nullable().describe('how long the leader took to store the write'),

@@ -122,7 +122,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     ([k, early], experiment) => Number(early ?? 0) < experiment.followers && loadAt(experiment, Number(k)).inSync === experiment.followers,
   ],
   unreachableFollowers: [
-    String.raw`\d+ writes? failed with quorum_not_met: (\d+) of \d+ followers? (?:was|were) unreachable\.`,
+    String.raw`Writes failed with quorum_not_met: (\d+) of \d+ followers? (?:was|were) unreachable\.`,
     ([down], { followers, loads }) =>
       loads.every(
         ({ writes, quorum, inSync }) => writes.every(({ isOk }) => isOk) || (inSync === followers - Number(down) && inSync < quorum),

@@ -54,3 +54,21 @@ export const STALE_READS = {
 export function hasWrites({ row }: RowEvidence): boolean {
   return row.requests > 0;
 }
+
+/**
+ * Returns the row as if the requests that timed out during a suspension of kvctl had succeeded; null if it has none. Their latencies are
+ * unknown, so only the counts change.
+ */
+export function withoutSuspension(evidence: RowEvidence): RowEvidence | null {
+  const { row, failures = [] } = evidence;
+  if (row.suspended_fails === undefined && row.reads?.suspended_fails === undefined) return null;
+  // These writes have waited for longer than their timeout, and so for longer than all others that failed.
+  const otherFailures = failures.toSorted((a, b) => b - a).slice(row.suspended_fails ?? 0);
+  const reads = row.reads === null ? null : withSuspendedAsSuccesses(row.reads);
+  return { ...evidence, failures: otherFailures, row: { ...withSuspendedAsSuccesses(row), reads } };
+}
+
+function withSuspendedAsSuccesses<Counts extends Pick<RowFigures, 'successes' | 'fails' | 'suspended_fails'>>(counts: Counts): Counts {
+  const { successes, fails, suspended_fails: suspended = 0 } = counts;
+  return { ...counts, successes: successes + suspended, fails: fails - suspended };
+}

@@ -203,9 +203,10 @@ function readFigures(reads: readonly Sample[]): ReadResult {
   };
 }
 
-function requestCounts(samples: readonly Sample[]): Pick<RowFigures, 'requests' | 'successes' | 'fails'> {
+function requestCounts(samples: readonly Sample[]): Pick<RowFigures, 'requests' | 'successes' | 'fails' | 'suspended_fails'> {
   const successes = samples.filter((sample) => sample.ok).length;
-  return { requests: samples.length, successes, fails: samples.length - successes };
+  const suspended = samples.filter((sample) => sample.wasSuspended).length;
+  return { requests: samples.length, successes, fails: samples.length - successes, ...(suspended > 0 && { suspended_fails: suspended }) };
 }
 
 function latencyFields(latency: LatencySummary | null): Record<keyof typeof LATENCY_PERCENTILES | 'avg_latency_ms', number | null> {

@@ -149,8 +149,10 @@ export const runSchema = z.object({
       is_met: z.boolean(),
       /** Present if it is not met only because a value is a bound, so that the true value may meet it. */
       is_undecided: z.literal(true).optional(),
-      /** Present if it is not met, and the scenario accepts that a slow machine misses it. */
+      /** Present if it is not met, and the scenario accepts that a slow machine misses it, or with `was_suspended`. */
       is_inconclusive: z.literal(true).optional(),
+      /** Present if it is missed only through requests that timed out, and waited while kvctl was suspended. */
+      was_suspended: z.literal(true).optional(),
     }),
   ),
 });

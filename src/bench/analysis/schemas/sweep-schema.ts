@@ -22,6 +22,8 @@ const requests = z.object({
   requests: count,
   successes: count,
   fails: count,
+  /** How many of the failed ones timed out, and waited while kvctl was suspended; absent if none. */
+  suspended_fails: count.optional(),
   avg_latency_ms: numberOrNull,
   median_latency_ms: numberOrNull,
   p95_latency_ms: numberOrNull,
@@ -172,6 +174,8 @@ const row = requests.extend({
   still_ms: number.optional(),
   /** How many writes failed, by the code of their error. */
   errors: z.record(z.string(), count).optional(),
+  /** Present if writes missed their quorum, and the simulated delays can exceed its timeout. `setting` changes that timeout. */
+  quorum_timeout: z.object({ ms: number, setting: z.string().optional() }).optional(),
   /** The first `serverMessage` of these writes, by the same codes; absent if none has one. */
   server_messages: z.record(z.string(), z.string()).optional(),
   /** How many of them a database has committed without their copies; absent in runs of older versions. */

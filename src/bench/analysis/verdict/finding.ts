@@ -16,7 +16,7 @@ export const FINDING_KINDS = [
   'broken_cluster',
   'failed_writes',
   'failed_reads',
-  /** A missed threshold that a faster machine might meet, under `accept_slow_machine`. */
+  /** A missed threshold that a faster machine might meet, under `accept_slow_machine`, or one that does not sleep. */
   'slow_machine',
   'dropped_requests',
   /** The check of a history or of promotions came to no result. */

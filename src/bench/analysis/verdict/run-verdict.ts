@@ -72,7 +72,8 @@ function policyOf(run: Measured, accepted: Accepted): Policy {
     // Only `bench` accepts no failures.
     isScenario: accepted.failures,
     acceptsInconclusive: accepted.inconclusive,
-    thresholds: run.expectations.map((each) => resolveThreshold(each, run)),
+    // A threshold that only a suspension has made false still covers the failed requests. Its own finding makes the run inconclusive.
+    thresholds: run.expectations.map((each) => resolveThreshold(each.was_suspended ? { ...each, is_met: true } : each, run)),
     disturbedSteps: run.loads.filter(isDisturbed).map(({ name }) => name),
   };
 }
@@ -131,6 +132,7 @@ function thresholdFindings(expectation: ExpectationResult, run: Measured): Findi
     return [...omissions].map((omission) => findingAt(place, 'unchecked', `${expectation.threshold} ${omission}`));
   }
   const text = `expected ${expectation.threshold}, got ${explainGot(expectation, run)}`;
+  if (expectation.was_suspended) return [findingAt(place, 'slow_machine', `${text}, because kvctl was suspended while requests waited`)];
   if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', `${text}; this machine may be too slow or too busy`)];
   // Chaos always requires that the replicas become equal. That is not a threshold of the user.
   return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];

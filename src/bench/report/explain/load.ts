@@ -1,7 +1,9 @@
 /** Sentences about the load: why writes failed, and which rows cannot be trusted. */
 import { capitalised, count, list, oneLine } from '../../../lib/text.ts';
 import { isDisturbed, totalOf } from '../../analysis/loads.ts';
+import { describeLongDelay } from '../../analysis/quorums/quorum-timeout.ts';
 import { shownReasons } from '../../analysis/rows/caveats.ts';
+import { delayCondition } from '../../analysis/rows/row-conditions.ts';
 import { followersOf } from '../../analysis/rows/row-figures.ts';
 import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
 import type { Facts } from '../sweep-analysis.ts';
@@ -30,9 +32,10 @@ export function explainFailures({ rows }: Pick<Facts, 'rows'>): string | null {
   if (counts.size === 0) return null;
   const commonestFirst = [...counts].sort(([, a], [, b]) => b - a);
   const causes = commonestFirst.map(([code, failed]) => {
-    const observed = code === 'quorum_not_met' ? missingFollowers(rows) : quoteServer(rows, code);
+    const observed = code === 'quorum_not_met' ? whyQuorumWasMissed(rows) : quoteServer(rows, code);
     const why = observed ?? WHY_WRITES_FAIL[code];
-    const what = `${count(failed, 'write')} failed with ${code}`;
+    // The table has the number of all failed writes.
+    const what = `${counts.size === 1 ? 'Writes' : count(failed, 'write')} failed with ${code}`;
     return why === undefined ? what : `${what}: ${why}`;
   });
   return [`${causes.join('; ')}.`, ...explainUnreplicated(rows)].join(' ');
@@ -49,17 +52,31 @@ function quoteServer(rows: Facts['rows'], code: string): string | null {
   return message === undefined ? null : `the first response was "${oneLine(message)}"`;
 }
 
-/** Returns null unless the same number of unreachable followers explains all rows that missed their quorum. */
-function missingFollowers(rows: Facts['rows']): string | null {
-  const texts = rows
-    .filter(({ errors }) => errors?.['quorum_not_met'])
-    .map((row) => {
-      const { unreachable } = row.parity_at_last_ack;
-      // The followers were counted after the load, so the number holds only if nothing happened during it.
-      const isCause = !isDisturbed(row.load) && unreachable > 0 && followersOf(row) - unreachable < row.quorum;
-      return isCause ? `${unreachable} of ${count(followersOf(row), 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable` : null;
-    });
-  return new Set(texts).size === 1 ? (texts[0] ?? null) : null;
+/** Returns null unless the same cause explains all rows that missed their quorum. */
+function whyQuorumWasMissed(rows: Facts['rows']): string | null {
+  const missed = rows.filter(({ errors }) => errors?.['quorum_not_met']);
+  const causes = new Set(missed.map((row) => missingFollowers(row) ?? suspension(row) ?? longDelay(row, missed)));
+  return causes.size === 1 ? ([...causes][0] ?? null) : null;
+}
+
+function missingFollowers(row: QuorumResult): string | null {
+  const { unreachable } = row.parity_at_last_ack;
+  // The followers were counted after the load, so the number holds only if nothing happened during it.
+  const isCause = !isDisturbed(row.load) && unreachable > 0 && followersOf(row) - unreachable < row.quorum;
+  return isCause ? `${unreachable} of ${count(followersOf(row), 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable` : null;
+}
+
+function suspension({ fails, suspended_fails: suspended }: QuorumResult): string | null {
+  return suspended === fails ? 'they timed out while kvctl was suspended' : null;
+}
+
+/** The rows of a sweep may have different delays, so the sentence names those of all rows that missed their quorum. */
+function longDelay({ quorum_timeout: timeout }: QuorumResult, missed: readonly QuorumResult[]): string | null {
+  if (timeout === undefined) return null;
+  const delays = new Set(missed.map(({ delay }) => delayCondition(delay)));
+  const cause = describeLongDelay([...delays], timeout.ms);
+  if (timeout.setting === undefined) return `${cause}. Use a lower delay`;
+  return `${cause}. Raise ${timeout.setting} with \`up --set\`, or in a scenario's \`cluster.settings\``;
 }
 
 /** Returns the notes about unreliable means, with each reason once and the rows that it concerns. */

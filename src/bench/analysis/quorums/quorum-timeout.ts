@@ -1,0 +1,20 @@
+/** Tells whether the simulated delays alone make writes exceed the time for which the leader waits for their quorum. */
+import { list } from '../../../lib/text.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { NUMBER_SETTINGS } from '../../../store/api/settings.ts';
+
+export const QUORUM_TIMEOUT_SETTING = 'QUORUM_TIMEOUT_MS';
+
+/** A smaller fraction of timeouts is not reported. At this one, one of a hundred loads of 100 writes has a failed write. */
+export const MIN_TIMEOUT_SHARE = 0.0001;
+
+/** @param changed the settings of the nodes that differ from their defaults */
+export function quorumTimeoutMs(changed: Readonly<Record<string, string>>): Ms {
+  return Number(changed[QUORUM_TIMEOUT_SETTING] ?? NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default);
+}
+
+/** @param delays each in the notation of `--delay` */
+export function describeLongDelay(delays: readonly string[], timeoutMs: Ms): string {
+  const areConstant = delays.every((delay) => Number.isFinite(Number(delay)));
+  return `a delay of ${list(delays, 'or')} ms ${areConstant ? 'exceeds' : 'can exceed'} the quorum timeout of ${timeoutMs} ms`;
+}
