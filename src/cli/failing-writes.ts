@@ -1,17 +1,45 @@
-/** Says that writes fail, after a command that has changed the quorum, a node or a link. */
+/** Says whether writes fail after a command has changed the quorum, a node or a link, and gives the one next step of that command. */
 
-import { diagnoseChange } from '../cluster/inspect/advice.ts';
-import type { Cluster } from '../cluster/inspect/cluster-ref.ts';
+import { diagnoseChange, type EffectOfChange } from '../cluster/inspect/advice.ts';
+import { type Cluster, optionOf } from '../cluster/inspect/cluster-ref.ts';
 import { loadState } from '../cluster/state/state-file.ts';
+import type { Recovery } from '../lib/next-step.ts';
+import { commandsOf } from '../lib/next-step-text.ts';
+import { suggest } from '../lib/suggested-command.ts';
 import type { Context } from './context.ts';
+import type { CommandResult } from './output/output.ts';
 
-/** Prints a note with the way back if writes fail. Never throws, because the change itself has succeeded. */
-export async function noteFailingWrites({ out }: Context, before: Cluster): Promise<void> {
-  if (out.isQuiet) return;
+const UNDO_LABELS: Readonly<Record<Recovery['kind'], string>> = { restart: 'start again', resume: 'resume', heal: 'undo' };
+
+/** Prints a note with the next step if writes fail. */
+export async function noteFailingWrites(context: Context, before: Cluster): Promise<void> {
+  noteTrouble(context, await effectOf(context, before));
+}
+
+/**
+ * Prints the result of a command that leaves nodes unavailable. The next step is that of the diagnosis if writes fail, and else `undo`.
+ * @param undo the step that makes these nodes available again
+ */
+export async function reportFault(context: Context, before: Cluster, result: CommandResult, undo: Recovery): Promise<void> {
+  const effect = await effectOf(context, before, undo);
+  const lines: string[] = [];
+  if (effect.failoverWithinMs !== undefined)
+    lines.push(`another node takes over by itself within about ${effect.failoverWithinMs / 1000} s`);
+  if (!effect.trouble?.next.length) lines.push(`${UNDO_LABELS[undo.kind]}: ${suggest(commandsOf(undo).join(), optionOf(before))}`);
+  context.out.result({ ...result, table: () => [result.table(), ...lines].join('\n') });
+  noteTrouble(context, effect);
+}
+
+/** Never throws, because the change itself has succeeded. Without a diagnosis, the effect is unknown. */
+async function effectOf({ out }: Context, before: Cluster, undo?: Recovery): Promise<EffectOfChange> {
+  if (out.isQuiet) return {};
   try {
-    const trouble = await diagnoseChange(before.target === 'remote' ? before : loadState(before.name));
-    if (trouble !== null) out.note(`${trouble.finding}\n${trouble.advice}`.trimEnd());
+    return await diagnoseChange(before.target === 'remote' ? before : loadState(before.name), undo);
   } catch {
-    // Whether writes fail is unknown.
+    return {};
   }
+}
+
+function noteTrouble({ out }: Context, { trouble }: EffectOfChange): void {
+  if (trouble !== undefined) out.note(`${trouble.finding}\n${trouble.advice}`.trimEnd());
 }

@@ -25,9 +25,27 @@ export function listPlans(plans: Plans, place: Place): string | null {
   return possible.map((steps) => steps.map((step, index) => `  ${index + 1}. ${step}`).join('\n')).join('\nor\n');
 }
 
+/**
+ * Leaves out a plan that repeats a command of an earlier one. Beside `restart n1`, the plan "`restart n4`, and then `promote n2`"
+ * would leave the reader to work out which of the two restarts is needed.
+ */
 function possiblePlans(plans: Plans, place: Place): string[][] {
-  const texts = plans.map((steps) => steps.map((step) => formatStep(step, place)));
-  return texts.filter((steps): steps is string[] => steps.length > 0 && !steps.includes(null));
+  const shown: string[][] = [];
+  const usedCommands = new Set<string>();
+  for (const steps of plans) {
+    const texts = steps.map((step) => formatStep(step, place));
+    const commands = steps.flatMap(commandsOf).map(withoutArguments);
+    if (texts.length === 0 || !texts.every((text) => text !== null) || commands.some((command) => usedCommands.has(command))) continue;
+    shown.push(texts);
+    for (const command of commands) usedCommands.add(command);
+  }
+  return shown;
+}
+
+/** Returns `promote --force` for `promote n2 --force`. */
+function withoutArguments(command: string): string {
+  const [name, ...words] = command.split(' ');
+  return [name, ...words.filter((word) => word.startsWith('--'))].join(' ');
 }
 
 function formatStep(step: NextStep, place: Place): string | null {

@@ -1,6 +1,5 @@
 /** The commands of golden tests for a running cluster. Its nodes are in this process, so they can be stopped, but not killed or paused. */
 import { openRunningCluster } from '../../src/bench/testbeds/cluster/open-cluster.ts';
-import { successionWithout } from '../../src/cluster/inspect/failover-warnings.ts';
 import { loadState } from '../../src/cluster/state/state-file.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';
@@ -91,10 +90,5 @@ export function nodeCommands({ home, names }: CliFixture): Commands {
       },
     }),
     state: command({ isRead: true, run: () => stateText(home.path) }),
-    'failover-without': command({
-      args: { ids: list },
-      isRead: true,
-      run: async ({ ids }) => (await successionWithout(loadState('default', home.path), ids)) ?? 'no change',
-    }),
   };
 }

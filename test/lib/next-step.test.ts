@@ -26,7 +26,7 @@ const STEPS: readonly NextStep[] = [
 const PLANS = STEPS.map((step) => [step]);
 
 const shownAt = (place: Place, pattern = /`([^`]+)`/g): string[] =>
-  [...formatPlans(PLANS, place).matchAll(pattern)].map(([, text = '']) => text);
+  PLANS.flatMap((plan) => [...formatPlans([plan], place).matchAll(pattern)].map(([, text = '']) => text));
 const received = (body: object): KvctlError => errorOf({ method: 'PUT', url: 'http://n1', path: '/kv/a' }, 503, JSON.stringify(body));
 
 test.each([
@@ -51,6 +51,14 @@ test('a page names only its buttons', () => {
   const buttons = (['restart', 'resume', 'promote', 'heal'] as const).map((kind) => TRAITS[kind].button);
   expect(new Set(shownAt('page', /button (\w+)/g))).toEqual(new Set(buttons));
   expect(formatPlans(PLANS, 'page')).not.toMatch(/force|`/);
+});
+
+test('an alternative is left out if it repeats a command, but force makes another command', () => {
+  const restart = (id: string): NextStep => ({ kind: 'restart', nodes: [id] });
+  const promote = (isForced: boolean): NextStep => ({ kind: 'promote', nodes: ['n2'], isForced });
+  const commandsIn = (...plans: NextStep[][]) => formatPlans(plans, { option: '', hasProcesses: true }).match(/(?<=`kvctl )[^`]+/g);
+  expect(commandsIn([restart('n1')], [restart('n4'), promote(false)])).toEqual(['restart n1']);
+  expect(commandsIn([restart('n4'), promote(false)], [promote(true)])).toEqual(['restart n4', 'promote n2', 'promote n2 --force']);
 });
 
 test('a comma separates the risk of a step from the next step', () => {

@@ -2,14 +2,11 @@
 import type { Command } from 'commander';
 import { fallbackNotice } from '../../cluster/admin/application.ts';
 import { KILL_SIGNALS, type KillSignal, kill } from '../../cluster/faults/process-faults.ts';
-import { successionWithout } from '../../cluster/inspect/failover-warnings.ts';
 import { describeStopped } from '../../cluster/inspect/liveness.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
-import { nameOption } from '../../cluster/spec/names.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
-import { noteFailingWrites } from '../failing-writes.ts';
+import { reportFault } from '../failing-writes.ts';
 import { examples, parsedBy } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { faultResult, hasChangedAny } from '../views/faults.ts';
@@ -29,13 +26,11 @@ export async function run(context: Context, options: KillOptions, selectors: rea
   const name = context.clusterName;
   const { state, isStopped } = await selectLocalCluster(context);
   const ids = await resolveNodes(state, selectors.join(','));
-  const next = await successionWithout(state, ids);
   const signal = options.signal ?? 'SIGKILL';
   const outcomes = await context.out.change(`killing ${ids.join(', ')} (${signal})`, () => kill(name, ids, signal), hasChangedAny);
   const fallback = await fallbackNotice(state, ids);
-  const undo = isStopped ? describeStopped(name) : `start again: ${suggest(`restart ${ids.join(',')}`, nameOption(name))}`;
-  context.out.result(faultResult(name, outcomes, next, fallback, undo));
-  if (!isStopped) await noteFailingWrites(context, state);
+  if (isStopped) return context.out.result(faultResult(name, outcomes, fallback, describeStopped(name)));
+  await reportFault(context, state, faultResult(name, outcomes, fallback), { kind: 'restart', nodes: ids });
 }
 
 /** Accepts `TERM`, `term` and `SIGTERM`. */

@@ -1,14 +1,17 @@
 /** `kvctl network`: shows or changes the simulated network, which delays and loses replication messages. */
 import type { Command } from 'commander';
 import { changeNetwork } from '../../cluster/admin/change-settings.ts';
+import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { count } from '../../lib/text.ts';
+import { count, list } from '../../lib/text.ts';
+import { formatMs } from '../../lib/units.ts';
 import type { NetworkRequest, NetworkResponse } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
+import { findLongDelay, longDelayWarning } from '../long-delays.ts';
 import { examples, integer, parsedBy, share, usage } from '../options/parsers.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
 import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settings.ts';
@@ -58,12 +61,13 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
   noteRunningBenchmark(context, target.cluster);
   if (change === null) {
     await warnOfKilledRun(context, target.cluster);
-    return context.out.result({
+    context.out.result({
       table: () => show(context, before, selected),
       json: { leader: node.id, ...before },
       rows: rowsOf(before),
       columns: COLUMNS,
     });
+    return noteEarlierDelays(context, before);
   }
   const { answer: after, warning } = await changeNetwork({ ...target, signal: context.signal }, change);
   if (warning !== null) context.out.warn(warning);
@@ -76,6 +80,23 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
     rows: rowsOf(after),
     columns: COLUMNS,
   });
+  noteEarlierDelays(context, after);
+  if (options.delay !== undefined) await warnOfLongDelay(context, target.cluster);
+}
+
+/** A database replicates by a stream, which keeps its order. So a lower delay applies only when the earlier messages have arrived. */
+function noteEarlierDelays({ out }: Context, network: NetworkResponse): void {
+  const waiting = rowsOf(network).filter((link) => link.earlier_delay_ms !== undefined);
+  if (waiting.length === 0) return;
+  const longestMs = Math.max(...waiting.map((link) => link.earlier_delay_ms ?? 0));
+  const followers = list(waiting.map(({ node }) => node));
+  out.note(`earlier messages to ${followers} keep the old delay, so new writes wait behind them for up to ${formatMs(longestMs)}`);
+}
+
+async function warnOfLongDelay({ out }: Context, cluster: Cluster): Promise<void> {
+  // The change has succeeded even if the cluster cannot be inspected now.
+  const longDelay = await findLongDelay(cluster).catch(() => null);
+  if (longDelay !== null) out.warn(longDelayWarning(longDelay, storeOf(cluster)));
 }
 
 async function selectedFollowers(

@@ -1,11 +1,10 @@
 /** `kvctl partition A B …`: cuts the network between groups of nodes. Clients still reach all of them. */
 import type { Command } from 'commander';
 import { disconnect, partition } from '../../cluster/faults/partitions.ts';
-import { optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
-import { suggest } from '../../lib/suggested-command.ts';
+import type { Recovery } from '../../lib/next-step.ts';
 import type { Context } from '../context.ts';
-import { noteFailingWrites } from '../failing-writes.ts';
+import { reportFault } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
@@ -15,6 +14,8 @@ interface PartitionOptions {
   readonly disconnect?: boolean;
   readonly oneWay?: boolean;
 }
+
+const HEAL: Recovery = { kind: 'heal', nodes: [] };
 
 export function describe(command: Command): void {
   command
@@ -42,8 +43,7 @@ export async function run(context: Context, options: PartitionOptions, selectors
     const { state } = await selectLocalCluster(context);
     const ids = await resolveNodes(state, selectors.join(','));
     const outcomes = await context.out.change(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids), hasChangedAny);
-    context.out.result(faultResult(name, outcomes, `undo: ${suggest('heal', optionOf(state))}`));
-    return noteFailingWrites(context, state);
+    return reportFault(context, state, faultResult(name, outcomes), HEAL);
   }
   const cluster = await clusterOf(context, { needs: 'all' });
   const groups = await resolveGroups(cluster, selectors);
@@ -51,8 +51,7 @@ export async function run(context: Context, options: PartitionOptions, selectors
   const outcome = await context.out.step(`cutting ${selectors.join(' from ')}`, () => partition(cluster, groups, { change }));
   if (cluster.target === 'remote' && outcome.unreached.length > 0)
     context.out.note(`${outcome.unreached.join(', ')}: out of reach, so only the other side is cut`);
-  context.out.result(partitionResult(cluster.name, outcome, change, `undo: ${suggest('heal', optionOf(cluster))}`));
-  await noteFailingWrites(context, cluster);
+  await reportFault(context, cluster, partitionResult(cluster.name, outcome, change), HEAL);
 }
 
 /** Throws `usage` if --one-way does not fit the other options and arguments. */

@@ -3,8 +3,8 @@
 import type { Command } from 'commander';
 import { changeQuorum } from '../../cluster/admin/change-settings.ts';
 import { describeUnusedQuorumVariable, failoverMsOf, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
+import { failoverWarning } from '../../cluster/model/failover-warning.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { DEFAULT_BASE_PORT } from '../../cluster/spec/spec.ts';
 import { quorumCaveat, traitsOf } from '../../databases/traits.ts';

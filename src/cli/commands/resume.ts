@@ -3,11 +3,9 @@ import type { Command } from 'commander';
 import { resume } from '../../cluster/faults/process-faults.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
-import { nameOption } from '../../cluster/spec/names.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
-import { noteFailingWrites } from '../failing-writes.ts';
+import { noteFailingWrites, reportFault } from '../failing-writes.ts';
 import { examples } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { faultResult, hasChangedAny } from '../views/faults.ts';
@@ -25,8 +23,9 @@ export async function run(context: Context, _options: object, selectors: readonl
   const leavesStopped = namesGroup(selectors.join(','));
   const outcomes = await context.out.change(`resuming ${ids.join(', ')}`, () => resume(name, ids, { leavesStopped }), hasChangedAny);
   const stopped = outcomes.flatMap(({ node, after }) => (after === 'stopped' ? [node] : []));
-  const advice = stopped.length === 0 ? null : `start again: ${suggest(`restart ${stopped.join(',')}`, nameOption(name))}`;
-  context.out.result(faultResult(name, outcomes, advice));
+  const result = faultResult(name, outcomes);
+  if (stopped.length > 0) await reportFault(context, state, result, { kind: 'restart', nodes: stopped });
+  else context.out.result(result);
   for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
-  await noteFailingWrites(context, state);
+  if (stopped.length === 0) await noteFailingWrites(context, state);
 }

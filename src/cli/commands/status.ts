@@ -2,15 +2,15 @@
 
 import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
-import { diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
+import { conditionsOf, diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
 import { adviceFor, commandsFor, describeUnusedQuorumVariable, memberWarnings, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { lostFilesWarning } from '../../cluster/inspect/data-files.ts';
 import { readSettings } from '../../cluster/inspect/read-settings.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
-import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
+import { type ClusterStatus, clusterStatus, type NodeRow } from '../../cluster/inspect/status.ts';
 import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
-import { bringBack, type DiagnosisText } from '../../cluster/model/diagnosis.ts';
+import { type Availability, bringBack, type DiagnosisText, hasRemedy } from '../../cluster/model/diagnosis.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { delayInForce, describeTuning, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { DEFAULT_DELAY } from '../../cluster/spec/spec.ts';
@@ -19,8 +19,9 @@ import { quorumCaveat } from '../../databases/traits.ts';
 import { thisMachine } from '../../io/process.ts';
 import { sleep } from '../../io/wait.ts';
 import { decodePlans, encodePlans } from '../../lib/next-step.ts';
-import { commandsOf, formatAdvice, formatPlans, listPlans } from '../../lib/next-step-text.ts';
+import { formatAdvice, formatPlans, listPlans } from '../../lib/next-step-text.ts';
 import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
+import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
@@ -67,7 +68,7 @@ States:
   running      it works, and a follower receives every write at once
   catching up  it receives the writes that it has missed
   connecting   it has no connection to the leader yet
-  cut off      a partition separates it from the leader
+  cut off      a partition separates it from the leader, or else from most nodes
   paused       its process was stopped with SIGSTOP
   down         it does not run (in JSON and CSV: stopped)
   unreachable  it may be running, but does not respond
@@ -133,7 +134,8 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
     else context.out.warn(lostFiles);
   }
   const caveat = status.is_unreplicated ? null : quorumCaveat(storeOf(cluster), status.write_quorum ?? 0);
-  const view = { isWide, caveat, settings, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
+  const conditions = conditionsOf(cluster, status);
+  const view = { isWide, caveat, settings, conditions, isStarting: isStarting(cluster, status), commands: commandsFor(cluster) };
   return {
     table: () =>
       [
@@ -146,7 +148,7 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
       ].join('\n'),
     json: {
       ...status,
-      trouble: diagnosis && { ...diagnosis, advice: adviceLine(diagnosis, view), next: encodePlans(diagnosis.next) },
+      trouble: diagnosis && { finding: diagnosis.finding, next: encodePlans(diagnosis.next), advice: adviceLine(diagnosis, view) },
       settings,
       left_by_run: leftovers,
       ...(copies.length > 0 && { copies }),
@@ -182,6 +184,7 @@ interface StatusView {
   /** Says which writes of applications succeed without the quorum; null if none do. */
   readonly caveat: string | null;
   readonly settings: SettingsInForce;
+  readonly conditions: readonly Availability[];
   readonly isWide: boolean;
   readonly isStarting: boolean;
   readonly commands: CommandsFor;
@@ -197,7 +200,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
   );
   const noLeaderText = isLeaderUnknown ? 'leader unknown' : 'no leader';
   const leaderText = !hasLeader ? noLeaderText : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
-  const stateCell = (row: NodeRow): string => out.paint(styleOf(row), stateText(row));
+  const stateCell = (row: NodeRow): string => out.paint(styleOf(row, view), stateText(row, view));
   const table = isWide
     ? out.table(
         ['node', 'role', 'state', 'phase/link', '>epoch', '>head', '>watermark', '>lag', '>age', '>pid', 'url'],
@@ -227,7 +230,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
       ? []
       : [out.paint('red', diagnosis.finding), listPlans(diagnosis.next, view.commands) ?? adviceLine(diagnosis, view)]),
     ...(diagnosis !== null && hasLeader && view.caveat !== null ? [view.caveat] : []),
-    ...silentLeaderLines(status),
+    ...(diagnosis?.explainsFailover ? [] : silentLeaderLines(status)),
     ...remarks(status, diagnosis, view),
   ].join('\n');
 }
@@ -263,13 +266,13 @@ function heldVersion({ state, phase, head, watermark }: NodeRow): string | null 
   return state === 'running' && phase === 'open' ? head : watermark;
 }
 
-function styleOf(row: NodeRow): Style {
-  const isImpaired = row.state === 'running' && stateText(row) !== 'running';
+function styleOf(row: NodeRow, view: StatusView): Style {
+  const isImpaired = row.state === 'running' && stateText(row, view) !== 'running';
   return isImpaired ? 'yellow' : STYLES[row.state];
 }
 
 /** Returns the state of the process, or for a running node what keeps it from working normally. */
-function stateText(row: NodeRow): string {
+function stateText(row: NodeRow, { conditions }: StatusView): string {
   const { state, role, phase, is_replaced: isReplaced } = row;
   if (state === 'stopped') return 'down';
   if (state !== 'running') return state;
@@ -278,14 +281,14 @@ function stateText(row: NodeRow): string {
   if (row.is_outdated) return 'outdated';
   if (row.is_blocked) return 'blocked';
   if (role === 'leader') return phase === 'open' ? state : 'taking over';
-  return conditionOfRow(row);
+  return conditions.find(({ id }) => id === row.node)?.condition ?? state;
 }
 
-/** Returns one line for each reason why nodes wait. `hasAdvice` is true if a diagnosis of the cluster is printed, too. */
-function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean, commands: CommandsFor): string[] {
+/** Returns one line for each reason why nodes wait. `diagnosis` is that of the cluster, which is printed, too. */
+function waitingReasons({ target, nodes }: ClusterStatus, diagnosis: DiagnosisText | null, commands: CommandsFor): string[] {
   const reasonOf = ({ waiting_for: reason, waiting_finding: finding, damage, role }: NodeRow): string | null => {
     // Only the diagnosis of the whole cluster shows whether a promotion needs --force.
-    if (hasAdvice) return damage?.finding ?? finding ?? reason;
+    if (diagnosis !== null) return damage?.finding ?? finding ?? reason;
     // The advice of a follower is about added nodes, which a local cluster cannot have.
     return target !== 'remote' && role === 'follower' ? (finding ?? reason) : reason;
   };
@@ -293,23 +296,27 @@ function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean, co
   const hasLeader = nodes.some(({ phase }) => phase === 'open');
   return waiting.map(({ stuck, ...row }) => {
     if (stuck === undefined) return `${row.node} ${REASON_VERBS[row.state] ?? 'waits'}: ${reasonOf(row)}`;
-    return formatAdvice({ finding: stuck.finding, next: hasLeader ? decodePlans(stuck.next) : [] }, commands);
+    return formatAdvice({ finding: stuck.finding, next: hasLeader && !hasRemedy(diagnosis) ? decodePlans(stuck.next) : [] }, commands);
   });
 }
 
-/** Returns the lines below the table: why nodes wait, and the command that repairs each abnormal state. */
+/**
+ * Returns the lines below the table: why nodes wait, and the command that repairs each abnormal state. If writes fail, the remedy
+ * of the diagnosis is the only next step.
+ */
 function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: StatusView): string[] {
   const { commands } = view;
   const { target, host, nodes } = status;
   /** Leaves out nodes that have a line with their reason, except failed ones with undamaged data, which a restart repairs. */
   const nodesInState = (condition: string): string[] => {
     const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (condition === 'failed' && damage === undefined);
-    return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
+    return nodes.filter((row) => stateText(row, view) === condition && needsCommand(row)).map(({ node }) => node);
   };
   const needsCopy = (id: string): boolean => nodes.some((row) => row.node === id && row.needs_copy);
-  const waiting = waitingReasons(status, diagnosis !== null, commands);
+  const waiting = waitingReasons(status, diagnosis, commands);
   const { cuts, is_held: isHeld } = view.settings;
-  if (cuts.length > 0) waiting.push(`cut: ${cuts.join(', ')}; ${suggest('heal')} restores these links`);
+  const healing = hasRemedy(diagnosis) ? '' : `; ${suggest('heal')} restores these links`;
+  if (cuts.length > 0) waiting.push(`cut: ${cuts.join(', ')}${healing}`);
   if (isHeld) waiting.push(`held: the followers apply writes only during POST /catch-up; ${suggest('heal --hold')} ends the hold`);
   const connecting = view.isStarting ? '' : nodesInState('connecting').join(',');
   const logs = target === 'remote' ? `the log of ${connecting}` : suggest(`logs ${connecting}`);
@@ -328,21 +335,21 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
   if (elsewhere !== '')
     return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, ${suggest('restart')} goes on here`];
   if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, `stopped: ${suggest('up')} starts it again`];
-  const advised = diagnosis?.next.flat().flatMap(commandsOf) ?? [];
+  if (hasRemedy(diagnosis)) return waiting;
   const commandByState = {
     down: 'restart',
     failed: 'restart',
     paused: 'resume',
     unreachable: 'logs',
   };
-  return [
-    ...waiting,
-    ...Object.entries(commandByState).flatMap(([condition, command]) => {
-      const commandFor = (id: string): string => (command === 'resume' && needsCopy(id) ? 'restart' : command);
-      const lines = [...Map.groupBy(nodesInState(condition), commandFor)].map(([name, ids]) => `${name} ${ids.join(',')}`);
-      return lines.filter((words) => !advised.includes(words)).map((words) => `${condition}: ${suggest(words)}`);
-    }),
-  ];
+  const repairs = Object.entries(commandByState).flatMap(([state, command]) =>
+    nodesInState(state).map((id) => ({ id, state, command: command === 'resume' && needsCopy(id) ? 'restart' : command })),
+  );
+  const repairLines = [...Map.groupBy(repairs, ({ command }) => command)].map(([command, same]) => {
+    const states = new Set(same.map(({ state }) => state));
+    return `${list([...states], 'or')}: ${suggest(`${command} ${same.map(({ id }) => id).join(',')}`)}`;
+  });
+  return [...waiting, ...repairLines];
 }
 
 /** Returns the lines about the nodes of a remote cluster that kvctl cannot reach, which are not necessarily down. */

@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { accessOf } from '../../cluster/admin/application.ts';
 import { driverOf, requireDriver } from '../../cluster/drivers/select-driver.ts';
-import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { adopt } from '../../cluster/lifecycle/adopt.ts';
@@ -12,6 +11,7 @@ import { makeWritable, type WritableOutcome } from '../../cluster/lifecycle/make
 import { planUp, resolveSpec } from '../../cluster/lifecycle/prepare.ts';
 import { type UpOutcome, up } from '../../cluster/lifecycle/up.ts';
 import { bringBack } from '../../cluster/model/diagnosis.ts';
+import { failoverWarning } from '../../cluster/model/failover-warning.ts';
 import { canRestoreQuorum } from '../../cluster/model/quorum-limit.ts';
 import { delayInForce, describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
@@ -27,6 +27,7 @@ import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
+import { longDelayIn, longDelayWarning } from '../long-delays.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { warnOfIgnoredVariables } from '../options/ignored-variables.ts';
 import { examples } from '../options/parsers.ts';
@@ -63,13 +64,13 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   const spec = resolveSpec({ ...specInputOf(options), name: context.clusterName });
   for (const warning of overriddenSettingWarnings(options)) context.out.warn(warning);
   warnOfIgnoredVariables(context.out, 'up');
+  const failoverProblem = specFailoverMs(spec) === 0 ? null : failoverWarning(spec.quorum, spec.followers);
+  if (failoverProblem !== null) context.out.warn(failoverProblem);
   if (options.dryRun) {
     const plan = await planUp(spec);
     return context.out.result({ table: () => renderPlan(plan), json: maskToken(plan), rows: maskToken(plan).nodes });
   }
   requireDriver(spec);
-  const failoverProblem = specFailoverMs(spec) === 0 ? null : failoverWarning(spec.quorum, spec.followers);
-  if (failoverProblem !== null) context.out.warn(failoverProblem);
   await prepare(context, spec);
   const startMs = performance.now();
   const start = async (progress: ProgressText): Promise<WritableOutcome> => {
@@ -89,12 +90,14 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
     stopped: outcome.stopped,
     paused: outcome.paused,
     restarted,
-    trouble: trouble && { ...trouble, next: encodePlans(trouble.next) },
+    trouble: trouble && { finding: trouble.finding, next: encodePlans(trouble.next), advice: trouble.advice },
     settings,
     data_root: state.data_root,
     nodes,
   };
   context.out.result({ table: () => describeOutcome(context, spec, outcome, tookMs), json, rows: nodes });
+  const longDelay = longDelayIn(settings, spec.store);
+  if (longDelay !== null) context.out.warn(longDelayWarning(longDelay, spec.store));
   const temporary = describeTemporary(state, 'running');
   if (temporary !== null) context.out.warn(temporary);
   await noteContainersBesideDefault(context, `commands now use cluster "${state.name}", and not`);

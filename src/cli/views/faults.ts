@@ -1,4 +1,4 @@
-/** The results of the commands that cause and undo faults: the old and the new state of each node, and how to undo it. */
+/** The results of the commands that cause and undo faults: the old and the new state of each node or link. */
 
 import type { PartitionOutcome } from '../../cluster/faults/partitions.ts';
 import type { FaultOutcome } from '../../cluster/faults/process-faults.ts';
@@ -10,7 +10,7 @@ export function hasChangedAny(outcomes: readonly FaultOutcome<string>[]): boolea
   return outcomes.some(({ before, after }) => before !== after);
 }
 
-/** @param more what follows from it, and how to undo it */
+/** @param more further lines */
 export function faultResult(name: string, outcomes: readonly FaultOutcome<string>[], ...more: readonly (string | null)[]): CommandResult {
   const lines = outcomes.map(({ node, before, after }) => `${node}: ${before === after ? `already ${after}` : `${before} → ${after}`}`);
   return {
@@ -24,9 +24,8 @@ export function faultResult(name: string, outcomes: readonly FaultOutcome<string
 /** `↛` means that the second node receives nothing from the first. */
 const ARROWS = { cut: '⇹', 'one-way': '↛', open: '↔' } as const satisfies Record<CutChange, string>;
 
-/** @param undo the command that heals the links again */
-export function partitionResult(name: string, outcome: PartitionOutcome, change: Exclude<CutChange, 'open'>, undo: string): CommandResult {
-  return linksResult(name, outcome, change, [`cut: ${formatLinks(outcome.pairs, change) || 'nothing'}`, undo]);
+export function partitionResult(name: string, outcome: PartitionOutcome, change: Exclude<CutChange, 'open'>): CommandResult {
+  return linksResult(name, outcome, change, [`cut: ${formatLinks(outcome.pairs, change) || 'nothing'}`]);
 }
 
 /**

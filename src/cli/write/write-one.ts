@@ -83,12 +83,11 @@ export async function timedWrite(
     if (lacksIfVersion(error)) throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
     if (error.code === 'not_open') throw await withAdviceOfCluster(error, cluster, quorum);
     if (error.definite || isRefusedConnection(error)) throw withClusterOfQuorum(error, cluster, quorum);
-    // The node's own message says this already.
-    const isSaid = error.code === 'quorum_not_met';
-    const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum) : null;
-    const advice = trouble === null ? look : `${trouble.finding}: ${trouble.advice}\n\`${read}\` shows what the key holds`;
-    const message = `${error.message}\n${isSaid ? '' : caveat}${advice}`;
-    throw new KvctlError(error.code, { message, finding: error.finding, next: trouble?.next ?? [] }, error.detail, error);
+    if (error.code !== 'quorum_not_met')
+      throw new KvctlError(error.code, { message: `${error.message}\n${caveat}${look}`, finding: error.finding }, error.detail, error);
+    // Only a failed write loads the diagnosis.
+    const { explainMissedQuorum } = await import('./missed-quorum.ts');
+    throw await explainMissedQuorum(error, cluster, { quorum, timeout, read });
   }
 }
 

@@ -9,6 +9,7 @@ import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.t
 import { majorityOf } from '../../lib/majority.ts';
 import { decodePlans, type Plans, type Recovery } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
+import type { Ms } from '../../lib/units.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { parseVersion } from '../../store/core/version.ts';
 import {
@@ -17,15 +18,18 @@ import {
   canElect,
   type DiagnosisText,
   diagnose,
+  diagnoseAfterFault,
   diagnoseConnecting,
   formatDiagnosis,
   formatForOwnQuorum,
+  hasRemedy,
   isAvailable,
   isOverdue,
   refinePlans,
   type SeenCluster,
   type SeenDamage,
   unreplicatedFinding,
+  whyNoFailover,
   withoutForcedPromotion,
   withPartitions,
 } from '../model/diagnosis.ts';
@@ -56,26 +60,35 @@ export async function diagnoseNodes(cluster: Cluster, ownQuorum?: number): Promi
 export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, ownQuorum?: number): Promise<DiagnosisText | null> {
   // Only `kvctl up` helps here.
   if (status.nodes.every(({ state }) => state === 'stopped')) return null;
-  return diagnoseSeen(cluster, status, () => seenCluster(cluster, status), ownQuorum);
+  return diagnoseSeen(cluster, status, () => seenCluster(cluster, status), { ownQuorum });
+}
+
+/** What a command has done to the writes. At most one member is set. */
+export interface EffectOfChange {
+  readonly trouble?: DiagnosisText;
+  /** The time within which automatic failover replaces the leader, so that writes succeed again. */
+  readonly failoverWithinMs?: Ms;
 }
 
 /**
- * The same directly after a command has changed the cluster. Returns null, too, if followers only have to connect, or nodes to elect a
+ * The same directly after a command has changed the cluster. It is no trouble if followers only have to connect, or nodes to elect a
  * leader. It waits for a paused node only if no advice is possible without a dry run of a promotion.
+ * @param undo the step that reverses the command, if that has caused a fault
  */
-export async function diagnoseChange(cluster: Cluster): Promise<DiagnosisText | null> {
+export async function diagnoseChange(cluster: Cluster, undo?: Recovery): Promise<EffectOfChange> {
   const look = (): Promise<ClusterStatus> => clusterStatus(cluster, { isBrief: true });
   const status = await pollFor(look, (each) => !isOpening(cluster, each), { withinMs: RETRY_MS, everyMs: POLL_MS });
-  const diagnoseWith = (skipsDryRuns: boolean): Promise<DiagnosisText | null> =>
-    diagnoseSeen(cluster, status, async () => {
-      const seen = await seenCluster(cluster, status, { skipsDryRuns });
-      // The reasons that the nodes report for a missing failover are older than the change.
-      return seen.leader === null ? { ...seen, hasSuccessor: status.failover !== null && canElect(seen) } : seen;
-    });
-  const quick = await diagnoseWith(status.nodes.some(mayStaySilent));
-  const trouble = quick?.next[0]?.some(({ kind }) => kind === 'ask') ? await diagnoseWith(false) : quick;
+  const see = async (skipsDryRuns: boolean): Promise<SeenCluster> => {
+    const seen = await seenCluster(cluster, status, { skipsDryRuns });
+    // The reasons that the nodes report for a missing failover are older than the change.
+    return { ...seen, hasSuccessor: status.failover !== null && canElect(seen) };
+  };
+  const quick = await diagnoseSeen(cluster, status, () => see(status.nodes.some(mayStaySilent)), { undo });
+  const needsDryRuns = quick?.next[0]?.some(({ kind }) => kind === 'ask') ?? false;
+  const trouble = needsDryRuns ? await diagnoseSeen(cluster, status, () => see(false), { undo }) : quick;
   const step = trouble?.next[0]?.[0]?.kind;
-  return step === 'wait' || step === 'status' ? null : trouble;
+  if (step === 'wait' && status.failover !== null) return { failoverWithinMs: 2 * status.failover.timeout_ms };
+  return trouble === null || step === 'wait' || step === 'status' ? {} : { trouble };
 }
 
 /** Returns true if a node tries to lead, and reaches the majority that it needs. */
@@ -84,11 +97,22 @@ function isOpening(cluster: Cluster, status: ClusterStatus): boolean {
   return isCandidate && conditionsOf(cluster, status).filter(isAvailable).length >= majorityOf(status.nodes.length);
 }
 
+/** Adds why no failover ends the outage. While nodes start or elect a leader, that is not known yet. */
+function withFailoverObstacle(text: DiagnosisText, seen: SeenCluster): DiagnosisText {
+  const obstacle = hasRemedy(text) ? whyNoFailover(seen) : null;
+  return obstacle === null ? text : { ...text, finding: `${text.finding}, and ${obstacle}`, explainsFailover: true };
+}
+
+interface Question {
+  readonly ownQuorum?: number | undefined;
+  readonly undo?: Recovery | undefined;
+}
+
 async function diagnoseSeen(
   cluster: Cluster,
   status: ClusterStatus,
   see: () => Promise<SeenCluster>,
-  ownQuorum?: number,
+  { ownQuorum, undo }: Question,
 ): Promise<DiagnosisText | null> {
   const { nodes } = status;
   // Only kvctl on another machine helps here.
@@ -102,9 +126,9 @@ async function diagnoseSeen(
   if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
   const seen = await see();
   const asked = await confirmOverdue(cluster, { ...seen, quorum: ownQuorum ?? seen.quorum });
-  const trouble = diagnose(asked) ?? diagnoseConnecting(asked);
+  const trouble = (undo === undefined ? diagnose(asked) : diagnoseAfterFault(asked, undo)) ?? diagnoseConnecting(asked);
   const format = ownQuorum === undefined ? formatDiagnosis : formatForOwnQuorum;
-  if (trouble !== null) return format(asked, trouble, commandsFor(cluster));
+  if (trouble !== null) return withFailoverObstacle(format(asked, trouble, commandsFor(cluster)), seen);
   if (status.is_unreplicated && status.effective_quorum !== undefined) {
     const finding = `${unreplicatedFinding(seen.store)}: the quorum in force is ${status.effective_quorum}, and not ${seen.quorum}`;
     return { finding, next: [], advice: driftWarnings(status, commandsFor(cluster).option).join('\n') };
@@ -218,6 +242,7 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, { changed = 
     isUnreplicated: status.is_unreplicated ?? false,
     isFirstStart: isFirstStart(cluster, status),
     isStarting: isStarting(cluster, status),
+    failoverMs: failover?.timeout_ms ?? 0,
     hasSuccessor: failover !== null && failover.waiting_for === null,
   };
 }

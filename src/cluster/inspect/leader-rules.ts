@@ -210,7 +210,7 @@ export function explainMissingFailover(answers: readonly NodeStatus[], running: 
  * Returns why this many followers cannot replace a leader that is gone without losing anything; null if they can.
  * @param quorum the smallest one that an acknowledged write may have had
  */
-export function explainMissingMajority(left: number, quorum: number, followers: number): string | null {
+function explainMissingMajority(left: number, quorum: number, followers: number): string | null {
   const { lossless_promotion_needs: needed } = promotionOf(quorum, followers);
   if (needed === null) return followers === 1 ? 'one follower alone is not a majority' : `all ${followers} followers together are too few`;
   if (left >= needed) return null;

@@ -42,13 +42,19 @@ export function stoppedError({ name, nodes }: Pick<Cluster, 'name' | 'nodes'>, c
  * @param all the nodes of the whole cluster
  */
 export function requireRunning(name: string, nodes: readonly ObservedNode[], all: readonly ObservedNode[]): void {
+  const error = notRunningError(name, nodes, all);
+  if (error !== null) throw error;
+}
+
+/** Returns the error that `requireRunning` throws; null if all of the nodes run. */
+export function notRunningError(name: string, nodes: readonly ObservedNode[], all: readonly ObservedNode[]): KvctlError | null {
   const away = nodes.filter(({ state }) => state !== 'running');
-  if (away.length === 0) return;
+  if (away.length === 0) return null;
   const ids = away.map(({ node }) => node.id);
-  if (areAllStopped(all)) throw stoppedError({ name, nodes: all.map(({ node }) => node) }, 'node_failed', { nodes: ids });
+  if (areAllStopped(all)) return stoppedError({ name, nodes: all.map(({ node }) => node) }, 'node_failed', { nodes: ids });
   const states = [...new Set(away.map(({ state }) => state))].join(' or ');
   const error = new KvctlError('node_failed', `expected ${ids.join(', ')} to run, but it is ${states}`, { nodes: ids });
-  throw error.shownAt({ option: nameOption(name), hasProcesses: true }, [recoveryOf(away)]);
+  return error.shownAt({ option: nameOption(name), hasProcesses: true }, [recoveryOf(away)]);
 }
 
 function recoveryOf(observed: readonly ObservedNode[]): Recovery[] {

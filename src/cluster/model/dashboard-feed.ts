@@ -14,11 +14,11 @@ import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceResponse } from '../../store/api/api.ts';
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
 import type { ClusterLine, DashboardLine, MarkLine, RefusedWrite, ShownCluster, ShownNode, ShownWrite } from './dashboard-protocol.ts';
-import { conditionOf, type NodeCondition, type NodeSignals } from './diagnosis.ts';
+import { conditionOf, type NodeCondition, type NodeSignals, withPartitions } from './diagnosis.ts';
 import { toWriteTrace } from './write-trace.ts';
 
 /** One node, as far as it can be told from outside. */
-export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candidacy'> {
+export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candidacy' | 'cutFrom'> {
   readonly process: 'running' | 'paused' | 'stopped' | 'elsewhere';
   /** True if the node has responded lately. */
   readonly isAnswering: boolean;
@@ -31,7 +31,8 @@ export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candid
 }
 
 /** What the leader says of itself and its followers. */
-export interface LeaderSnapshot extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum' | 'is_unreplicated'> {
+export interface LeaderSnapshot
+  extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum' | 'k_min' | 'is_unreplicated'> {
   /** When the leader responded. If it is slow, several snapshots contain the same response. */
   readonly answeredMs: Ms;
   readonly replicas: readonly Pick<ReplicaStatus, 'node' | 'link' | 'is_up' | 'stuck' | 'is_blank' | 'lag_records' | 'is_behind'>[];
@@ -209,7 +210,7 @@ export class DashboardFeed {
       const behind = replica === undefined ? 0 : replica.lag_records;
       const signals = isLeaderCut
         ? { ...signalsOf(node, undefined, undefined), isCut: node.id === leader?.node }
-        : signalsOf(node, link, replica);
+        : signalsOf(node, leader === null ? undefined : link, replica);
       return {
         id: node.id,
         condition: conditionOf(signals),
@@ -223,6 +224,8 @@ export class DashboardFeed {
         lacks: leader !== null || node.watermark === null ? null : this.#countMissingWrites(node.id, versionOf(node.watermark)),
       };
     });
+    const quorum = leader?.write_quorum ?? known?.quorum ?? 0;
+    const kMin = leader === null ? before?.kMin : (leader.k_min ?? undefined);
     return {
       ...others,
       leader: leader?.node ?? null,
@@ -230,10 +233,11 @@ export class DashboardFeed {
       ...(leader?.is_unreplicated && { isUnreplicated: true }),
       epoch: leader?.epoch ?? known?.epoch ?? 0,
       isForced: leader === null ? (before?.isForced ?? false) : leader.forced_epoch === leader.epoch,
-      quorum: leader?.write_quorum ?? known?.quorum ?? 0,
+      quorum,
+      ...(kMin !== undefined && kMin < quorum && { kMin }),
       writesPerSecond: writesPerSecond ?? 0,
       stride: writesPerSecond === null ? stride : strideFor(writesPerSecond, stride),
-      nodes,
+      nodes: withCuts(nodes, snapshot),
     };
   }
 
@@ -288,6 +292,16 @@ function strideFor(writesPerSecond: number, before: number): number {
   return 2 ** Math.max(0, Math.ceil(Math.log2(writesPerSecond / SHOWN_PER_SECOND)));
 }
 
+/** Adds the partitions that the nodes report. With a leader, its own links have already decided which nodes are cut off. */
+function withCuts(nodes: readonly ShownNode[], snapshot: ClusterSnapshot): ShownNode[] {
+  const cuts = new Set(snapshot.nodes.flatMap(({ id, cutFrom = [] }) => cutFrom.map((other) => `${id} ${other}`)));
+  const partitioned = withPartitions(nodes, snapshot.leader?.node ?? null, cuts);
+  return nodes.map((node, index) => {
+    const { condition, cutFrom } = partitioned[index] ?? node;
+    return { ...node, ...(snapshot.leader === null && { condition }), ...(cutFrom && { cutFrom }) };
+  });
+}
+
 /** If every link of the leader is cut, the leader is the node that is cut off, and not each of its followers. */
 function isCutFromAll(leader: LeaderSnapshot | null, network: ClusterSnapshot['network']): boolean {
   if (leader === null || network === null) return false;
@@ -295,7 +309,7 @@ function isCutFromAll(leader: LeaderSnapshot | null, network: ClusterSnapshot['n
   return links.length > 1 && links.every(([, link]) => link.is_partitioned);
 }
 
-/** @param link the leader's link to the node; undefined for the leader itself, and if all of its links are cut */
+/** @param link the leader's link to the node; undefined for the leader itself, without a leader, and if all of its links are cut */
 function signalsOf(
   { process, isDisconnected, isAnswering }: NodeSnapshot,
   link: NetworkResponse['nodes'][string] | undefined,

@@ -46,6 +46,8 @@ export interface ClusterLine {
 /** What was never seen of a cluster is 0 or null, and what is not seen now stays as it was last. */
 export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFirstStart' | 'isStarting' | 'isUnreplicated'>> {
   readonly name: string;
+  /** Present if some node may still lack a write of this lower quorum. */
+  readonly kMin?: number;
   /** Present if it has replaced another cluster of this name: when that was seen. Earlier lines are not its history. */
   readonly replacedMs?: Ms;
   /** Present if a database commits writes without their copies. */
@@ -64,8 +66,6 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
   readonly isForced: boolean;
   /** Acknowledged writes that were lost with the last leader, as far as the one who looks has sent them; null if that is unknown. */
   readonly lost: number | null;
-  /** How long the leader may be silent before another node takes over by itself; 0 if automatic failover is off. */
-  readonly failoverMs: Ms;
   /** Writes that the leader accepted in the last second, from all clients. */
   readonly writesPerSecond: number;
   /** The stream contains every n-th write: 1, 2, 4, … */

@@ -8,6 +8,7 @@ import { majorityOf } from '../../lib/majority.ts';
 import type { Advice, NextStep, Plans, Promotion, Recovery } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
 import type { CommandsFor } from '../../lib/suggested-command.ts';
+import { count } from '../../lib/text.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
 
@@ -81,6 +82,8 @@ export interface SeenNode {
   readonly connectingMs?: number | undefined;
   /** True if a partition keeps the node from others, and a `heal` that names it would be refused, or would not be enough. */
   readonly isCut?: boolean;
+  /** The nodes from which a partition separates it, in one direction or both. Absent if there are none. */
+  readonly cutFrom?: readonly string[];
   /** Set if the node cannot run with its files, so that a plain restart does not help. */
   readonly damage?: SeenDamage;
   /** What repairs a node that is stuck. Without this member, a restart does. */
@@ -106,7 +109,9 @@ export interface SeenCluster {
   readonly store: StoreName;
   /** True if a database commits writes without their copies. */
   readonly isUnreplicated?: boolean;
-  /** True if another node takes over by itself when the leader is gone, and none has said why it cannot. */
+  /** How long the leader may be silent before another node takes over by itself; 0 or absent if automatic failover is off. */
+  readonly failoverMs?: number;
+  /** Only without a leader: true if automatic failover is on, and no node has said why it cannot take over. */
   readonly hasSuccessor?: boolean;
   /** True if the cluster has never had a leader. The first one needs every node, and no promotion. */
   readonly isFirstStart?: boolean;
@@ -125,6 +130,10 @@ export interface Diagnosis {
   readonly hasStuckFollower?: true;
   /** Present if the followers that are cut off from the leader are enough to elect another one, and to store its writes. */
   readonly mayFailOver?: true;
+  /** The same without automatic failover: one of these followers can be promoted without force. */
+  readonly mayPromote?: true;
+  /** Present if the nodes elect a leader that will have too few followers: the number of its followers. */
+  readonly followersAfterFailover?: number;
   /** Alternative plans. Each is a sequence of steps that is enough by itself. */
   readonly plans: Plans;
 }
@@ -134,7 +143,7 @@ export function isAvailable({ condition }: Pick<SeenNode, 'condition'>): boolean
   return condition === 'running' || condition === 'connecting' || condition === 'catching up';
 }
 
-export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'isBlank' | 'needsCopy'>;
+export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'cutFrom' | 'isBlank' | 'needsCopy'>;
 
 /**
  * Marks the nodes that a partition keeps from the leader, or without one from the available node that has lost the fewest links.
@@ -143,7 +152,7 @@ export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'isBlan
 export function withPartitions(nodes: readonly Availability[], leader: string | null, cuts: ReadonlySet<string>): Availability[] {
   const cutFrom = (node: string): string[] => nodes.flatMap(({ id }) => (cuts.has(`${id} ${node}`) || cuts.has(`${node} ${id}`) ? id : []));
   const centre = leader ?? nodes.filter(isAvailable).sort((a, b) => cutFrom(a.id).length - cutFrom(b.id).length)[0]?.id ?? '';
-  return nodes.map(({ id, condition, isBlank }) => {
+  const marked = nodes.map(({ id, condition, isBlank }): Availability => {
     // A node without data also needs its links to the other followers; see `canRefillBlankNodes`.
     if (isBlank && cutFrom(id).length > 0) return { id, condition: 'cut off', isCut: true };
     const isCutOff = cutFrom(centre).includes(id);
@@ -151,8 +160,11 @@ export function withPartitions(nodes: readonly Availability[], leader: string | 
     const isCutFromPeer = leader === null && isCutOff && cutFrom(id).some((other) => cutFrom(centre).includes(other));
     if (isAvailable({ condition }) || condition === 'cut off')
       return { id, condition: isCutOff ? 'cut off' : condition, isCut: isCutFromPeer };
-    return { id, condition, isCut: leader === null ? cutFrom(id).length > 0 : isCutOff };
+    // A node that returns does not need its links to nodes that are cut off themselves.
+    const lacksNeededLink = cutFrom(id).some((other) => !cutFrom(centre).includes(other));
+    return { id, condition, isCut: leader === null ? lacksNeededLink : isCutOff };
   });
+  return marked.map((node) => (cutFrom(node.id).length === 0 ? node : { ...node, cutFrom: cutFrom(node.id) }));
 }
 
 /** Returns the followers that can store what the leader sends now. A leader that is cut off reaches none. */
@@ -181,12 +193,37 @@ function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly N
   return nodes.filter((node) => isAvailable(node) && !node.isBlank && !node.isOutdated);
 }
 
-/** Returns true if the available nodes are enough to elect a leader that has every acknowledged write. */
-export function canElect({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): boolean {
-  const voters = intactNodes(nodes);
-  const hasAllWrites =
+/**
+ * Returns true if enough nodes reach each other to choose a leader that has every acknowledged write. While a node leads, only the
+ * followers that are cut off from it count.
+ */
+export function canElect(cluster: SeenCluster): boolean {
+  return electorates(cluster).length > 0;
+}
+
+/** Returns the voters of each node that could become the leader without force. */
+function electorates(cluster: SeenCluster): (readonly SeenNode[])[] {
+  const { nodes, lastLeader, quorum, kMin = quorum } = cluster;
+  const hasAllWrites = (voters: readonly SeenNode[]): boolean =>
     voters.some(({ id }) => id === lastLeader) || keepsAllWrites(losslessQuorum(nodes.length - voters.length, false), kMin);
-  return voters.length >= majorityOf(nodes.length) && hasAllWrites;
+  return majorities(cluster).filter(hasAllWrites);
+}
+
+/** Returns the voters of each node that reaches enough of them, including itself. Some databases need no majority. */
+function majorities({ nodes, leader, store }: SeenCluster): (readonly SeenNode[])[] {
+  const canVote = (node: SeenNode): boolean => (isAvailable(node) || node.condition === 'cut off') && !node.isBlank && !node.isOutdated;
+  const voters = nodes.filter((node) => canVote(node) && (leader === null || node.cutFrom?.includes(leader)));
+  const needed = traitsOf(store).successor === 'any' ? 1 : majorityOf(nodes.length);
+  const reachedByEach = voters.map(({ cutFrom = [] }) => voters.filter(({ id }) => !cutFrom.includes(id)));
+  return reachedByEach.filter((reached) => reached.length >= needed);
+}
+
+/** Returns why automatic failover does not replace a leader that is gone; null if it does, is off, or the state of a node is unknown. */
+export function whyNoFailover(cluster: SeenCluster): string | null {
+  if (cluster.leader !== null || !cluster.failoverMs || canElect(cluster)) return null;
+  // The other nodes may reach a node that kvctl does not.
+  if (cluster.nodes.some(({ condition }) => condition === 'unreachable')) return null;
+  return majorities(cluster).length === 0 ? 'a failover needs a majority of the nodes' : 'a failover could lose acknowledged writes';
 }
 
 /** Returns null if the cluster needs no repair to take writes. */
@@ -198,6 +235,23 @@ export function diagnose(cluster: SeenCluster): Diagnosis | null {
       ? markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), lastLeader)
       : diagnoseQuorum(withOverdueUnreachable(cluster), leader);
   return diagnosis !== null && isStarting ? { ...diagnosis, plans: [[{ kind: 'status' }]] } : diagnosis;
+}
+
+/**
+ * The same after a command that `undo` reverses. With n3 and n4 down, `kill n5` may stop the writes. A restart of any of the three
+ * helps, but the user expects that of n5. So the first plan is `undo` if that is enough.
+ */
+export function diagnoseAfterFault(cluster: SeenCluster, undo: Recovery): Diagnosis | null {
+  // Without nodes, `heal` restores all links.
+  const isUndone = ({ id, condition }: SeenNode): boolean => (undo.nodes.length === 0 ? condition === 'cut off' : undo.nodes.includes(id));
+  const isPartOfUndo = (step: NextStep): boolean =>
+    step.kind === undo.kind && (undo.nodes.length === 0 || step.nodes.every((id) => undo.nodes.includes(id)));
+  // A plan brings the nodes back in their order.
+  const undoneFirst = cluster.nodes.toSorted((a, b) => Number(isUndone(b)) - Number(isUndone(a)));
+  const preferred = diagnose({ ...cluster, nodes: undoneFirst });
+  const [first, ...others] = preferred?.plans ?? [];
+  if (preferred === null || !first?.every(isPartOfUndo)) return diagnose(cluster);
+  return { ...preferred, plans: [[undo], ...others] };
 }
 
 export function isOverdue({ condition, connectingMs = 0 }: SeenNode): boolean {
@@ -219,8 +273,10 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const followers = nodes.filter(({ id }) => id !== leader);
   const available = reachableFollowers(cluster).length;
   if (quorum <= available) return null;
+  const replacement = replacementOfLeader(cluster);
   const cutOffLeader = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
-  if (cutOffLeader !== undefined) return { kind: 'too few', available, unresponsiveLeader: null, plans: [bringBack([cutOffLeader])] };
+  if (cutOffLeader !== undefined)
+    return { kind: 'too few', available, unresponsiveLeader: null, ...replacement, plans: [bringBack([cutOffLeader])] };
   // Nodes that need no new data come first, because they are cheaper to bring back.
   const needsData = (node: SeenNode): boolean => isDamaged(node) || needsRepair(node) || node.needsCopy === true;
   const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(needsData(a)) - Number(needsData(b)));
@@ -230,8 +286,7 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const needsAll = (store === 'memory' || followers.some(({ isBlank }) => isBlank)) && !canRefillBlankNodes(nodes);
   // A leader that is cut off may not know that it was replaced. Its successor then needs a majority to lead again.
   const mayBeReplaced = unavailable.some(({ isNotedLeader, isCut }) => isNotedLeader && isCut);
-  const cutOff = followers.filter(({ condition }) => condition === 'cut off').length;
-  const mayElect = (cluster.hasSuccessor || traitsOf(store).successor === 'elected') && cutOff >= majorityOf(nodes.length);
+  const mayElect = hasFailover(cluster) && canElect(cluster);
   const needed = needsAll || mayBeReplaced || mayElect ? unavailable : unavailable.slice(0, quorum - available);
   const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !isDamaged(node) && !isStuck(node)));
   recoverySteps.push(...needed.filter(needsRepair).flatMap((node) => (node.repair ?? [bringBack([node])])[0] ?? []));
@@ -243,8 +298,18 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
     : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
   const stuck = followers.some(isStuck) && { hasStuckFollower: true as const };
-  const failover = mayElect && cutOff > quorum && { mayFailOver: true as const };
-  return { kind: 'too few', available, unresponsiveLeader: null, ...stuck, ...failover, plans: plans.filter((plan) => plan.length > 0) };
+  return { kind: 'too few', available, unresponsiveLeader: null, ...stuck, ...replacement, plans: plans.filter((plan) => plan.length > 0) };
+}
+
+/** Tells how the followers that are cut off from the leader can go on without it. Their leader needs enough followers, too. */
+function replacementOfLeader(cluster: SeenCluster): Pick<Diagnosis, 'mayFailOver' | 'mayPromote'> {
+  const canTakeWrites = electorates(cluster).some((voters) => voters.length - 1 >= cluster.quorum);
+  if (!canTakeWrites) return {};
+  return hasFailover(cluster) ? { mayFailOver: true } : { mayPromote: true };
+}
+
+function hasFailover({ failoverMs = 0, store }: SeenCluster): boolean {
+  return failoverMs > 0 || traitsOf(store).successor === 'elected';
 }
 
 function isStuck({ condition }: Availability): boolean {
@@ -286,11 +351,13 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   const { nodes, lastLeader, quorum, store, hasSuccessor = false } = cluster;
   const available = intactNodes(nodes).length;
   const unavailable = nodes.filter((node) => !isAvailable(node));
-  if (hasSuccessor && available >= majorityOf(nodes.length)) {
+  if (hasSuccessor && canElect(cluster)) {
     // Waiting does not help if the next leader will lack followers.
-    const lacking = Math.max(0, quorum + 1 - nodes.filter(isAvailable).length);
+    const followers = nodes.filter(isAvailable).length - 1;
+    const lacking = Math.max(0, quorum - followers);
     const recovery = bringBack(unavailable.filter((node) => !isDamaged(node)).slice(0, lacking));
-    return { kind: 'no leader', available, unresponsiveLeader: null, plans: [recovery.length > 0 ? recovery : [{ kind: 'wait' }]] };
+    if (recovery.length === 0) return { kind: 'no leader', available, unresponsiveLeader: null, plans: [[{ kind: 'wait' }]] };
+    return { kind: 'no leader', available, unresponsiveLeader: null, followersAfterFailover: followers, plans: [recovery] };
   }
   if (nodes.some(isDamaged)) return { kind: 'no leader', available, unresponsiveLeader: null, plans: plansForDamage(cluster) };
   const last = unavailable.find(({ id }) => id === lastLeader);
@@ -482,6 +549,15 @@ export function refinePlans(plans: Plans, nodes: readonly Availability[]): Plans
 export interface DiagnosisText extends Advice {
   /** The commands to type; empty if there are none. */
   readonly advice: string;
+  /** Present if too few followers can store a write: the part of the finding that says so. */
+  readonly shortage?: string;
+  /** Present if the finding says why automatic failover does not replace the leader. */
+  readonly explainsFailover?: true;
+}
+
+/** Returns true if the diagnosis advises a command that changes the cluster. */
+export function hasRemedy(diagnosis: DiagnosisText | null): boolean {
+  return diagnosis?.next.flat().some(({ kind }) => kind !== 'wait' && kind !== 'status') ?? false;
 }
 
 export function unreplicatedFinding(store: StoreName): string {
@@ -491,24 +567,31 @@ export function unreplicatedFinding(store: StoreName): string {
 type DescribedCluster = Pick<SeenCluster, 'quorum' | 'store' | 'isUnreplicated'>;
 
 /** Returns the diagnosis as text for a terminal. */
-export function formatDiagnosis(
-  { quorum, store, isUnreplicated }: DescribedCluster,
-  { kind, available, unresponsiveLeader, hasStuckFollower, mayFailOver, plans }: Diagnosis,
-  target: CommandsFor,
-): DiagnosisText {
-  const followers = quorum === 1 ? '1 follower' : `${quorum} followers`;
-  const advice = formatPlans(plans, target);
+export function formatDiagnosis(cluster: DescribedCluster, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
+  const { kind, available, plans } = diagnosis;
+  const text = { finding: describeDiagnosis(cluster, diagnosis), next: plans, advice: formatPlans(plans, target) };
+  return kind === 'too few' && !cluster.isUnreplicated ? { ...text, shortage: describeShortage(cluster.quorum, available) } : text;
+}
+
+/** Returns what happens to writes, and why. */
+export function describeDiagnosis({ quorum, store, isUnreplicated }: DescribedCluster, diagnosis: Diagnosis): string {
+  const { kind, available, unresponsiveLeader, hasStuckFollower, mayFailOver, followersAfterFailover } = diagnosis;
   if (kind === 'connecting') {
-    const finding = `a write needs ${followers}, and ${available === 0 ? 'none' : `only ${available}`} ${available > 1 ? 'have' : 'has'} connected so far`;
-    return { finding, next: plans, advice };
+    const connected = `${available === 0 ? 'none' : `only ${available}`} ${available > 1 ? 'have' : 'has'} connected so far`;
+    return `a write needs ${count(quorum, 'follower')}, and ${connected}`;
   }
-  const why =
-    kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
-  if (unresponsiveLeader !== null) return { finding: `the last leader, ${unresponsiveLeader}, does not respond`, next: plans, advice };
-  const certain = mayFailOver ? 'writes fail unless another node takes over' : 'every write fails';
-  const failure = hasStuckFollower ? 'writes may fail' : certain;
-  const effect = isUnreplicated && kind === 'too few' ? unreplicatedFinding(store) : failure;
-  return { finding: `${effect}: ${why}`, next: plans, advice };
+  if (unresponsiveLeader !== null) return `the last leader, ${unresponsiveLeader}, does not respond`;
+  if (followersAfterFailover !== undefined)
+    return `every write fails: even after a failover, ${describeShortage(quorum, followersAfterFailover)}`;
+  if (kind === 'no leader') return 'every write fails: there is no leader';
+  const shortage = describeShortage(quorum, available);
+  if (isUnreplicated) return `${unreplicatedFinding(store)}: ${shortage}`;
+  if (hasStuckFollower) return `writes may fail: ${shortage}`;
+  return `${mayFailOver ? 'writes fail unless another node takes over' : 'every write fails'}: ${shortage}`;
+}
+
+function describeShortage(quorum: number, available: number): string {
+  return `${count(quorum, 'follower')} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
 }
 
 /** The same for a write with the option `--quorum`. Other writes may succeed, and lowering the cluster's quorum would not help it. */
@@ -518,5 +601,6 @@ export function formatForOwnQuorum(cluster: DescribedCluster, diagnosis: Diagnos
   const next = plans.filter((steps) => steps.every((step) => step.kind !== 'quorum'));
   const finding = `--quorum ${cluster.quorum} needs more followers than the ${available} that can store the write`;
   const lowering = plans.some(([step]) => step?.kind === 'quorum') ? `lower the option to --quorum ${available}` : '';
-  return { finding, next, advice: [formatPlans(next, target), lowering].filter((text) => text !== '').join(', or ') };
+  const advice = [formatPlans(next, target), lowering].filter((text) => text !== '').join(', or ');
+  return { finding, next, advice, shortage: finding };
 }

@@ -54,7 +54,7 @@ function lookOf(seen: z.output<z.ZodObject<typeof SEEN>>): ClusterSnapshot {
     link: said.get(node) === 'catching-up' ? ('catch-up' as const) : ('stream' as const),
   }));
   const head = `${epoch}.${seen.seq}`;
-  const answer = { node: leader, epoch, head, write_quorum: seen.quorum, forced_epoch: null, replicas };
+  const answer = { node: leader, epoch, head, write_quorum: seen.quorum, forced_epoch: null, k_min: null, replicas };
   return {
     name: 'default',
     store: 'sqlite',

@@ -3,12 +3,16 @@ import { expect, test } from 'vitest';
 import {
   type Candidacy,
   diagnose,
+  diagnoseAfterFault,
   diagnoseConnecting,
   formatDiagnosis,
   type NodeCondition,
   type SeenCluster,
   type SeenNode,
+  whyNoFailover,
 } from '../../../src/cluster/model/diagnosis.ts';
+import type { Recovery } from '../../../src/lib/next-step.ts';
+import { commandsOf } from '../../../src/lib/next-step-text.ts';
 
 type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' | 'diverged' | 'diverged further' | 'overdue' | 'replaced';
 
@@ -39,11 +43,19 @@ function nodeOf(id: `n${number}`, situation: Situation): SeenNode {
   };
 }
 
+function clusterOf(situation: Situation): SeenCluster {
+  const { size = 6, leader = 'n1', quorum = 3, store = 'sqlite', hasSuccessor = false } = situation;
+  const uncut = Array.from({ length: size }, (_, index) => nodeOf(`n${index + 1}`, situation));
+  // The nodes that are cut off reach each other.
+  const otherSideOf = ({ condition }: SeenNode): SeenNode[] =>
+    uncut.filter((other) => (other.condition === 'cut off') !== (condition === 'cut off'));
+  const nodes = uncut.map((node) => ({ ...node, cutFrom: otherSideOf(node).map(({ id }) => id) }));
+  return { nodes, leader, lastLeader: 'n1', quorum, store, hasSuccessor, failoverMs: hasSuccessor ? 1_000 : 0 };
+}
+
 /** Returns the finding and the advice, and asserts what must be true of every advice. */
 function adviceFor(situation: Situation): string | null {
-  const { size = 6, leader = 'n1', quorum = 3, store = 'sqlite', hasSuccessor = false } = situation;
-  const nodes = Array.from({ length: size }, (_, index) => nodeOf(`n${index + 1}`, situation));
-  const cluster: SeenCluster = { nodes, leader, lastLeader: 'n1', quorum, store, hasSuccessor };
+  const cluster = clusterOf(situation);
   const diagnosis = diagnose(cluster) ?? diagnoseConnecting(cluster);
   if (diagnosis === null) return null;
   const { finding, advice } = formatDiagnosis(cluster, diagnosis, { option: ' -n lab', hasProcesses: true });
@@ -302,9 +314,28 @@ test.each<[string, Situation, string]>([
     '`restart n3` `promote n2 --force` or `promote n2 --force` `restart n1`',
   ],
 ])('the advice for a promotion: %s', (_, situation, commands) => {
-  expect(commandsFor({ store: 'postgres', size: 3, quorum: 1, leader: null, candidacy: 'unsafe', n1: ['stopped'], ...situation })).toBe(
-    commands,
-  );
+  // JSON has all plans, also those that repeat a command of an earlier one.
+  const cluster = clusterOf({ store: 'postgres', size: 3, quorum: 1, leader: null, candidacy: 'unsafe', n1: ['stopped'], ...situation });
+  const plans = diagnose(cluster)?.plans.map((steps) => `\`${steps.flatMap(commandsOf).join('` `')}\``);
+  expect(plans?.join(' or ')).toBe(commands);
+});
+
+test.each<[string, Situation, Recovery, string[]]>([
+  ['is enough', { n3: ['stopped'], n4: ['stopped'], n5: ['stopped'] }, { kind: 'restart', nodes: ['n5'] }, ['restart n5']],
+  ['is more than enough', { n3: ['stopped'], n4: ['paused'], n5: ['paused'] }, { kind: 'resume', nodes: ['n4', 'n5'] }, ['resume n4,n5']],
+  ['heals all links', { n3: ['stopped'], n4: ['stopped'], n5: ['cut off'] }, { kind: 'heal', nodes: [] }, ['heal']],
+  ['is not enough', { quorum: 5, n3: ['stopped'], n5: ['stopped'] }, { kind: 'restart', nodes: ['n5'] }, ['restart n3,n5']],
+])('the first plan after a fault, if undoing it %s', (_, situation, undo, commands) => {
+  expect(diagnoseAfterFault(clusterOf(situation), undo)?.plans[0]?.flatMap(commandsOf)).toEqual(commands);
+});
+
+test('no failover is promised if the nodes without the leader may lack a write, or do not reach each other', () => {
+  const cutOff = { size: 5, n2: ['cut off'], n3: ['cut off'], n4: ['cut off'], n5: ['stopped'], hasSuccessor: true } as const;
+  expect(adviceFor({ ...cutOff, quorum: 2 })).toMatch(/^writes fail unless another node takes over: /);
+  expect(adviceFor({ ...cutOff, quorum: 1 })).toMatch(/^every write fails: /);
+  const split = clusterOf({ size: 3, quorum: 1, leader: null, n1: ['stopped'], n3: ['cut off'], hasSuccessor: true });
+  expect(diagnose(split)?.plans.flat()).not.toContainEqual({ kind: 'wait' });
+  expect(whyNoFailover(split)).toBe('a failover needs a majority of the nodes');
 });
 
 test('a leader that has lost its memory is replaced, even if its followers must return first', () => {

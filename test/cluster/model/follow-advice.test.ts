@@ -228,7 +228,9 @@ test.each(['kill', 'pause', 'partition'])('no plan needs force after the death o
     for (const line of ['put', `${fault} n5`, 'kill n1']) await terminal.type(line);
     advised.push(...(await followAdvice(terminal, new Prng(seed), ['status'], [`seed ${seed}`])));
   }
-  expect(advised).toContain('promote n2');
+  // Otherwise, the plan with a promotion repeats a command of the first plan, and is not shown.
+  if (fault === 'pause') expect(advised).toContain('promote n2');
+  expect(advised.join()).not.toContain('--force');
 });
 
 test('a leader fills a purged follower by force if too few other nodes respond', async () => {

@@ -29,14 +29,14 @@ test('a leader that is cut off or killed is replaced, and put finds its successo
   const led = await status();
   expect(led).toMatchObject({ last_leader: led.leader, failover: { timeout_ms: 2000, missing_ms: null, waiting_for: null } });
 
-  expect(await run('kill', 'leader')).toContain('no other node takes over by itself: that needs 3 of 3 followers, and 2 are left\n');
+  const cause = 'every write fails: there is no leader, and a failover needs a majority of the nodes\n';
+  expect((await runHere(home, ['kill', 'leader'])).stderr).toContain(cause);
   const failed = await runHere(home, ['put', 'greeting', 'again', '--timeout', '20s']);
   expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(`start ${led.leader} again`) });
   // Two of four nodes cannot replace a leader, so there is nothing to wait for.
   expect(failed.stderr).not.toContain('waiting until');
-  await expect
-    .poll(async () => run('status'))
-    .toMatch(/the leader has been silent for .*; no other node takes over: 2 of the 3 nodes of a majority answer/);
+  expect(await run('status')).toContain(cause);
+  await expect.poll(async () => (await status()).failover?.waiting_for).toMatch(/^2 of the 3 nodes of a majority answer/);
   await run('restart', led.leader as string);
   expect(await run('get', 'greeting')).toBe('hello\n');
 });

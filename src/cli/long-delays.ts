@@ -1,0 +1,62 @@
+/** Says if the simulated delays of a running cluster make writes time out, although enough followers are available. */
+import { describeLongDelay, MIN_TIMEOUT_SHARE, QUORUM_TIMEOUT_SETTING, quorumTimeoutMs } from '../bench/analysis/quorums/quorum-timeout.ts';
+import { cdfKth } from '../bench/stats/order-statistic.ts';
+import { conditionsOf } from '../cluster/inspect/advice.ts';
+import { type Cluster, storeOf } from '../cluster/inspect/cluster-ref.ts';
+import { readSettings } from '../cluster/inspect/read-settings.ts';
+import { clusterStatus } from '../cluster/inspect/status.ts';
+import { reachableFollowers } from '../cluster/model/diagnosis.ts';
+import { delayInForce, type SettingsInForce } from '../cluster/model/settings-in-force.ts';
+import { traitsOf } from '../databases/traits.ts';
+import { parseDistribution } from '../lib/distribution.ts';
+import type { Ms } from '../lib/units.ts';
+import type { StoreName } from '../store/api/store.ts';
+
+/** The options of a single write, which replace the cluster's settings. */
+interface OwnLimits {
+  readonly quorum?: number | undefined;
+  readonly timeout?: Ms | undefined;
+}
+
+interface LongDelay {
+  /** Names the delay, the timeout, and what sets the timeout. */
+  readonly cause: string;
+  readonly isEveryWrite: boolean;
+}
+
+/** Returns null unless the delays of the available followers can make a write time out. */
+export async function findLongDelay(cluster: Cluster, own: OwnLimits = {}): Promise<LongDelay | null> {
+  const status = await clusterStatus(cluster, { isBrief: true });
+  const settings = await readSettings(cluster, status);
+  const followers = reachableFollowers({ nodes: conditionsOf(cluster, status), leader: status.leader });
+  const links = Object.entries(settings.links).filter(([id]) => followers.some((follower) => follower.id === id));
+  return longDelayIn({ ...settings, links: Object.fromEntries(links) }, storeOf(cluster), own);
+}
+
+/** The same for settings that are known. All of their links count. */
+export function longDelayIn(settings: SettingsInForce, store: StoreName, own: OwnLimits = {}): LongDelay | null {
+  const delays = Object.values(settings.links).flatMap(({ delay }) => {
+    const parsed = parseDistribution(delay);
+    return parsed.ok ? [parsed.value] : [];
+  });
+  const quorum = own.quorum ?? settings.quorum;
+  const delay = delayInForce(settings);
+  // With too few followers, writes fail whatever the delay is.
+  if (quorum === null || delay === null || quorum > delays.length) return null;
+  const timeoutMs = own.timeout ?? quorumTimeoutMs(settings.changed);
+  const timeoutShare = 1 - cdfKth(delays, quorum, timeoutMs);
+  if (timeoutShare < MIN_TIMEOUT_SHARE) return null;
+  return { cause: `${describeLongDelay([delay], timeoutMs)} (${sourceOfTimeout(store, own)})`, isEveryWrite: timeoutShare === 1 };
+}
+
+function sourceOfTimeout(store: StoreName, own: OwnLimits): string {
+  if (own.timeout !== undefined) return '--timeout';
+  // A cluster of a database has no settings.
+  return traitsOf(store).hasGateway ? "the default of put's --timeout" : QUORUM_TIMEOUT_SETTING;
+}
+
+/** Returns the warning of a command that has set the delays. An application's writes to a database do not have kvctl's timeout. */
+export function longDelayWarning({ cause, isEveryWrite }: LongDelay, store: StoreName): string {
+  const writes = traitsOf(store).hasGateway ? "kvctl's own writes" : 'writes';
+  return `${writes} ${isEveryWrite ? 'will' : 'may'} fail: ${cause}`;
+}
