@@ -4,8 +4,9 @@ import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import { count, list } from '../../lib/text.ts';
 import { MARKS } from './cluster.ts';
 import { type Compared, type ComparedRun, compare } from './compared.ts';
-import { button, el, ms } from './element.ts';
+import { button, el } from './element.ts';
 import type { Column } from './matrix.ts';
+import { ms } from './milliseconds.ts';
 import { roleOf } from './nodes.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
 

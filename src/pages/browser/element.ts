@@ -35,8 +35,3 @@ export type Icon = keyof typeof ICONS;
 export function icon(name: Icon): VNode {
   return el('svg', { viewBox: '0 0 20 20', class: 'icon', 'aria-hidden': 'true' }, el('path', { d: ICONS[name] }));
 }
-
-/** Writes a time in ms without its unit: whole numbers, or one decimal below 10. */
-export function ms(value: number): string {
-  return value < 9.95 ? value.toFixed(1).replace('.0', '') : value.toFixed(0);
-}

@@ -1,7 +1,7 @@
 /** The sentence above the picture: what is happening, and why. It is made from the state alone, like the explanations of the reports. */
 
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
-import { bringBack, diagnose, isAvailable, unreplicatedFinding } from '../../cluster/model/diagnosis.ts';
+import { bringBack, type Diagnosis, describeDiagnosis, diagnose, isAvailable, unreplicatedFinding } from '../../cluster/model/diagnosis.ts';
 import type { Reading, StoredValue } from '../../cluster/simulation/timed-cluster.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
@@ -10,8 +10,8 @@ import type { NextStep, Promotion, Recovery } from '../../lib/next-step.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import { type Ms, percent } from '../../lib/units.ts';
 import { type Cost, mean, predictedMs } from './costs.ts';
-import { ms } from './element.ts';
 import { type Column, holdersAt } from './matrix.ts';
+import { ms } from './milliseconds.ts';
 import { type Feed, followersOf, type PageConnection, type Source } from './state.ts';
 
 export interface PageHeadline {
@@ -110,7 +110,10 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   const finding = 'No leader: every write fails.';
   if (last === undefined) return alarm(finding, 'The nodes have just started and are looking for each other.');
   if (isAvailable(last)) return alarm(finding, returnedLeaderText(last.id, nodes));
-  const { available, plans } = diagnose(cluster) ?? { available: 0, plans: [] };
+  const diagnosis = diagnose(cluster);
+  const { available, plans } = diagnosis ?? { available: 0, plans: [] };
+  if (diagnosis?.followersAfterFailover !== undefined)
+    return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(recoveryText(plans.flat()))}.`);
   // A promotion may be safe only after the earlier steps of its plan, but a button promotes at once.
   const isSafeNow = nodes.some(({ candidacy }) => candidacy?.kind === 'safe');
   const mayReturn = last.condition === 'paused' || last.condition === 'unreachable';
@@ -169,12 +172,12 @@ function promotionPlanText(steps: readonly NextStep[], promotion: Promotion): st
   return `${capitalised(parts.join(', then '))}.${promotion.isForced ? ' Acknowledged writes may be lost.' : ''}`;
 }
 
-/** Says why the last leader, which is back, does not lead yet. */
+/** Says why the last leader, which is back or was just elected, does not lead yet. */
 function returnedLeaderText(leader: string, nodes: readonly ShownNode[]): string {
   const needed = majorityOf(nodes.length);
   const missing = needed - nodes.filter((node) => isAvailable(node) && !node.isBlank).length;
   const unavailable = nodes.filter((node) => !isAvailable(node));
-  if (missing <= 0 || unavailable.length === 0) return `${leader} is running again. It contacts the other nodes before it leads.`;
+  if (missing <= 0 || unavailable.length === 0) return `${leader} is contacting the other nodes before it leads.`;
   const kinds = bringBack(unavailable).map((step) => `${step.kind} ${list(step.nodes).replace(' and ', ' or ')}`);
   const options = missing === unavailable.length ? recoveryText(bringBack(unavailable)) : kinds.join(', or ');
   const many = missing === 1 || missing === unavailable.length ? '' : `. ${missing} of them must return`;
@@ -227,18 +230,20 @@ function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
   const diagnosis = diagnose(cluster);
   if (diagnosis === null) return null;
   if (isLeaderCut(cluster)) {
-    const { leader, failoverMs } = cluster;
-    const next =
-      failoverMs === 0 ? 'or promote another node' : `or wait ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s for another leader`;
-    return alarm(`Every write fails: the leader, ${leader}, is cut off from all followers.`, `Heal ${leader}, ${next}.`);
+    const { leader } = cluster;
+    const options = [`Heal ${leader}`, ...replacementOptions(cluster, diagnosis)];
+    return alarm(`Every write fails: the leader, ${leader}, is cut off from all followers.`, `${options.join(', or ')}.`);
   }
   const steps = diagnosis.plans.flat();
   const lower = diagnosis.plans.flatMap(([step]) => (step?.kind === 'quorum' ? `lower the quorum to ${step.quorum}` : []));
   const options = [recoveryText(steps), ...lower].filter((option) => option !== '');
-  return alarm(
-    `Every write fails: ${count(cluster.quorum, 'follower')} must store it, and ${diagnosis.available === 0 ? 'none' : `only ${diagnosis.available}`} can.`,
-    `${capitalised(options.join(', or '))}.`,
-  );
+  return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(options.join(', or '))}.`);
+}
+
+/** Returns how writes can go on without a leader that is cut off; nothing if they cannot. */
+function replacementOptions({ failoverMs }: ShownCluster, { mayFailOver, mayPromote }: Diagnosis): string[] {
+  if (mayFailOver) return [`wait ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s for another leader`];
+  return mayPromote ? ['promote another node'] : [];
 }
 
 /** Returns what brings nodes back, like `restart n1 and n2`; an empty text if none is needed. */

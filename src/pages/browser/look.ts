@@ -36,6 +36,7 @@ export function lookAt(cluster: TimedCluster, name: string): ClusterSnapshot {
         process: processOf(node),
         isAnswering: node.isRunning && node.paused === null && node.replica.storageFailure === null,
         isDisconnected: cluster.isCut(node.id),
+        cutFrom: cluster.isCut(node.id) ? core.nodes.filter((other) => other !== node).map(({ id }) => id) : [],
         isBlank: node.replica.follower.isBlank,
         isEqual: isComparable ? own.digest === leaders.digest : null,
         candidacy: leader === null ? (candidacies.get(node.id) ?? null) : null,
@@ -52,6 +53,7 @@ function leaderLook(node: CoreNode, now: number): LeaderSnapshot {
     forced_epoch: status.forcedEpoch,
     head: formatVersion(status.head),
     write_quorum: status.quorum as NodeStatus['write_quorum'],
+    k_min: node.replica.leader?.kMin ?? null,
     answeredMs: now,
     replicas: replicasOf(status),
   };

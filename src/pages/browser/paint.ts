@@ -7,8 +7,8 @@ import type { ClusterLine } from '../../cluster/model/dashboard-protocol.ts';
 import { reachableFollowers } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
 import { predictedMs } from './costs.ts';
-import { ms } from './element.ts';
 import type { Column } from './matrix.ts';
+import { ms } from './milliseconds.ts';
 import type { ShownWithCluster } from './shown.ts';
 import type { Feed } from './state.ts';
 

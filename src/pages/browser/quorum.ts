@@ -3,7 +3,8 @@ import type { VNode } from 'preact';
 import { majorityOf } from '../../lib/majority.ts';
 import { count } from '../../lib/text.ts';
 import type { Cost } from './costs.ts';
-import { button, el, ms } from './element.ts';
+import { button, el } from './element.ts';
+import { ms } from './milliseconds.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
 import { followersOf, isQuestionOpen } from './state.ts';
 

@@ -12,6 +12,7 @@ import { dryRunAt, failuresOf, type InspectedNode, inspectNodes } from '../../cl
 import type { ClusterSnapshot, DashboardFeed, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import type { Candidacy } from '../../cluster/model/diagnosis.ts';
+import { cutsIn } from '../../cluster/spec/runtime-settings.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -195,6 +196,7 @@ export class Observer {
         process: processState,
         isDisconnected,
         isAnswering,
+        cutFrom: isRecent && processState !== 'stopped' ? (status?.cut_from ?? []) : [],
         isEqual: this.#digests.isEqual(id, this.#leader?.node ?? ''),
         candidacy: this.#candidacies?.found.get(id) ?? null,
         isBlank: status?.is_blank ?? false,
@@ -257,7 +259,11 @@ export class Observer {
   async #fetchStatuses(nodes: readonly InspectedNode[]): Promise<void> {
     const ask = async ({ id, url }: InspectedNode): Promise<void> => {
       const status = await this.#client.status(url).catch(() => null);
-      if (status?.node === id) this.#statuses.set(id, { ...status, answeredMs: nowMs() });
+      if (status?.node !== id) return;
+      const answeredMs = nowMs();
+      // The status of a database, or of a node of an older kvctl, does not have the partitions.
+      const cutFrom = status.cut_from ?? (await this.#client.network(url).then(cutsIn, () => []));
+      this.#statuses.set(id, { ...status, cut_from: cutFrom, answeredMs });
     };
     await Promise.all(nodes.map(ask));
   }

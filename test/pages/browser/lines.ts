@@ -17,6 +17,11 @@ type ClusterChanges = Partial<ShownCluster> & { readonly away?: Partial<Record<N
 export function makeCluster({ away = {}, ...changes }: ClusterChanges = {}): ShownCluster {
   const leader = changes.leader === undefined ? 'n1' : changes.leader;
   const lastLeader = changes.lastLeader ?? leader ?? 'n1';
+  // As in the playground, a node that is cut off reaches no other node.
+  const cutsOf = (id: Node): Pick<ShownNode, 'cutFrom'> => {
+    const cutFrom = NODES.filter((other) => other !== id && [away[id], away[other]].includes('cut off'));
+    return cutFrom.length === 0 ? {} : { cutFrom };
+  };
   return {
     name: 'default',
     store: 'sqlite',
@@ -33,7 +38,9 @@ export function makeCluster({ away = {}, ...changes }: ClusterChanges = {}): Sho
     writesPerSecond: 10,
     stride: 1,
     rate: 10,
-    nodes: NODES.map((id) => makeNode(id, { condition: away[id] ?? 'running', ...(id === lastLeader ? { delay: null } : {}) })),
+    nodes: NODES.map((id) =>
+      makeNode(id, { condition: away[id] ?? 'running', ...cutsOf(id), ...(id === lastLeader ? { delay: null } : {}) }),
+    ),
     ...changes,
   };
 }
