@@ -8,6 +8,7 @@ import { awakeNow } from '../../io/standstill.ts';
 import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import type { Advice } from '../../lib/next-step.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { MAX_PROMOTION_MS, type PromoteRequest } from '../../store/api/api.ts';
@@ -17,6 +18,8 @@ import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
 import { type LeaderTracker, PROMOTION_TIMEOUT_MS } from '../admin/leader-tracker.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
+import { withRefinedSteps } from '../inspect/advice.ts';
+import { notRunningError } from '../inspect/liveness.ts';
 import { DEFAULT_WAIT_MS } from '../lifecycle/options.ts';
 import { restart } from '../lifecycle/restart.ts';
 import { type Action, describeAction } from '../model/action.ts';
@@ -46,6 +49,13 @@ export interface ActionResult {
   readonly isObserved: boolean;
   /** The old primary of a database, if a promotion has stopped it. */
   readonly stoppedPrimary?: string;
+  /** Why a promotion was refused. */
+  readonly refusal?: KvctlError;
+}
+
+interface PromotionOutcome extends Pick<ActionResult, 'refusal'> {
+  /** Names the new leader. Absent if the leader is the same as before. */
+  readonly sentence?: string;
 }
 
 interface InjectorParts {
@@ -143,10 +153,10 @@ export class FaultInjector {
       case 'promote': {
         const [node] = this.#addresses(nodes);
         const previous = this.#cluster.leader.id;
-        const sentence = node === undefined ? null : await this.#promote(node, action);
-        if (sentence === null) return result(`${action.nodes} was refused, or led already`, false);
-        if (!(await this.#wasStoppedByPromotion(previous))) return result(sentence, true);
-        return { ...result(`${sentence}; ${previous} was stopped`, true), stoppedPrimary: previous };
+        const { sentence, ...refused } = node === undefined ? {} : await this.#promote(node, action);
+        if (sentence === undefined) return { ...result(`${action.nodes} was refused, or led already`, false), ...refused };
+        if (!(await this.#wasStoppedByPromotion(previous))) return { ...result(sentence, true), ...refused };
+        return { ...result(`${sentence}; ${previous} was stopped`, true), ...refused, stoppedPrimary: previous };
       }
       case 'disk': {
         const reports = await Promise.all(this.#addresses(nodes).map((node) => this.#failDisk(node, action.failure)));
@@ -160,6 +170,14 @@ export class FaultInjector {
         await Promise.all(this.responsive(this.#addresses(nodes)).map((node) => this.#settings.sendFaults(node)));
         return result(describeAction(action), await this.isInForce(action));
     }
+  }
+
+  /** Returns the refusal of a promotion as `kvctl promote` reports it, with the next steps that fit the present faults. */
+  async explainRefusal(id: string, refusal: KvctlError): Promise<Advice> {
+    const state = loadState(this.#cluster.name);
+    const observed = await observeNodes(state);
+    const candidate = observed.filter(({ node }) => node.id === id);
+    return notRunningError(state.name, candidate, observed) ?? withRefinedSteps(refusal, state);
   }
 
   /** Returns true if each node of the action responds and reports the fault of its clock or disk. */
@@ -276,8 +294,7 @@ export class FaultInjector {
     return until(readFailure, { withinMs: DISK_FAILURE_TIMEOUT_MS, everyMs: POLL_MS, signal: this.#signal });
   }
 
-  /** Returns a sentence that names the new leader; null if the leader is the same as before. */
-  async #promote(node: NodeAddress, { isForced, isAlone }: Extract<Action, { kind: 'promote' }>): Promise<string | null> {
+  async #promote(node: NodeAddress, { isForced, isAlone }: Extract<Action, { kind: 'promote' }>): Promise<PromotionOutcome> {
     const { nodes, store, waitTimeoutMs } = this.#cluster;
     const previous = this.#cluster.leader.id;
     const isReached = ({ id }: NodeAddress): boolean =>
@@ -298,17 +315,19 @@ export class FaultInjector {
       const { epoch, responders, missing } = await this.#client.promote(node.url, request);
       if (mayDiverge) for (const id of missing) this.#diverged.add(id);
       await this.#leadership.setLeader(node);
-      return node.id === previous ? null : `${node.id} leads epoch ${epoch} (${responders.length} of ${nodes.length} nodes agreed)`;
+      if (node.id === previous) return {};
+      return { sentence: `${node.id} leads epoch ${epoch} (${responders.length} of ${nodes.length} nodes agreed)` };
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
       // The promotion was rejected before it changed anything.
-      if (error.code === 'not_lossless') return null;
+      if (error.code === 'not_lossless') return { refusal: error };
       // No node can become the leader, so there is none to wait for.
-      if (traitsOf(store).successor !== 'any' && this.responsive(nodes).length < majorityOf(nodes.length)) return null;
+      if (traitsOf(store).successor !== 'any' && this.responsive(nodes).length < majorityOf(nodes.length)) return { refusal: error };
       // The outcome is unknown. Nodes that have promised the new epoch reject the old leader, so the cluster needs a new one.
       const epoch = await this.#leadership.ensureLeader();
       await this.#settings.sendToLeader();
-      return this.#cluster.leader.id === previous ? null : `${this.#cluster.leader.id} leads epoch ${epoch}`;
+      const { id } = this.#cluster.leader;
+      return id === previous ? { refusal: error } : { refusal: error, sentence: `${id} leads epoch ${epoch}` };
     } finally {
       this.#diverged.delete(this.#cluster.leader.id);
     }

@@ -7,9 +7,10 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
 import { quantileOf } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import { majorityOf, promotionOf } from '../../../lib/majority.ts';
+import { majorityOf } from '../../../lib/majority.ts';
+import type { Advice } from '../../../lib/next-step.ts';
+import { formatAdvice } from '../../../lib/next-step-text.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { StoreName } from '../../../store/api/store.ts';
 import { runFinding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
 import type { ActStep } from '../../plan/plan.ts';
@@ -30,50 +31,47 @@ export interface StepContext extends PlanRun {
 const PROMOTE_MS = 10_000;
 const POLL_MS = 100;
 
-/** Says which of the two conditions of a safe promotion is not met. */
-export function whyRefused(nodes: number, store: StoreName, down: number, quorum: number): string {
-  const needsMajority = traitsOf(store).successor !== 'any';
-  const { majority, lossless_promotion_needs: needed } = promotionOf(quorum, nodes - 1, needsMajority);
-  if (needsMajority && nodes - down < majority) return `it needs a majority, ${majority} of ${nodes} nodes, and ${nodes - down} are up`;
-  if (needed === null) return 'at quorum 0 only the old leader is guaranteed to have the acknowledged writes';
-  return `at quorum ${quorum} it needs responses from ${needed} of ${nodes - 1} followers, or acknowledged writes could be lost`;
-}
+/** An action has taken effect, and `detail` describes that for people, or it is a promotion that was refused. */
+type Attempt = { readonly detail: string } | { readonly refusal: Advice };
 
 /** Carries out an action on the cluster, and records when it was due and when it took effect. Returns a description of the effect for people. */
 export async function perform(context: StepContext, action: Action, beganMs: Ms = context.nowMs()): Promise<string> {
-  const detail = await attempt(context, action, PROMOTE_MS, beganMs);
-  if (detail !== null) return detail;
-  const finding = `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${refusalOf(context, action)}`;
-  const remedy = mayNeedForce(context, action)
-    ? 'Use `promote: { node: …, force: true }` to promote it anyway'
-    : 'Use `restart`, `resume` or `heal` before it, or more followers';
-  throw new KvctlError('not_ready', `${finding}. ${remedy}. Outside of \`during\`, \`expect: refused\` within \`promote\` expects this`);
+  const outcome = await attempt(context, action, PROMOTE_MS, beganMs);
+  if ('detail' in outcome) return outcome.detail;
+  const refusal = `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${formatAdvice(outcome.refusal, 'scenario')}`;
+  throw new KvctlError('not_ready', `${refusal}. Outside of \`during\`, \`expect: refused\` within \`promote\` expects this`);
 }
 
 /** Carries out the action of a step. The outcome of a promotion is an expectation if the step has one. */
 export async function runActStep(context: StepContext, { step, action, expected }: ActStep): Promise<StepOutcome> {
   if (expected === undefined) return { isMet: true, detail: await perform(context, action) };
-  const detail = await attempt(context, action, expected === 'refused' ? 0 : PROMOTE_MS, context.nowMs());
-  const got = detail === null ? 'refused' : 'ok';
+  const outcome = await attempt(context, action, expected === 'refused' ? 0 : PROMOTE_MS, context.nowMs());
+  const got = 'refusal' in outcome ? 'refused' : 'ok';
   context.recorder.recordExpectation(step, `promotion==${expected}`, got, got === expected);
-  return { isMet: got === expected, detail: detail ?? `refused: ${refusalOf(context, action)}` };
+  return { isMet: got === expected, detail: 'refusal' in outcome ? `refused: ${outcome.refusal.finding}` : outcome.detail };
 }
 
-/** Returns null if a promotion is still refused after `withinMs`. A node that has just come back may be refused at first. */
-async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<string | null> {
+/** Repeats a promotion for `withinMs`, because a node that has just come back may be refused at first. */
+async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<Attempt> {
   const { cluster, control, recorder, signal, nowMs } = context;
   // The action may end a bad network before its step does.
   noteBadNetwork(context);
   const action = planned.kind === 'quorum' && forcesQuorum(context, planned.quorum) ? { ...planned, isForced: true } : planned;
   const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
   const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs, everyMs: POLL_MS });
-  if (!hasWorked(performed)) return null;
+  if (!hasWorked(performed)) return { refusal: await refusalOf(context, performed) };
   const { detail, nodes, pairs, stoppedPrimary } = performed;
   const text = action.kind === 'quorum' ? detail : describeAction(action);
   const doneMs = nowMs();
   recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs }, doneMs);
   if (stoppedPrimary !== undefined) recordStoppedPrimary(context, stoppedPrimary, beganMs, doneMs);
-  return detail;
+  return { detail };
+}
+
+/** Without a refusal, the node was promoted, and a failover has replaced it at once. */
+async function refusalOf({ cluster, control }: StepContext, { nodes: [candidate = ''], refusal }: ActionResult): Promise<Advice> {
+  if (refusal === undefined) return { finding: `${cluster.leader.id} has taken over instead`, next: [] };
+  return control.faults.explainRefusal(candidate, refusal);
 }
 
 /** The node is down until a restart, as after a kill. */
@@ -110,19 +108,4 @@ export function forcesQuorum(context: StepContext, quorum: number): boolean {
   if (1 + reached >= majorityOf(cluster.nodes.length)) return false;
   context.warn(`quorum ${quorum} is set without a majority, so a later promotion may lose writes`);
   return true;
-}
-
-/** Force accepts lost writes, but does not replace a majority. */
-function mayNeedForce(context: StepContext, action: Action): boolean {
-  return action.kind === 'promote' && !action.isForced && !lacksMajority(context);
-}
-
-function lacksMajority({ cluster: { nodes, store }, control }: StepContext): boolean {
-  return traitsOf(store).successor !== 'any' && nodes.length - control.faults.unavailable.size < majorityOf(nodes.length);
-}
-
-function refusalOf(context: StepContext, action: Action): string {
-  const { cluster, control } = context;
-  if (action.kind === 'promote' && action.isForced && !lacksMajority(context)) return 'it did not become the leader, even with force';
-  return whyRefused(cluster.nodes.length, cluster.store, control.faults.unavailable.size, control.settings.quorum);
 }

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { TimedAction } from '../../../../src/bench/plan/plan.ts';
 import { lateActions, lateFaults } from '../../../../src/bench/testbeds/cluster/late-actions.ts';
-import { whyRefused } from '../../../../src/bench/testbeds/cluster/step-context.ts';
 
 const at = (atMs: number, kind: 'kill' | 'restart' | 'promote', nodes = 'n4'): TimedAction => ({ atMs, action: { kind, nodes } });
 
@@ -15,12 +14,4 @@ test('the end of a fault, and a promotion that prepares the next row, may come l
     { kind: 'unchecked', row: 'l', text: 'the load had ended before "restart n4" at 900 ms' },
   ]);
   expect(lateFaults([at(100, 'kill'), at(900, 'restart'), at(950, 'promote')], 500)).toEqual([]);
-});
-
-test.each([
-  ['sqlite', 3, 2, 'it needs a majority, 3 of 5 nodes, and 2 are up'],
-  ['sqlite', 2, 0, 'at quorum 0 only the old leader is guaranteed to have the acknowledged writes'],
-  ['redis', 3, 2, 'at quorum 2 it needs responses from 3 of 4 followers, or acknowledged writes could be lost'],
-] as const)('a refused promotion of %s with %i of 5 nodes down at quorum %i says why', (store, down, quorum, why) => {
-  expect(whyRefused(5, store, down, quorum)).toBe(why);
 });
