@@ -4,6 +4,7 @@
  */
 
 import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
+import { failoverWarning } from '../../cluster/model/failover-warning.ts';
 import {
   type ClusterSpec,
   type ClusterSpecInput,
@@ -321,5 +322,7 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
     expectedMs: forMs,
   });
   const accepted = { failures: true, inconclusive: false };
-  return ok({ ...planner.finish(seed), kind: 'chaos', name: 'chaos', why: '', expectations: [], accepted });
+  const useless = failoverMs === 0 ? null : failoverWarning(quorum, followers);
+  const warnings = useless === null ? {} : { warnings: [useless] };
+  return ok({ ...planner.finish(seed), kind: 'chaos', name: 'chaos', why: '', expectations: [], accepted, ...warnings });
 }

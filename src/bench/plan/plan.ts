@@ -34,6 +34,8 @@ export interface ClusterView {
   readonly settings: SettingsInForce;
   /** The followers that the leader does not reach. */
   readonly unreachable: readonly string[];
+  /** The commands that make all nodes available, as a clause. Absent if none is needed. */
+  readonly recovery?: string;
 }
 
 /** A cluster of kvctl. A temporary one is started for the run and removed afterwards. A running one gets its settings back. */

@@ -6,17 +6,18 @@
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
-import { applyAction, linksFrom, type Settings, settingsWith, withLinks } from '../../cluster/spec/runtime-settings.ts';
+import { failoverWarning } from '../../cluster/model/failover-warning.ts';
+import { applyAction, linksFrom, pairsOf, type Settings, settingsWith, withLinks } from '../../cluster/spec/runtime-settings.ts';
 import { selectNodes } from '../../cluster/spec/selector.ts';
 import { nodeIds, specDelays, specFailoverMs } from '../../cluster/spec/spec.ts';
-import { quorumLimit, traitsOf } from '../../databases/traits.ts';
+import { quorumLimit, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
 import { checkDelays, type DelayPlan, delaysByNode, formatDelaysByNode, parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, meanOf } from '../../lib/distribution.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
-import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
+import { quorumTimeoutMs } from '../analysis/quorums/quorum-timeout.ts';
 import { cdfKth, expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { type Condition, whyInapplicable } from './condition.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from './load.ts';
@@ -280,9 +281,13 @@ export class Planner {
     }
   }
 
+  /** Earlier versions accept a file with any quorum up to the limit. So a quorum below it that the store refuses gets only a warning. */
   checkQuorum(quorum: number): Result<number> {
-    const { most: maxQuorum, why } = quorumLimit(this.#store, this.followers.length);
-    return quorum <= maxQuorum ? ok(quorum) : fail(`expected a quorum from 0 to ${maxQuorum} ${why}, got ${quorum}`);
+    const refusal = whyQuorumRefused(this.#store, this.followers.length, quorum);
+    if (refusal === null) return ok(quorum);
+    if (quorum > quorumLimit(this.#store, this.followers.length).most) return fail(refusal);
+    this.#warnings.push(`the run will fail: ${refusal}`);
+    return ok(quorum);
   }
 
   /**
@@ -340,7 +345,14 @@ export class Planner {
     if (!this.#isLeaderKnown) return;
     const why = whyInapplicable(this.condition, action, 'nodes' in action ? this.#idsOf(action.nodes) : []);
     if (why !== null) this.#warnings.push(`"${describeAction(action)}"${when} cannot apply, because ${why} at that time`);
+    if (action.kind === 'partition' || action.kind === 'one-way') this.#warnIfNothingIsCut(action, when);
     if (action.kind === 'partition' && action.groups.length > 1) this.#warnIfLeaderIsLeftOut(action, when);
+  }
+
+  #warnIfNothingIsCut(action: Extract<Action, { readonly groups: unknown }>, when: string): void {
+    const groups = action.groups.map((group) => this.#idsOf(group));
+    if (pairsOf([this.#leader, ...this.followers], groups).length > 0) return;
+    this.#warnings.push(`the run will fail: "${describeAction(action)}"${when} leaves no node on the other side of the cut`);
   }
 
   /** `kill: [n2, n3]` means both nodes, but the same list separates only n2 from n3. */
@@ -365,7 +377,7 @@ export class Planner {
 
   #timeout(): NonNullable<MeasureStep['timeout']> {
     const settings = this.#cluster.kind === 'temporary' ? this.#cluster.spec.settings : this.#cluster.view.settings.changed;
-    const afterMs = Number(settings['QUORUM_TIMEOUT_MS'] ?? NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default);
+    const afterMs = quorumTimeoutMs(settings);
     return { afterMs, share: 1 - cdfKth(this.#delays(), this.quorum, afterMs) };
   }
 
@@ -404,9 +416,27 @@ export class Planner {
       if (action.kind === 'pause') this.#unavailable.set(id, fault ?? 'paused');
       if (action.kind === 'restart' || (action.kind === 'resume' && fault === 'paused')) this.#unavailable.delete(id);
     }
-    if (action.kind === 'promote') this.#leader = select(action.nodes)[0] ?? this.#leader;
-    const isLeaderCutOff = this.followers.some((id) => this.#settings.cut.get(`${this.#leader} ${id}`));
-    if (this.#hasFailover && (this.#unavailable.has(this.#leader) || isLeaderCutOff)) this.#isLeaderKnown = false;
+    if (action.kind === 'promote') this.#promote(select(action.nodes)[0] ?? this.#leader);
+    if (this.#hasFailover) this.#predictFailover();
+  }
+
+  /** Where the old primary can follow only with a new copy of the data, a promotion stops it. */
+  #promote(candidate: string): void {
+    const isSwitchover = candidate !== this.#leader && !this.#unavailable.has(candidate) && !this.#unavailable.has(this.#leader);
+    if (isSwitchover && traitsOf(this.#store).copiesOldLeader) this.#unavailable.set(this.#leader, 'down');
+    this.#leader = candidate;
+  }
+
+  /** Any fault of the leader or its links may cause a failover. One that isolates the leader needs a failover that works. */
+  #predictFailover(): void {
+    const { followers } = this;
+    const cutOff = followers.filter((id) => this.#settings.cut.get(`${this.#leader} ${id}`));
+    const isLeaderDown = this.#unavailable.has(this.#leader);
+    if (!isLeaderDown && cutOff.length === 0) return;
+    const needsFailover = this.#isLeaderKnown && (isLeaderDown || cutOff.length === followers.length);
+    const warning = needsFailover ? failoverWarning(this.quorum, followers.length) : null;
+    if (warning !== null) this.#warnings.push(warning);
+    this.#isLeaderKnown = false;
   }
 }
 

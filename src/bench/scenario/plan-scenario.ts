@@ -14,6 +14,7 @@ import type { Path } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, list, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
+import { expectedOfSetting } from '../../store/api/settings.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThresholdWithUnits } from '../analysis/metrics/threshold-units.ts';
@@ -310,10 +311,17 @@ class ScenarioPlanner {
       values.failover !== undefined && `with failover ${values.failover}`,
       (configuredQuorum ?? 0) > quorum && `quorum ${quorum} instead of ${configuredQuorum}`,
     ];
+    if (values.failover !== undefined) this.#warnOfRefusedFailover(values.failover, path);
     const failover = values.failover === undefined ? {} : { failoverMs: msOf(values.failover) };
     this.#requireOk(path, this.#planner.rebuild({ step, title: title.filter(Boolean).join(', '), followers, store, quorum, ...failover }));
     this.#initial = this.#planner.condition;
     this.#setLoss(path);
+  }
+
+  /** Earlier versions accept such a file, and measure the rows before this value. */
+  #warnOfRefusedFailover(failover: string, path: Path): void {
+    if (expectedOfSetting('FAILOVER_MS', `${msOf(failover)}`) === null) return;
+    this.#warn(path, `the run will fail: expected a failover from 100ms to 10m, or off, got ${failover}`);
   }
 
   #warnOfDiscardedSteps(path: Path): void {

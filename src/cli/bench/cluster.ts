@@ -15,7 +15,7 @@ import { composeFileOfKvctl } from '../../cluster/inspect/compose-cluster.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { canRestoreQuorum, describeTooFewFollowers } from '../../cluster/model/quorum-limit.ts';
 import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
-import { quorumLimit, traitsOf } from '../../databases/traits.ts';
+import { traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
 import { workingDirectory } from '../../io/working-directory.ts';
 import { hasComposeFile } from '../../labs/source-files.ts';
 import { EXIT } from '../../lib/errors.ts';
@@ -93,9 +93,11 @@ function willBeRefused(plan: ClusterExperiment): boolean {
 function unreachableWarnings(plan: ClusterExperiment): string[] {
   const { testbed } = plan;
   if (testbed.kind !== 'running' || testbed.view.unreachable.length === 0) return [];
-  const { unreachable } = testbed.view;
+  const { unreachable, recovery } = testbed.view;
   const missed = rowsOf(plan).flatMap(({ quorum }) => (quorum > followerCount(testbed) - unreachable.length ? [quorum] : []));
-  return [`the leader does not reach ${list(unreachable)}${missed.length === 0 ? '' : `, so writes will miss ${quorumsText(missed)}`}`];
+  const finding = `the leader does not reach ${list(unreachable)}`;
+  if (missed.length === 0) return [finding];
+  return [`${finding}, so writes will miss ${quorumsText(missed)}${recovery === undefined ? '' : `: ${recovery}`}`];
 }
 
 /** Returns the plan and, for a running cluster, how to open it. */
@@ -113,27 +115,25 @@ async function planRun(context: Context, options: BenchOptions): Promise<Pick<Cl
 /** Throws `usage` for a quorum that a running cluster cannot have. The error names that cluster, because the user may have forgotten it. */
 function requireQuorums({ isClusterNamed }: Context, { name, store, nodes }: ClusterView, quorums: readonly number[]): void {
   const followers = nodes.length - 1;
-  const { title, onlyQuorum } = traitsOf(store);
-  const majority = onlyQuorum?.(followers);
-  const { most, why } = quorumLimit(store, followers);
-  const refused = quorums.findLast((quorum) => quorum > most || quorum !== (majority ?? quorum));
+  const refused = quorums.findLast((quorum) => whyQuorumRefused(store, followers, quorum) !== null);
   if (refused === undefined) return;
   const adviceWith = (option: string): string => (isClusterNamed ? '' : `: to measure a temporary cluster instead, add ${option}`);
-  if (majority === undefined && most === followers)
+  const lacksOnlyFollowers = whyQuorumRefused(store, refused, refused) === null;
+  if (lacksOnlyFollowers && refused > followers)
     throw usage(`--quorums: ${describeTooFewFollowers(name, followers, refused)}${adviceWith(`--followers ${refused}`)}`);
-  const limit = majority === undefined ? `a quorum from 0 to ${most} ${why}` : `${majority} (${title} always waits for a majority)`;
-  throw usage(`--quorums: expected ${limit} for the running cluster "${name}", got ${refused}${adviceWith('--store memory')}`);
+  const refusal = whyQuorumRefused(store, followers, refused);
+  throw usage(`--quorums: for the running cluster "${name}", ${refusal}${adviceWith('--store memory')}`);
 }
 
 /** Returns the quorums to measure; null for the default of the planner. */
 function quorumsFor(cluster: ClusterChoice, { quorums, zones, engine }: BenchOptions): readonly number[] | null {
-  const { title, onlyQuorum } = traitsOf(storeOfCluster(cluster));
+  const store = storeOfCluster(cluster);
+  const { onlyQuorum } = traitsOf(store);
   const followers = followerCount(cluster);
   if (onlyQuorum !== null) {
-    const majority = onlyQuorum(followers);
-    if (quorums === undefined || `${quorums}` === `${majority}`) return [majority];
-    const advice = 'omit --quorums, and measure several numbers of followers with --followers 2,4,6';
-    throw usage(`--quorums: expected ${majority}, because ${title} always waits for a majority, got ${quorums}: ${advice}`);
+    const [refusal] = quorums?.flatMap((quorum) => whyQuorumRefused(store, followers, quorum) ?? []) ?? [];
+    if (refusal === undefined) return [onlyQuorum(followers)];
+    throw usage(`--quorums: ${refusal}: omit --quorums, and measure several numbers of followers with --followers 2,4,6`);
   }
   if (quorums !== undefined) return quorums;
   // With one follower, the choice is between asynchronous and synchronous replication.

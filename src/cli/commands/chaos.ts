@@ -104,6 +104,7 @@ ${exitCodes({ 0: 'ok', 1: 'a node crashed, or the replicas did not converge', 3:
 export async function run(context: Context, options: ChaosCommandOptions): Promise<number> {
   const { out } = context;
   const plan = planOf(options);
+  for (const warning of plan.warnings ?? []) out.warn(warning);
   const schedule = plan.steps.flatMap((step) => (step.kind === 'chaos' ? step.schedule.episodes : []));
   const rows = schedule.map(({ atMs, forMs, fault }) => ({ at_ms: atMs, for_ms: forMs, fault: fault.text }));
   const table = () => {

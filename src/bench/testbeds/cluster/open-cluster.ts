@@ -187,6 +187,7 @@ async function readView({ cluster, client, leader }: ClusterWithLeader): Promise
   const nodes = cluster.nodes.map(({ id, url }) => ({ id, url }));
   const links = decodeLinks(network.nodes);
   const followers = nodes.filter(({ id }) => id !== leader.id).map(({ id }) => ({ id, link: links.get(id) }));
+  const recovery = formatPlans([recoveryOf(cluster, status)], commandsFor(cluster));
   return {
     name: cluster.name,
     store: storeOf(cluster),
@@ -196,6 +197,7 @@ async function readView({ cluster, client, leader }: ClusterWithLeader): Promise
     delays: new Map(followers.map(({ id, link }) => [id, link?.delay ?? { kind: 'constant', value: 0 }])),
     settings: settingsOf(status, network),
     unreachable: replicas.filter(({ is_up: isUp }) => !isUp).map(({ node }) => node),
+    ...(recovery !== '' && { recovery }),
   };
 }
 
