@@ -1,9 +1,20 @@
-/** After a command that changes the quorum, a node or a link, a note says if writes fail, and its advice makes them succeed. */
+/**
+ * After a command that changes the quorum, a node or a link, a note says if writes fail, and its advice makes them succeed. `status`, the
+ * dashboard and a scenario say the same about that state.
+ */
 
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { DashboardFeed } from '../../../src/cluster/model/dashboard-feed.ts';
+import type { DashboardLine } from '../../../src/cluster/model/dashboard-protocol.ts';
+import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { Prng } from '../../../src/lib/prng.ts';
+import { shownOf } from '../../../src/pages/browser/shown.ts';
+import { Observer } from '../../../src/pages/dashboard/observer.ts';
 import { runHere, succeed } from '../../cli/here.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { after } from '../../pages/browser/lines.ts';
 import { consecutiveSeeds } from '../../support/seeds.ts';
 import { home, homePerTest } from '../home-per-test.ts';
 
@@ -70,6 +81,12 @@ async function canWrite(timeout = '30s'): Promise<boolean> {
   return (await runHere(home, ['put', 'key', 'value', '--timeout', timeout])).exitCode === 0;
 }
 
+/** Fails if the screen advises a command twice, with the same or with different nodes. With other options, it is another command. */
+function expectEachCommandOnce(screen: string, story: readonly string[]): void {
+  const commands = [...screen.matchAll(/`kvctl ([^`]+)`/g)].map(([, words = '']) => words.replace(/ [n\d,]+/g, ''));
+  expect(commands, `${story.join('')}${screen}`).toEqual([...new Set(commands)]);
+}
+
 test.each(consecutiveSeeds(3))(
   'seed %i: the note appears exactly if a write fails, and its advice makes the write succeed',
   async (seed) => {
@@ -79,6 +96,7 @@ test.each(consecutiveSeeds(3))(
     const type = async (words: readonly string[]) => {
       const ran = await runHere(home, words);
       story.push(`$ kvctl ${words.join(' ')}  (exit code ${ran.exitCode})\n${ran.marked}`);
+      expectEachCommandOnce(ran.marked, story);
       await settle();
       return ran;
     };
@@ -128,3 +146,98 @@ test(
   },
   TIMEOUT_MS,
 );
+
+/** What a screen says about writes: they succeed, they succeed after a failover, or they fail until the user acts. */
+type Outlook = 'succeed' | 'fail over' | 'fail';
+
+function outlookIn(screen: string): Outlook {
+  const promisesFailover =
+    /another node takes over|about to replace the leader|for another leader|Automatic failover begins|before it leads/;
+  if (promisesFailover.test(screen)) return 'fail over';
+  return /(?<!If one more fails, )every write fails/i.test(screen) ? 'fail' : 'succeed';
+}
+
+/** Returns the headline of a dashboard that is opened now. */
+async function readHeadline(): Promise<string> {
+  const lines: DashboardLine[] = [];
+  const seen = new AbortController();
+  const onLines = (more: readonly DashboardLine[]): void => {
+    lines.push(...more);
+    seen.abort();
+  };
+  const find = () => loadState('default', home.path);
+  await new Observer({ find, feed: new DashboardFeed(), rate: () => 0, lost: () => null, onLines }).run(seen.signal);
+  const state = after(...lines);
+  const { finding, reason } = shownOf(state, state.feed.atMs, 'real').headline;
+  return `${finding} ${reason}\n`;
+}
+
+/** Returns faults of up to two followers, and then one of the leader. The candidate is a follower without a fault. */
+function drawFaults(prng: Prng): { readonly faults: readonly (readonly [string, string])[]; readonly candidate: string } {
+  const followers = NODES.slice(1);
+  const [candidate = ''] = followers.splice(prng.int(FOLLOWERS), 1);
+  const affected = [...followers.slice(0, prng.int(3)), 'n1'];
+  return { faults: affected.map((id) => [['kill', 'pause', 'partition'][prng.int(3)] ?? '', id]), candidate };
+}
+
+/** Returns what a scenario with these faults reports of the promotion, which is expected to have this outcome. */
+async function promoteInScenario(cluster: object, faults: readonly object[], promote: object): Promise<string> {
+  const steps = [{ put: { key: 'key', value: 1 } }, ...faults, { promote }];
+  writeFileSync(join(home.path, 'same.json'), JSON.stringify({ name: 'same', cluster, steps }));
+  const [port, out] = [await freePorts(NODES.length), join(home.path, 'run')];
+  await succeed(home, 'run', join(home.path, 'same.json'), '--port', `${port}`, '--initial-warmup', '0', '--no-report', '--out', out);
+  return JSON.parse(readFileSync(join(out, 'summary.json'), 'utf8')).steps.at(-1).detail;
+}
+
+test.each(consecutiveSeeds(6).flatMap((seed) => [[seed, 'off'] as const, [seed, '1s'] as const]))(
+  'seed %i, failover %s: the command, status, the dashboard and a scenario agree with each other, and with what happens',
+  async (seed, failover) => {
+    const prng = new Prng(seed);
+    const quorum = 1 + prng.int(FOLLOWERS);
+    const { faults, candidate } = drawFaults(prng);
+    await up('--failover', failover, '--quorum', `${quorum}`);
+    expect(await canWrite()).toBe(true);
+    const story = [`quorum ${quorum}\n`];
+    let outlook: Outlook = 'succeed';
+    for (const words of faults) {
+      const { marked: command } = await runHere(home, words);
+      const status = await succeed(home, 'status');
+      const headline = await readHeadline();
+      story.push(`$ kvctl ${words.join(' ')}\n${command}$ kvctl status\n${status}${headline}`);
+      for (const screen of [command, status]) expectEachCommandOnce(screen, story);
+      const outlooks = [command, status, headline].map(outlookIn);
+      outlook = outlooks.includes('fail') ? 'fail' : 'succeed';
+      // A failover may end between two of the questions.
+      const agreeing: readonly Outlook[] = outlook === 'fail' ? ['fail'] : ['succeed', 'fail over'];
+      expect(agreeing, story.join('')).toEqual(expect.arrayContaining(outlooks));
+      if (outlook === 'fail') expect(await canWrite('4s'), story.join('')).toBe(false);
+      else await until(`a write succeeds\n${story.join('')}`, () => canWrite('2s'), 60_000);
+    }
+    // After a failover, the scenario might have another leader.
+    const { leader } = JSON.parse(await succeed(home, 'status', '--json'));
+    if (leader !== null && leader !== 'n1') return;
+
+    const headline = await readHeadline();
+    const dryRun = await runHere(home, ['promote', candidate, '--dry-run', '--wait-timeout', '3s']);
+    story.push(dryRun.marked);
+    if (/or promote another node\./.test(headline)) expect(dryRun.exitCode, story.join('')).toBe(0);
+    await succeed(home, 'down', '--purge');
+    const cluster = { followers: FOLLOWERS, quorum, failover, delay: 0 };
+    const steps = faults.map(([kind, id]) => ({ [kind]: id }));
+    const detail = await promoteInScenario(cluster, steps, { node: candidate, expect: dryRun.exitCode === 0 ? 'ok' : 'refused' });
+    const missingIn = (text: string): string | undefined => /missing: ([n\d, ]+\d)/.exec(text)?.[1];
+    if (dryRun.exitCode !== 0) expect(missingIn(detail), `${story.join('')}${detail}`).toBe(missingIn(dryRun.stderr) ?? 'some node');
+  },
+  TIMEOUT_MS,
+);
+
+test('without a leader, status and the dashboard show a partition, and its end', async () => {
+  await up();
+  await succeed(home, 'kill', 'n1', 'n4');
+  await succeed(home, 'partition', 'n3');
+  expect(await succeed(home, 'status')).toMatch(/^n3 +follower +cut off /m);
+  expect(await readHeadline()).toMatch(/only 2 of 5 nodes are available/);
+  await succeed(home, 'heal');
+  expect(await succeed(home, 'status')).not.toContain('cut off');
+  expect(await readHeadline()).not.toMatch(/only 2 of 5 nodes are available/);
+});
