@@ -185,7 +185,7 @@ test('failed writes come first, and their mean keeps its mark in the headline, t
   const each = (delay: string): Lab => ({ delay, timeoutMs: 600 });
   const { headline, screen, drawn } = shown({ sweeps: [sweep('delay', ['100', '300-1500'], each)] });
   expect(headline).toMatch(/^The share of failed writes is 0 of 60 .*\. The mean latency is .*, and \d+ ms \(\?\) at delay 300-1500 ms\.$/);
-  expect(screen).toMatch(/\| 300-1500 \| 60 \| 36 \| \d+\? \|/);
+  expect(screen).toMatch(/\| 300-1500 \| 36 \| \d+\? \|/);
   expect(drawn).toMatch(/Failed writes and latency by delay.*"text":"\d+\?"/);
 });
 

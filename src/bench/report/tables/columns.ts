@@ -69,7 +69,6 @@ const COLUMNS: readonly Column[] = [
     ...COUNT,
     tables: ['latency'],
     priority: 'high',
-    neededBy: ['failed'],
     isShown: hasUnplannedCount,
     value: of(({ requests }) => `${requests}`),
   },
