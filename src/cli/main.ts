@@ -7,7 +7,7 @@ import type { Command } from 'commander';
 import { keepModules } from '#entry';
 import { findInPath } from '../io/find-in-path.ts';
 import { requireFeature } from '../io/host/features.ts';
-import { watchStandstills } from '../io/standstill.ts';
+import { watchSuspensions } from '../io/suspension.ts';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { programName, setInvocation } from '../lib/suggested-command.ts';
 import { visible } from '../lib/text.ts';
@@ -122,7 +122,7 @@ async function printCandidates(words: readonly string[], commands: CommandTable)
 
 /** output/output.ts is imported here and not above, because help does not need it and should be fast. */
 async function createContext(program: Command, entry: CommandEntry, interrupts: Interrupts): Promise<Context> {
-  watchStandstills();
+  watchSuspensions();
   const { Output } = await import('./output/output.ts');
   const globals = program.opts<GlobalOptions>();
   if (globals.json && globals.output !== 'json') throw new KvctlError('usage', `--json cannot be used with -o ${globals.output}`);

@@ -4,7 +4,7 @@
  * A replica that hangs must not delay every write: after it has missed several in a row, `follow` no longer waits for it until it
  * is back.
  */
-import { awakeNow } from '../io/standstill.ts';
+import { awakeNow } from '../io/suspension.ts';
 import { sleep } from '../io/wait.ts';
 import type { Ms } from '../lib/units.ts';
 import { type Lags, WRITE_MS } from './existing.ts';

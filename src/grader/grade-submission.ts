@@ -12,7 +12,7 @@
 import { resolve } from 'node:path';
 import { environmentOf } from '../io/installation.ts';
 import type { ProgressOutput, ProgressText } from '../io/progress.ts';
-import { repeatAfterStandstill } from '../io/standstill.ts';
+import { repeatAfterSuspension } from '../io/suspension.ts';
 import { readMapping } from '../labs/api/mapping-file.ts';
 import { describeMapping } from '../labs/api/recognise-api.ts';
 import { type CallOptions, describesFollowers, givenCalls, type KnownCalls, learnCalls, textsIn } from '../labs/api/resolve-mapping.ts';
@@ -105,7 +105,7 @@ async function discoverServers(
   const api = await detectApi(out, () => discoverApi(submission, sourceFiles, options.timeout, signal));
   const { mapping, followers } = api;
   const settings = await out.step('finding out how quorum and delays are set', () =>
-    repeatAfterStandstill(() => leaderSettings(submission, followers, mapping, signal)),
+    repeatAfterSuspension(() => leaderSettings(submission, followers, mapping, signal)),
   );
   const known = {
     ...api,
@@ -132,7 +132,7 @@ async function discoverServers(
 }
 
 async function detectApi(out: ProgressOutput, detect: () => Promise<KnownCalls>): Promise<KnownCalls> {
-  const calls = await out.step('detecting the HTTP API of the servers', () => repeatAfterStandstill(detect));
+  const calls = await out.step('detecting the HTTP API of the servers', () => repeatAfterSuspension(detect));
   out.note(`Detected API: ${describeMapping(calls.mapping)}`);
   return calls;
 }
@@ -145,7 +145,7 @@ async function findLocallyReadableFollowers(
 ): Promise<Pick<GradedServers, 'mapping' | 'followers' | 'asksLeader'>> {
   const subject = new SystemUnderTest(servers, control, signal);
   const found = await out.step('comparing the followers with the leader', () =>
-    repeatAfterStandstill(() => verifyLocalReads(subject, sourceFiles)),
+    repeatAfterSuspension(() => verifyLocalReads(subject, sourceFiles)),
   );
   const followerRead = found.followers[0]?.read;
   return { ...found, mapping: followerRead === undefined ? servers.mapping : { ...servers.mapping, followerRead } };
@@ -229,7 +229,7 @@ export async function gradeServers(servers: ExaminedServers, options: GradeOptio
 
 /** Returns a result for every check. After an interrupt, those that did not run are `unknown`. */
 async function runChecks(subject: SystemUnderTest, checks: readonly Check[], out: ProgressOutput): Promise<readonly CheckResult[]> {
-  const probe = await out.step('looking at the servers', () => repeatAfterStandstill(() => probeServers(subject)));
+  const probe = await out.step('looking at the servers', () => repeatAfterSuspension(() => probeServers(subject)));
   const grader = new Grader(subject, probe);
   const results: CheckResult[] = [];
   const runAll = async ({ detail }: ProgressText) => {

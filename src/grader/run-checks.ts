@@ -1,10 +1,10 @@
 /**
  * Runs the checks one after the other. If something that a check needs is missing, its verdict is unknown. If a server stops answering
  * during a check, that check has failed, and the servers are started again; if that is not possible, all later checks are unknown.
- * A check that has failed while kvctl stood still is repeated.
+ * A check that has failed while kvctl was suspended is repeated.
  */
 
-import { stillMsBetween } from '../io/standstill.ts';
+import { stillMsBetween } from '../io/suspension.ts';
 import { isCrash, type LabExchange } from '../labs/api/exchange.ts';
 import { lastOutput } from '../labs/control.ts';
 import type { LabNode } from '../labs/servers.ts';
@@ -24,8 +24,8 @@ export interface CheckResult extends Check, CheckFinding {
 
 interface Attempt {
   readonly finding: CheckFinding;
-  /** True if kvctl stood still during it, and perhaps the servers with it. */
-  readonly hasStoodStill: boolean;
+  /** True if kvctl was suspended during it, and perhaps the servers with it. */
+  readonly wasSuspended: boolean;
 }
 
 /** A node that does not answer for this long, in ms, counts as dead. */
@@ -62,8 +62,8 @@ export class Grader implements CheckContext {
   async run(check: Check): Promise<CheckResult> {
     const startMs = performance.now();
     const first = await this.#attempt(check);
-    const isRepeated = first.hasStoodStill && isInDoubt(first.finding) && this.#ended === null;
-    const finding = unlessStandstillExplains(check, isRepeated ? await this.#attempt(check) : first);
+    const isRepeated = first.wasSuspended && isInDoubt(first.finding) && this.#ended === null;
+    const finding = unlessSuspensionExplains(check, isRepeated ? await this.#attempt(check) : first);
     const requests = finding.requests.map((request) => ({ ...request, settings: this.subject.settingsAt(request.sentMs) }));
     return { ...check, ...finding, ...(await this.#logOf({ ...finding, requests })), requests, tookMs: performance.now() - startMs };
   }
@@ -71,10 +71,10 @@ export class Grader implements CheckContext {
   async #attempt(check: Check): Promise<Attempt> {
     const [startMs, timing, outage] = [performance.now(), this.#timing, this.#outage];
     const finding = await this.#find(check);
-    const hasStoodStill = stillMsBetween(startMs) > 0;
+    const wasSuspended = stillMsBetween(startMs) > 0;
     // No later check may use a measurement that was made meanwhile.
-    if (hasStoodStill) [this.#timing, this.#outage] = [timing, outage];
-    return { finding, hasStoodStill };
+    if (wasSuspended) [this.#timing, this.#outage] = [timing, outage];
+    return { finding, wasSuspended };
   }
 
   /** Returns the last lines of the server that failed, which have the exception. They are lost when it is restarted for the next check. */
@@ -128,14 +128,14 @@ function isInDoubt({ verdict, isNotApplicable = false }: CheckFinding): boolean 
 }
 
 /**
- * Returns unknown instead of a result that a standstill can explain. A failure is such a result if it follows from measured times, or from
+ * Returns unknown instead of a result that a suspension can explain. A failure is such a result if it follows from measured times, or from
  * a request that was under way meanwhile and got no response, or the error of a server's own timeout. A wrong answer remains a failure.
  */
-function unlessStandstillExplains({ isTimed = false }: Check, { finding, hasStoodStill }: Attempt): CheckFinding {
+function unlessSuspensionExplains({ isTimed = false }: Check, { finding, wasSuspended }: Attempt): CheckFinding {
   const hasTimedOut = ({ status, sentMs, endMs }: LabExchange): boolean =>
     (status === null || status >= 500) && stillMsBetween(sentMs, endMs) > 0;
   const restsOnTimes = isTimed || finding.verdict === 'unknown';
-  const isExplained = (hasStoodStill && restsOnTimes) || finding.requests.some(hasTimedOut);
+  const isExplained = (wasSuspended && restsOnTimes) || finding.requests.some(hasTimedOut);
   if (!isInDoubt(finding) || !isExplained) return finding;
   return { ...unknown('Not decided: kvctl stood still during this check, as when the machine sleeps. Check again.'), isPrevented: true };
 }

@@ -20,7 +20,15 @@ import { type EarliestViolation, earliestViolation } from './earliest.ts';
 import { explainUnlinearizable, faultBefore } from './explain.ts';
 import { judgeAcknowledgedWrites, judgeDefiniteErrors, judgeMonotonicReads, judgeReadYourWrites, type Regression } from './guarantees.ts';
 import type { History, Operation, Values } from './history.ts';
-import { JUDGES, type Judgement, type JudgeName, type JudgeRow, type JudgeVerdict, type ShownOrder, type Verdict } from './judgement.ts';
+import {
+  type HistoryVerdict,
+  JUDGES,
+  type Judgement,
+  type JudgeName,
+  type JudgeRow,
+  type JudgeVerdict,
+  type ShownOrder,
+} from './judgement.ts';
 import { judgeLinearizability, type Linearizability } from './linearizability.ts';
 import { demandOf, isObservation, isRefusal, isRequired } from './model.ts';
 import { findRecordingMistake } from './recording-mistakes.ts';
@@ -244,7 +252,7 @@ function resultOfSearch(keyHistory: KeyHistory, result: Linearizability): CheckR
   return resultWithoutViolation('unknown', `not decided in the ${limit} given (${result.steps} steps of the search)`);
 }
 
-function assertAgreement(key: string, bySearch: Verdict | undefined, byZones: JudgeVerdict): void {
+function assertAgreement(key: string, bySearch: HistoryVerdict | undefined, byZones: JudgeVerdict): void {
   const isDecided = bySearch !== 'unknown' && byZones !== 'not_applicable';
   assert(
     !isDecided || bySearch === byZones,
@@ -288,7 +296,7 @@ function conclude(
   { operations }: History,
   rows: readonly JudgeRow[],
   findings: readonly KeyFinding[],
-): { readonly verdict: Verdict; readonly why: string } {
+): { readonly verdict: HistoryVerdict; readonly why: string } {
   // Zones are another way to decide linearizability, not another property.
   const failedChecks = new Set(
     rows.filter(({ verdict }) => verdict === 'violation').map(({ judge }) => (judge === 'zones' ? 'linearizability' : judge)),

@@ -16,12 +16,12 @@ export const JUDGES = [
 export type JudgeName = (typeof JUDGES)[number];
 
 /** unknown is not a pass. */
-export type Verdict = 'ok' | 'violation' | 'unknown';
+export type HistoryVerdict = 'ok' | 'violation' | 'unknown';
 /** not_applicable: this judge cannot judge such a history. */
-export type JudgeVerdict = Verdict | 'not_applicable';
+export type JudgeVerdict = HistoryVerdict | 'not_applicable';
 
 export interface Judgement {
-  readonly verdict: Verdict;
+  readonly verdict: HistoryVerdict;
   readonly why: string;
   readonly ops: number;
   readonly keys: number;

@@ -11,7 +11,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import got, { type Agents, type Method, type PlainResponse, RequestError } from 'got';
 import type { Ms } from '../lib/units.ts';
-import { afterAwake } from './standstill.ts';
+import { afterAwake } from './suspension.ts';
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -22,7 +22,7 @@ export interface HttpRequest {
   readonly headers: Headers;
   readonly body?: string | undefined;
   readonly agent: Agents;
-  /** `request` counts until the end of the response, and `socket` until its next data. Neither counts a standstill of this process. */
+  /** `request` counts until the end of the response, and `socket` until its next data. Neither counts a suspension of this process. */
   readonly timeout: { readonly request: Ms } | { readonly socket: Ms };
   readonly signal?: AbortSignal | undefined;
   /** Accepts the small mistakes of hand-written servers, like a line feed without a carriage return, or surplus bytes. */
@@ -85,7 +85,7 @@ export async function sendRequest(origin: string, request: HttpRequest): Promise
   return { statusCode: response.statusCode, headers: response.headers, body: chunks(), close: () => void stream.destroy() };
 }
 
-/** Returns the function that stops the timer. The timers of got would expire during a standstill. */
+/** Returns the function that stops the timer. The timers of got would expire during a suspension. */
 function startTimer(stream: Duplex, timeout: HttpRequest['timeout']): () => void {
   const ms = 'socket' in timeout ? timeout.socket : timeout.request;
   const expire = (): void =>

@@ -1,7 +1,7 @@
 /** Waiting, for a time or for something to happen. An aborted signal, which is how Ctrl-C arrives, ends each wait at once. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Ms } from '../lib/units.ts';
-import { afterAwake, awakeNow } from './standstill.ts';
+import { afterAwake, awakeNow } from './suspension.ts';
 
 /** A monotonic clock with its timers. A simulation has a virtual one. */
 export interface Time {
@@ -12,7 +12,7 @@ export interface Time {
   delay(ms: Ms, signal?: AbortSignal): Promise<void>;
 }
 
-/** Its timeouts do not count a standstill of this process. */
+/** Its timeouts do not count a suspension of this process. */
 export const SYSTEM_TIME: Time = {
   now: awakeNow,
   after: afterAwake,

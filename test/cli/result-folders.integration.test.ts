@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { reliabilityOf } from '../../src/bench/analysis/rows/caveats.ts';
-import type { QuorumResult } from '../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row } from '../../src/bench/analysis/schemas/result-schema.ts';
 import type { Spread } from '../../src/bench/report/exports/series-rows.ts';
 import { cellText } from '../../src/lib/csv.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';
@@ -79,9 +79,9 @@ function change<Document extends object>(file: string, edit: (document: Document
   writeFileSync(file, JSON.stringify(document));
 }
 
-type Summary = { sweeps: [{ results: QuorumResult[] }] };
+type Summary = { sweeps: [{ results: Row[] }] };
 
-function lastRowOf(run: string): QuorumResult {
+function lastRowOf(run: string): Row {
   return readJson<Summary>(join(run, 'summary.json')).sweeps[0].results.at(-1)!;
 }
 
@@ -179,7 +179,7 @@ test('the failures, the reads and the lag that a series prints are in its CSV an
   using home = new Home();
   const dir = join(home.path, 'series');
   for (const seed of [1, 2, 3]) {
-    const override = ({ reads, conditions }: QuorumResult): Partial<QuorumResult> => ({
+    const override = ({ reads, conditions }: Row): Partial<Row> => ({
       reads: { ...reads!, stale: 7 + 2 * seed },
       conditions: { ...conditions, read_from: 'followers' },
       lag: [{ node: 'n2', max_ms: 611 + seed, has_gaps: false }],
@@ -288,7 +288,7 @@ test('runs that the user has numbered are pooled, with their differences and the
   using home = new Home();
   const dir = join(home.path, NAME);
   for (const delay of ['50', '200']) {
-    const override = ({ conditions }: QuorumResult): Partial<QuorumResult> => ({ conditions: { ...conditions, delay } });
+    const override = ({ conditions }: Row): Partial<Row> => ({ conditions: { ...conditions, delay } });
     await writeRunFolder(join(dir, delay), makeBenchRun({ quorums: [1, 2], override }));
   }
   const why = 'the numbered directories are read as a series, but number 1 is missing';

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { ROW_METRICS } from '../../src/bench/analysis/metrics/row-metrics.ts';
-import { ACCOUNT_METRICS, PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/analysis/metrics/step-metrics.ts';
+import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/analysis/metrics/step-metrics.ts';
 import { API_ERRORS } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
 import { isUpdating } from '../support/datadriven/golden-tests.ts';
@@ -38,7 +38,7 @@ it.each([
   ...Object.entries(scenarioTables()).map(([name, table]) => ({ page: REFERENCE, name, source: SCHEMA, table })),
   { page: REFERENCE, name: 'row-metrics', source: METRICS, table: metricTable(ROW_METRICS) },
   { page: REFERENCE, name: 'stale-metrics', source: METRICS, table: metricTable(STALE_METRICS) },
-  { page: REFERENCE, name: 'account-metrics', source: METRICS, table: metricTable(ACCOUNT_METRICS) },
+  { page: REFERENCE, name: 'account-metrics', source: METRICS, table: metricTable(LOSS_TOTAL_METRICS) },
   { page: REFERENCE, name: 'parity-metrics', source: METRICS, table: metricTable(PARITY_METRICS) },
   { page: REFERENCE, name: 'wait-metrics', source: METRICS, table: metricTable(WAIT_METRICS) },
 ])('$page has the table $name of $source', ({ page, name, source, table }) => {

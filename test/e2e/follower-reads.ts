@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { QuorumResult, RunResult } from '../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../src/bench/analysis/schemas/result-schema.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { homeOfTest } from './home-per-test.ts';
 import { IS_TIMED } from './scenario-result.ts';
@@ -14,7 +14,7 @@ const STALL_MS = 300;
 
 interface Finished {
   readonly result: RunResult;
-  readonly rows: readonly QuorumResult[];
+  readonly rows: readonly Row[];
   linesOf<Line>(file: string): Line[];
 }
 
@@ -31,17 +31,17 @@ export async function runSteps(cluster: object, steps: readonly object[], more: 
 }
 
 /** A stall of the machine sends the overdue requests at once, which changes the share of stale reads. */
-export function wasOnSchedule({ linesOf }: Finished, row: QuorumResult | undefined): boolean {
+export function wasOnSchedule({ linesOf }: Finished, row: Row | undefined): boolean {
   const reads = linesOf<Sample & { row: string }>('samples.ndjson').filter((sample) => sample.row === row?.row && sample.op === 'get');
   return IS_TIMED || reads.every(({ intendedMs, endMs }) => endMs - intendedMs < STALL_MS);
 }
 
-export function atNode(row: QuorumResult | undefined, id: string) {
+export function atNode(row: Row | undefined, id: string) {
   return { ...row?.reads_by_node?.find(({ node }) => node === id), ...row?.lag?.find(({ node }) => node === id) };
 }
 
 /** A busy machine adds lag and gaps, so the upper limit is checked only on an idle one. */
-export function expectLag(row: QuorumResult | undefined, id: string, expectedMs: number, { moreMs = 0 } = {}): void {
+export function expectLag(row: Row | undefined, id: string, expectedMs: number, { moreMs = 0 } = {}): void {
   const { max_ms: maxMs, has_gaps: hasGaps } = atNode(row, id);
   expect(maxMs).toBeGreaterThan(hasGaps && !IS_TIMED ? 0 : expectedMs - RESOLUTION_MS);
   if (IS_TIMED) expect(maxMs).toBeLessThan(expectedMs + 300 + moreMs);
@@ -69,7 +69,7 @@ export async function expectKnownResults(cluster: object, table: readonly KnownR
   const allSteps = table.flatMap(({ steps }, index) => steps.with(-1, { ...steps.at(-1), name: `known-${index}` }));
   const run = await runSteps(cluster, allSteps);
   for (const [index, { derivation, stale, needsSchedule, lagMs }] of table.entries()) {
-    const measured = run.rows.find(({ row }) => row === `known-${index}`) as QuorumResult;
+    const measured = run.rows.find(({ row }) => row === `known-${index}`) as Row;
     const { reads, lag = [] } = measured;
     const expectBetween = (value: number, least: number, most: number): void => {
       expect.soft(least <= value && value <= most, `${derivation}: expected ${least} to ${most}, got ${value}`).toBe(true);

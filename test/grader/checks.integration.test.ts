@@ -15,7 +15,7 @@ import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
 import { measureTiming, type Timing } from '../../src/grader/harness/measure-timing.ts';
 import { SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
 import { Grader } from '../../src/grader/run-checks.ts';
-import type { Reading, Reply } from '../../src/labs/api/client.ts';
+import type { LabRead, Reply } from '../../src/labs/api/client.ts';
 import { FIRST_PACE } from '../../src/labs/polling-intervals.ts';
 import type { LabNode, NodeControl } from '../../src/labs/servers.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
@@ -407,7 +407,7 @@ async function unmetOf(
 }
 
 test('a check that cannot run says what it needs', async () => {
-  const lost = ({ followers }: SystemUnderTest) => [{ peer: followers[0]!, key: 'a', reading: {} as Reading }];
+  const lost = ({ followers }: SystemUnderTest) => [{ peer: followers[0]!, key: 'a', reading: {} as LabRead }];
   const needs = await Promise.all([
     unmetOf('lack nothing', {}),
     unmetOf('have no followers', { followers: [] }),

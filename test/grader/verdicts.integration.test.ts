@@ -29,7 +29,7 @@ import { judgeOverlap } from '../../src/grader/inference/overlap.ts';
 import { diagnoseTiming } from '../../src/grader/inference/quorum-timing.ts';
 import { reportOf } from '../../src/grader/report/document.ts';
 import { gradePage } from '../../src/grader/report/markdown.ts';
-import type { Reading, Reply } from '../../src/labs/api/client.ts';
+import type { LabRead, Reply } from '../../src/labs/api/client.ts';
 import type { LabExchange } from '../../src/labs/api/exchange.ts';
 import type { NodeControl } from '../../src/labs/servers.ts';
 import type { Distribution } from '../../src/lib/distribution.ts';
@@ -57,7 +57,7 @@ const replyTo = (key: string, outcome: Reply['outcome'] = 'success'): Reply => {
   const [status, answer] = ({ success: [200, 'stored'], refused: [503, 'no quorum'], unanswered: [null, 'time-out'] } as const)[outcome];
   return { ...exchange('leader', 'POST', key), status, answer, outcome };
 };
-const reading = (node: string, key: string, value?: string): Reading => ({
+const reading = (node: string, key: string, value?: string): LabRead => ({
   ...exchange(node, 'GET', key),
   outcome: value === undefined ? 'absent' : 'value',
   value,

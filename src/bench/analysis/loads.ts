@@ -10,17 +10,17 @@ import {
   INTERRUPTED,
   type LoadFacts,
   type LossCount,
-  type QuorumResult,
-  type RowFigures,
+  type Row,
+  type RowValues,
   type RunResult,
   type Timeline,
 } from './schemas/result-schema.ts';
 
 export interface Load extends LoadFacts {
   readonly sweep: BenchResult;
-  readonly rows: readonly [QuorumResult, ...QuorumResult[]];
+  readonly rows: readonly [Row, ...Row[]];
   /** Has what is measured once, at the end of a load: the lost writes, the dropped requests and the parity. */
-  readonly lastRow: QuorumResult;
+  readonly lastRow: Row;
   readonly firstLeader: string;
   /** The replicas when the last write was acknowledged, and after they had time to catch up. */
   readonly atLastAck: readonly ParityRow[];
@@ -68,7 +68,7 @@ export function isDisturbed(load: LoadFacts): boolean {
 
 type Counted = 'requests' | 'successes' | 'fails' | 'unreplicated' | 'replication_unacked';
 
-export function totalOf(rows: readonly QuorumResult[], member: Counted): number {
+export function totalOf(rows: readonly Row[], member: Counted): number {
   return rows.reduce((sum, row) => sum + (row[member] ?? 0), 0);
 }
 
@@ -76,7 +76,7 @@ export function totalOf(rows: readonly QuorumResult[], member: Counted): number 
  * Returns the writes that a load has lost itself, from its last row; undefined if they were not counted. Without an account, `lost`
  * is all that is known, and a later write of a key may have hidden a loss from it.
  */
-export function lostIn({ lost, lost_writes: losses }: RowFigures): LossCount | undefined {
+export function lostIn({ lost, lost_writes: losses }: RowValues): LossCount | undefined {
   if (losses !== undefined) return losses.own;
   return lost === undefined ? undefined : { lost, is_exact: lost === 0 };
 }

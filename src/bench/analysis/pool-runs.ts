@@ -8,9 +8,9 @@ import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
 import { sharedConditions } from './conditions.ts';
 import { totalOf } from './loads.ts';
 import { reliabilityOf } from './rows/caveats.ts';
-import { isFragment } from './rows/row-figures.ts';
 import { NO_PERCENTILES } from './rows/row-reliability.ts';
-import { type BenchResult, INTERRUPTED, type QuorumResult, type ReadResult, type RunResult } from './schemas/result-schema.ts';
+import { isFragment } from './rows/row-values.ts';
+import { type BenchResult, INTERRUPTED, type ReadResult, type Row, type RunResult } from './schemas/result-schema.ts';
 
 export interface PooledRuns {
   /** The runs without the rows that were left out. */
@@ -25,9 +25,9 @@ export interface PooledRow {
   readonly name: string;
   /** The mean latency of each run in which a write succeeded, in the order of the runs. */
   readonly meansMs: readonly number[];
-  readonly writes: Pick<QuorumResult, 'requests' | 'successes' | 'fails' | 'avg_latency_ms' | 'ci95_ms'>;
+  readonly writes: Pick<Row, 'requests' | 'successes' | 'fails' | 'avg_latency_ms' | 'ci95_ms'>;
   /** The row in `sweeps`; undefined for a level. */
-  readonly row: QuorumResult | undefined;
+  readonly row: Row | undefined;
   readonly inconclusiveRuns: number;
   /** The runs in which this row was interrupted, and is left out. */
   readonly leftOutRuns: number;
@@ -94,7 +94,7 @@ function nameOfLevel({ sweeps }: RunResult, level: string): string {
   return `${levelNameOf(sweeps[0]?.cluster.store)}=${level}`;
 }
 
-function rowsIn({ sweeps }: Pick<RunResult, 'sweeps'>): QuorumResult[] {
+function rowsIn({ sweeps }: Pick<RunResult, 'sweeps'>): Row[] {
   return sweeps.flatMap(({ results }) => results);
 }
 
@@ -111,8 +111,8 @@ function poolSweeps(results: readonly RunResult[]): BenchResult[] {
  * A pooled row has the mean of the runs' mean latencies with its interval, the sums of their counts, their greatest lag, and all their
  * caveats. Percentiles cannot be pooled, so they are null. Its other members are those of the first run.
  */
-function poolRows(rows: readonly QuorumResult[]): QuorumResult {
-  const { batch_ci95_ms: _, ...first } = rows[0] as QuorumResult;
+function poolRows(rows: readonly Row[]): Row {
+  const { batch_ci95_ms: _, ...first } = rows[0] as Row;
   const errorCodes = new Set(rows.flatMap(({ errors = {} }) => Object.keys(errors)));
   // Without simulated delays, as on an existing database, a model follows from the measurement itself.
   const hasOneModel = rows.every((row) => row.model_ms === first.model_ms && row.conditions.delay !== undefined);
@@ -132,7 +132,7 @@ function poolRows(rows: readonly QuorumResult[]): QuorumResult {
 }
 
 /** Returns null without reads. */
-export function poolReads(rows: readonly QuorumResult[]): ReadResult | null {
+export function poolReads(rows: readonly Row[]): ReadResult | null {
   const all = rows.flatMap(({ reads }) => reads ?? []);
   if (all.length === 0) return null;
   const pooled = poolRequests(all);
@@ -141,7 +141,7 @@ export function poolReads(rows: readonly QuorumResult[]): ReadResult | null {
 }
 
 /** The upper end allows for the reads that could not be judged. */
-function staleIntervalOf(rows: readonly QuorumResult[]): Interval | null {
+function staleIntervalOf(rows: readonly Row[]): Interval | null {
   const judged = rows.flatMap(({ reads }) => (reads?.stale === undefined ? [] : reads));
   const atLeast = shareInterval(judged, ({ stale = 0 }) => stale);
   const atMost = shareInterval(judged, ({ stale = 0, unjudged = 0 }) => stale + unjudged);
@@ -164,7 +164,7 @@ function shareInterval(runs: readonly ReadResult[], hitsIn: (reads: ReadResult) 
 
 type Requests = Pick<ReadResult, 'requests' | 'successes' | 'fails' | 'avg_latency_ms'>;
 
-function poolWrites(all: readonly Requests[]): ReadResult & Pick<QuorumResult, 'ci95_ms'> {
+function poolWrites(all: readonly Requests[]): ReadResult & Pick<Row, 'ci95_ms'> {
   return { ...poolRequests(all), ci95_ms: notBelowZero(meanInterval95(meansOf(all))) };
 }
 

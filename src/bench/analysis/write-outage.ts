@@ -9,7 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { summarise } from '../stats/statistics.ts';
 import { partAt } from './boundary.ts';
-import type { Outage, Phase, QuorumResult } from './schemas/result-schema.ts';
+import type { Outage, Phase, Row } from './schemas/result-schema.ts';
 
 /** The time until the next success. Its times count from the beginning of the load. */
 interface Gap {
@@ -31,7 +31,7 @@ export const STALL_MS: Ms = 500;
  * @param writes the measured writes, in any order
  * @param actionsMs when the planned actions were due
  */
-export function longestGap(writes: readonly Sample[], actionsMs: readonly Ms[] = []): NonNullable<QuorumResult['gap']> | null {
+export function longestGap(writes: readonly Sample[], actionsMs: readonly Ms[] = []): NonNullable<Row['gap']> | null {
   if (!writes.some(({ ok }) => ok)) return null;
   let longest = { ms: 0, at_ms: 0, is_over: true };
   for (const gap of gapsOf(writes)) {

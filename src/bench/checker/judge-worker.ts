@@ -4,11 +4,11 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { judgeHistory } from '../../history/judge.ts';
 import { parseHistory } from '../../history/read.ts';
 import { linesOf } from '../../history/source.ts';
-import { awakeNow, watchStandstills } from '../../io/standstill.ts';
+import { awakeNow, watchSuspensions } from '../../io/suspension.ts';
 import type { JudgeJob, JudgeReply } from './judge-thread.ts';
 
 function answer({ bytes, only, timeoutMs }: JudgeJob): JudgeReply {
-  watchStandstills();
+  watchSuspensions();
   const begun = awakeNow();
   const parsed = parseHistory(linesOf(bytes));
   if (!parsed.ok) return { kind: 'refused', message: parsed.message };

@@ -1,11 +1,11 @@
 /** Adds what became of the writes to the result of a run, and judges the thresholds on the account. */
 import { boundOfLeft, lookupOf } from '../analysis/metrics/metric.ts';
-import { ACCOUNT_METRICS } from '../analysis/metrics/step-metrics.ts';
+import { LOSS_TOTAL_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { isUndecided, judge, type Threshold } from '../analysis/metrics/threshold.ts';
-import type { ExpectationResult, LossAccount, QuorumResult } from '../analysis/schemas/result-schema.ts';
+import type { ExpectationResult, LossTotal, Row } from '../analysis/schemas/result-schema.ts';
 import { type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import type { Unconcluded } from '../analysis/verdict/run-verdict.ts';
-import { type Audit, accountOf, isSettled, lossesByStep, withDoubts } from '../analysis/writes/account.ts';
+import { type Audit, isSettled, lossesByStep, totalLosses, withDoubts } from '../analysis/writes/loss-total.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';
 
 interface Recorded {
@@ -15,8 +15,8 @@ interface Recorded {
 
 export function withAudit({ result, findings }: Recorded, audit: Audit, plan: ExperimentPlan): Recorded {
   const losses = lossesByStep(audit);
-  const account = accountOf(audit, result.marks);
-  const withLosses = (row: QuorumResult, index: number, rows: readonly QuorumResult[]): QuorumResult => {
+  const account = totalLosses(audit, result.marks);
+  const withLosses = (row: Row, index: number, rows: readonly Row[]): Row => {
     const endsLoad = rows[index + 1]?.load.name !== row.load.name;
     return endsLoad ? { ...row, lost_writes: losses.get(row.load.name) } : row;
   };
@@ -40,12 +40,12 @@ export function withAudit({ result, findings }: Recorded, audit: Audit, plan: Ex
 }
 
 /** @param account null if nothing is known about the number of lost writes */
-function judgeAccount(threshold: Threshold, account: LossAccount | null): ExpectationResult {
+function judgeAccount(threshold: Threshold, account: LossTotal | null): ExpectationResult {
   const subject = { step: WHOLE_RUN, threshold: threshold.text };
   if (account === null) return { ...subject, got: null, is_met: false };
-  const lookup = lookupOf(ACCOUNT_METRICS, account);
+  const lookup = lookupOf(LOSS_TOTAL_METRICS, account);
   const { got, isMet } = judge(threshold, lookup);
-  const bound = boundOfLeft(threshold, ACCOUNT_METRICS, account);
+  const bound = boundOfLeft(threshold, LOSS_TOTAL_METRICS, account);
   const judged = bound === undefined ? { ...subject, got, is_met: isMet } : { ...subject, got: account.lost, is_met: isMet, bound };
   return isUndecided(threshold, lookup) ? { ...judged, is_undecided: true } : judged;
 }

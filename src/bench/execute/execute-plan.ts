@@ -17,7 +17,7 @@ import type { LagSample } from '../analysis/followers/lag.ts';
 import type { StaleRead } from '../analysis/followers/stale-reads.ts';
 import { INTERRUPTED, type RunResult } from '../analysis/schemas/result-schema.ts';
 import type { Finding } from '../analysis/verdict/finding.ts';
-import type { Audit } from '../analysis/writes/account.ts';
+import type { Audit } from '../analysis/writes/loss-total.ts';
 import type { ExperimentPlan, Step } from '../plan/plan.ts';
 import { Recorder } from './recorder.ts';
 

@@ -39,9 +39,9 @@ import {
   type ExpectationResult,
   INTERRUPTED,
   type ParityColumn,
-  type QuorumResult,
   type RehearsalResult,
-  type RowFigures,
+  type Row,
+  type RowValues,
   type RunResult,
   type StaleReads,
   type StepResult,
@@ -50,7 +50,7 @@ import {
 import type { OlderValues } from '../analysis/schemas/sweep-schema.ts';
 import { type Finding, failedRequests, findingAt, uncheckedFinding, WHOLE_RUN, wholeStep } from '../analysis/verdict/finding.ts';
 import { conclude, type Ending } from '../analysis/verdict/run-verdict.ts';
-import type { Audit } from '../analysis/writes/account.ts';
+import type { Audit } from '../analysis/writes/loss-total.ts';
 import { describeStages, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import {
   type DurabilityStep,
@@ -98,7 +98,7 @@ export interface SegmentEvidence extends RowEvidence {
 interface SweepData {
   readonly plan: SweepPlan;
   cluster: ClusterFacts | null;
-  readonly rows: QuorumResult[];
+  readonly rows: Row[];
   readonly counterfactuals: Counterfactual[];
   parity: readonly ParityRow[];
 }
@@ -177,7 +177,7 @@ export class Recorder {
     return { ...planned, ...clusterConditions(cluster), ...this.#stateOf(testbed, row), ...cluster.conditions };
   }
 
-  #stateOf(testbed: TestbedChoice, row: RowFigures): Conditions {
+  #stateOf(testbed: TestbedChoice, row: RowValues): Conditions {
     switch (testbed.kind) {
       case 'temporary': {
         const { settings, target } = testbed.spec;
@@ -194,7 +194,7 @@ export class Recorder {
   }
 
   /** The load's expectations about latency apply to each segment. A segment can also be the subject of expectations itself. */
-  #judgeSegment(segment: SegmentEvidence, { row: step, lost, dropped }: RowFigures): void {
+  #judgeSegment(segment: SegmentEvidence, { row: step, lost, dropped }: RowValues): void {
     const name = segment.row.row;
     // Lost writes and dropped requests are counted only for the whole load.
     const withTotals = (evidence: RowEvidence): RowEvidence => ({ ...evidence, row: { ...evidence.row, lost, dropped } });
@@ -224,7 +224,7 @@ export class Recorder {
   }
 
   /** Replaces the rows of a step's table, for verdicts that depend on all of them. */
-  reviseRows(step: MeasureStep, revise: (sweep: BenchResult) => readonly QuorumResult[]): void {
+  reviseRows(step: MeasureStep, revise: (sweep: BenchResult) => readonly Row[]): void {
     const { rows } = this.#sweeps[sweepIndex(step)] as SweepData;
     rows.splice(0, rows.length, ...revise(this.#sweepResult(sweepIndex(step))));
   }
@@ -344,7 +344,7 @@ export class Recorder {
    * Marks an interrupted row as inconclusive. The first writes to end are the fast ones, so the mean of a load that was cut short is too
    * low.
    */
-  #withInterruption(row: QuorumResult): QuorumResult {
+  #withInterruption(row: Row): Row {
     const step = rowsOf(this.#plan).find((each) => each.step === row.row);
     const isInterrupted = this.#steps.some((each) => each.step === row.row && each.detail === INTERRUPTED);
     if (step === undefined || !isInterrupted) return row;
@@ -399,7 +399,7 @@ function tableRow(
   step: MeasureStep,
   whole: RowMeasurements,
   { row, value, afterChange, cluster }: SegmentEvidence,
-): Omit<QuorumResult, 'conditions'> {
+): Omit<Row, 'conditions'> {
   const load = {
     name: step.step,
     has_actions: step.during.length > 0,
@@ -415,14 +415,14 @@ function tableRow(
 }
 
 /** The plan has the probability of a timeout only for the delays and the followers with which the load begins. */
-function exceededTimeout({ timeout, during }: MeasureStep, row: RowFigures, { store }: ClusterFacts): Pick<RowFigures, 'quorum_timeout'> {
+function exceededTimeout({ timeout, during }: MeasureStep, row: RowValues, { store }: ClusterFacts): Pick<RowValues, 'quorum_timeout'> {
   const isCause = timeout !== undefined && timeout.share >= MIN_TIMEOUT_SHARE && during.length === 0;
   if (!isCause || row.errors?.['quorum_not_met'] === undefined) return {};
   return { quorum_timeout: { ms: timeout.afterMs, ...(!traitsOf(store).hasGateway && { setting: QUORUM_TIMEOUT_SETTING }) } };
 }
 
 /** A row shows the quorum that was in force. A split load that ended before its first change has its name in place of a time. */
-function sweptValue(step: MeasureStep, { parameter }: SweepPlan, row: RowFigures): string {
+function sweptValue(step: MeasureStep, { parameter }: SweepPlan, row: RowValues): string {
   if (parameter === 'quorum') return `${row.quorum}`;
   return step.isSplit ? step.step : step.value;
 }

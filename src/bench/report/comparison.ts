@@ -4,7 +4,7 @@ import type { LimitResult } from '../analysis/compare/limits.ts';
 import { OBSERVED_FIGURES, type Observed, type ObservedDifference } from '../analysis/compare/observations.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare/parity.ts';
 import { type Change, SHARE_FIGURES } from '../analysis/compare/runs.ts';
-import type { Figure } from '../analysis/metrics/figures.ts';
+import type { ReportedMetric } from '../analysis/metrics/reported-metrics.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { valueText } from './figure-text.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
@@ -120,7 +120,7 @@ export function observationSentences(differences: readonly ObservedDifference[])
   });
 }
 
-function observedText(observed: Observed | null, figure: Figure): string {
+function observedText(observed: Observed | null, figure: ReportedMetric): string {
   return observed === null
     ? 'not measured'
     : valueText(figure, { value: observed.value, bound: observed.bound && { side: observed.bound } });

@@ -24,7 +24,7 @@ export interface ReportDocument {
   /** True if a terminal shows the advice without --wide. */
   readonly isAdviceAsked?: boolean;
   /** Explains the exit code; null for an ordinary success. */
-  readonly verdict: Line | null;
+  readonly verdict: TonedLine | null;
   /** Workload, seed, cluster and time of the run, for small print. */
   readonly circumstances: readonly string[];
   readonly sections: readonly Section[];
@@ -41,7 +41,7 @@ export interface Headline {
   readonly isBad?: boolean;
 }
 
-export interface Line {
+export interface TonedLine {
   readonly text: string;
   readonly tone?: 'good' | 'bad' | 'doubtful';
 }
@@ -67,7 +67,7 @@ export type Terms = Readonly<Record<string, string>>;
 
 export type Block =
   | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'list'; readonly title?: string; readonly lines: readonly Line[] }
+  | { readonly kind: 'list'; readonly title?: string; readonly lines: readonly TonedLine[] }
   /** `isWhole`: a narrow terminal splits the table instead of leaving out columns. */
   | { readonly kind: 'table'; readonly table: Table; readonly title: string; readonly isTitleShown: boolean; readonly isWhole?: boolean }
   | ChartBlock

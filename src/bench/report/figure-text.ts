@@ -1,8 +1,8 @@
 /** The value of a figure as tables and sentences show it. */
 import { percent } from '../../lib/units.ts';
 import { type Bound, withBound } from '../analysis/metrics/bound.ts';
-import { FIGURES, type Figure } from '../analysis/metrics/figures.ts';
-import { type Line, NO_REQUESTS, readCounts } from '../analysis/metrics/line.ts';
+import { type Measurement, NO_REQUESTS, readCounts } from '../analysis/metrics/measurement.ts';
+import { REPORTED_METRICS, type ReportedMetric } from '../analysis/metrics/reported-metrics.ts';
 import type { ReadResult } from '../analysis/schemas/result-schema.ts';
 import { durationText, figure, latencyText } from './format.ts';
 
@@ -15,7 +15,7 @@ interface ShownValue {
 const LEAST_SHARE = 0.001;
 
 /** Returns the value with its unit, and with the mark of a bound. */
-export function valueText({ unit, isLatency }: Figure, { value, bound }: ShownValue): string {
+export function valueText({ unit, isLatency }: ReportedMetric, { value, bound }: ShownValue): string {
   if (unit === 'share' && value > 0 && value < LEAST_SHARE) return bound === null ? '<0.1 %' : '>0 %';
   if (unit === 'share') return withBound(percent(value), bound);
   if (unit === 'ms') return withBound(isLatency ? latencyText(value) : durationText(value), bound);
@@ -23,11 +23,11 @@ export function valueText({ unit, isLatency }: Figure, { value, bound }: ShownVa
 }
 
 /** Returns null if the line did not measure the figure. */
-export function figureCell(entry: Figure, line: Line): string | null {
+export function figureCell(entry: ReportedMetric, line: Measurement): string | null {
   const reading = entry.read(line);
   return reading === null ? null : valueText(entry, reading);
 }
 
 export function staleShare(reads: ReadResult): string | null {
-  return figureCell(FIGURES.stale, { ...NO_REQUESTS, ...readCounts(reads) });
+  return figureCell(REPORTED_METRICS.stale, { ...NO_REQUESTS, ...readCounts(reads) });
 }

@@ -1,5 +1,5 @@
 /** Shows the race between the messages of one key, which analysis/followers/reordering.ts has counted: as sentences, a table and a chart. */
-import type { BenchResult, QuorumResult } from '../analysis/schemas/result-schema.ts';
+import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { sweepCaption } from './captions.ts';
 import { barChart } from './charts/bars.ts';
 import { type Chart, COLORS, chart } from './charts/chart.ts';
@@ -8,13 +8,13 @@ import { rowsInRunOrder, type SweptRow, sweptHeading } from './sweep.ts';
 import { factsOf } from './sweep-analysis.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
-type Reordering = NonNullable<QuorumResult['reordering']>;
+type Reordering = NonNullable<Row['reordering']>;
 type RacedRow = SweptRow & { readonly reordering: Reordering };
 
 const CHART_HEIGHT = 200;
 
 /** Returns the sum of the loads that have a complete trace; null if none of their messages arrived out of order. */
-export function raceOf(rows: readonly QuorumResult[]): Reordering | null {
+export function raceOf(rows: readonly Row[]): Reordering | null {
   const sum = (member: keyof Reordering): number => rows.reduce((total, { reordering }) => total + (reordering?.[member] ?? 0), 0);
   const race = { messages: sum('messages'), out_of_order: sum('out_of_order'), values: sum('values'), wrong_values: sum('wrong_values') };
   return race.out_of_order === 0 ? null : race;

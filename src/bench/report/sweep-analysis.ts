@@ -7,8 +7,8 @@
 
 import { NEARLY_EQUAL } from '../analysis/metrics/noise.ts';
 import { withBatchInterval } from '../analysis/rows/figure-limits.ts';
-import { followersOf, halfInterval } from '../analysis/rows/row-figures.ts';
-import type { BenchResult, QuorumResult } from '../analysis/schemas/result-schema.ts';
+import { followersOf, halfInterval } from '../analysis/rows/row-values.ts';
+import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 
 /** A row in which at least one write succeeded. */
@@ -123,7 +123,7 @@ function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): Facts['excepti
 }
 
 /** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */
-function noiseOf(first: QuorumResult, last: QuorumResult): number {
+function noiseOf(first: Row, last: Row): number {
   return Math.hypot(...[first, last].map((row) => halfInterval(withBatchInterval(row)) ?? Number.POSITIVE_INFINITY));
 }
 

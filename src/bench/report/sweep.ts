@@ -9,11 +9,11 @@ import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { list } from '../../lib/text.ts';
 import { CONDITIONS } from '../analysis/conditions.ts';
 import type { Load } from '../analysis/loads.ts';
-import type { BenchResult, Parameter, QuorumResult } from '../analysis/schemas/result-schema.ts';
+import type { BenchResult, Parameter, Row } from '../analysis/schemas/result-schema.ts';
 import { quorums } from './format.ts';
 import type { TableColumn } from './tables/table.ts';
 
-export type SweptRow = QuorumResult & {
+export type SweptRow = Row & {
   /** Position on the axis: a number if all values of the sweep are numbers, else a text. A delay is in ms. */
   readonly x: number | string;
 };

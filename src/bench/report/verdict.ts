@@ -7,7 +7,7 @@ import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { resolveThreshold } from '../analysis/verdict/run-verdict.ts';
 import { describeMet, statedExpectations } from '../analysis/verdict/step-checks.ts';
-import type { Block, Headline, Line } from './document.ts';
+import type { Block, Headline, TonedLine } from './document.ts';
 
 export const VERDICT_TONES = {
   ok: 'good',
@@ -18,7 +18,7 @@ export const VERDICT_TONES = {
   interrupted: 'doubtful',
 } as const;
 
-export function verdictLine(result: RunResult): Line {
+export function verdictLine(result: RunResult): TonedLine {
   const { verdict } = result;
   const isDoubtfulSuccess = verdict === 'ok' && unexpectedLosses(result) > 0;
   return { text: withVerdict(verdict, wholeReason(result)), tone: isDoubtfulSuccess ? 'doubtful' : VERDICT_TONES[verdict] };
@@ -97,7 +97,7 @@ export function violationHeadline(reason: string): Headline {
 }
 
 /** Returns null for a run without any finding. */
-export function loadVerdict(result: RunResult): Line | null {
+export function loadVerdict(result: RunResult): TonedLine | null {
   const { verdict, findings = [] } = result;
   return verdict === 'ok' && findings.length === 0 ? null : verdictLine(result);
 }
@@ -166,6 +166,6 @@ function whatIsUnchecked({ kind, text, accepted_by: rule }: Finding): string | n
 }
 
 export function uncheckedBlocks(...results: readonly RunResult[]): Block[] {
-  const lines = [...new Set(results.flatMap(uncheckedLines))].map((text): Line => ({ text, tone: 'doubtful' }));
+  const lines = [...new Set(results.flatMap(uncheckedLines))].map((text): TonedLine => ({ text, tone: 'doubtful' }));
   return lines.length === 0 ? [] : [{ kind: 'list', title: 'Not checked', lines }];
 }

@@ -6,9 +6,9 @@
 import { exactPercent } from '../../lib/units.ts';
 import type { Conditions } from '../analysis/conditions.ts';
 import { clusterConditions, delayCondition, foundConditions, injectedFaults, workloadConditions } from '../analysis/rows/row-conditions.ts';
-import type { BenchResult, Mark, QuorumResult, RunResult } from '../analysis/schemas/result-schema.ts';
+import type { BenchResult, Mark, Row, RunResult } from '../analysis/schemas/result-schema.ts';
 
-type OlderRow = Pick<QuorumResult, 'quorum' | 'delay' | 'value' | 'began_ms'>;
+type OlderRow = Pick<Row, 'quorum' | 'delay' | 'value' | 'began_ms'>;
 type OlderSweep = Pick<BenchResult, 'sweep' | 'workload' | 'cluster' | 'seed'> & {
   readonly results: readonly { readonly delay: string }[];
 };

@@ -11,7 +11,7 @@ import { placementOf } from '../analysis/quorums/add-tradeoffs.ts';
 import type { Placement } from '../analysis/quorums/advice.ts';
 import { withRecommendation } from '../analysis/quorums/quorum-tradeoffs.ts';
 import type { Caveat } from '../analysis/rows/caveats.ts';
-import { followersOf } from '../analysis/rows/row-figures.ts';
+import { followersOf } from '../analysis/rows/row-values.ts';
 import { staleReadsSchema } from '../analysis/schemas/kind-schemas.ts';
 import {
   type BenchResult,

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { withQuorumsInForce } from '../analysis/quorums/quorum-in-force.ts';
-import { followersOf } from '../analysis/rows/row-figures.ts';
-import type { QuorumResult, RunResult } from '../analysis/schemas/result-schema.ts';
+import { followersOf } from '../analysis/rows/row-values.ts';
+import type { Row, RunResult } from '../analysis/schemas/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
 import { chartPrefix, mainChartName } from '../report/charts/sweep.ts';
 import { chartsOf } from '../report/document.ts';
@@ -134,7 +134,7 @@ function requestsOf(row: string, beganMs: number, samples: readonly Sample[]): R
     });
 }
 
-function distributionOf(row: QuorumResult, samples: readonly Sample[]): LatencyDistribution {
+function distributionOf(row: Row, samples: readonly Sample[]): LatencyDistribution {
   const latencies = measured(samples, 'put')
     .filter((sample) => sample.ok)
     .map(latencyOf);
@@ -142,7 +142,7 @@ function distributionOf(row: QuorumResult, samples: readonly Sample[]): LatencyD
 }
 
 /** Returns the distribution whose mean is the row's `model_ms`. */
-function modelCdfOf(row: QuorumResult): LatencyDistribution['modelCdf'] {
+function modelCdfOf(row: Row): LatencyDistribution['modelCdf'] {
   if (row.model_ms === null) return null;
   const delays = listDelays(recordedDelays(row.delay), followersOf(row));
   return row.quorum > delays.length ? null : (ms) => cdfKth(delays, row.quorum, ms);

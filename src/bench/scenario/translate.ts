@@ -14,7 +14,7 @@ import { list, listItems, plainTyped } from '../../lib/text.ts';
 import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
-import { ACCOUNT_METRICS, PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
+import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import type { Vocabulary } from '../analysis/metrics/threshold.ts';
 import { parseThresholdWithUnits, scaleWarnings } from '../analysis/metrics/threshold-units.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
@@ -269,7 +269,7 @@ const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
   part: ROW_METRICS,
   stale: STALE_METRICS,
   parity: PARITY_METRICS,
-  account: ACCOUNT_METRICS,
+  account: LOSS_TOTAL_METRICS,
 };
 
 const ACCOUNT: ExpectationTarget = { subject: WHOLE_RUN, step: WHOLE_RUN, kind: 'account', valueSelectors: [] };

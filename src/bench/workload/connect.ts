@@ -10,7 +10,7 @@ import { DATABASES } from '../../databases/databases.ts';
 import { type Engine, formatSeq } from '../../databases/engine.ts';
 import { ownersIn } from '../../databases/gateway/owners.ts';
 import { traitsOf } from '../../databases/traits.ts';
-import { afterAwake } from '../../io/standstill.ts';
+import { afterAwake } from '../../io/suspension.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';

@@ -13,7 +13,7 @@
 
 import { setImmediate as immediate } from 'node:timers/promises';
 import { sleepUntil } from '../../io/clock.ts';
-import { measureStalls, stillMsBetween } from '../../io/standstill.ts';
+import { measureStalls, stillMsBetween } from '../../io/suspension.ts';
 import { sleep } from '../../io/wait.ts';
 import { NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';

@@ -6,7 +6,7 @@ import { judgeInThread } from '../../bench/checker/judge-thread.ts';
 import { historyHtml } from '../../bench/report/history/html.ts';
 import { ignoredFieldsText } from '../../bench/report/history/text.ts';
 import { mustTakePage, writePage } from '../../bench/run-folder/overwrite-guard.ts';
-import { JUDGES, type JudgeName, type Verdict } from '../../history/judgement.ts';
+import { type HistoryVerdict, JUDGES, type JudgeName } from '../../history/judgement.ts';
 import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
 import { encodingOf } from '../../lib/decode.ts';
 import { EXIT } from '../../lib/errors.ts';
@@ -25,7 +25,7 @@ interface CheckHistoryOptions {
 const DEFAULT_TIMEOUT_MS = 60_000;
 /** About three million events. Judging takes about seven times as much memory. */
 const MAX_BYTES = 256 * 2 ** 20;
-const EXIT_OF: Readonly<Record<Verdict, number>> = { ok: EXIT.ok, violation: EXIT.violation, unknown: EXIT.inconclusive };
+const EXIT_OF: Readonly<Record<HistoryVerdict, number>> = { ok: EXIT.ok, violation: EXIT.violation, unknown: EXIT.inconclusive };
 
 const EXAMPLES = examples(
   'kvctl check-history history.ndjson',

@@ -17,8 +17,8 @@ import {
 } from '../../bench/analysis/compare/runs.ts';
 import { withLoads } from '../../bench/analysis/loads.ts';
 import { fragmentsToLeaveOut, withoutRows } from '../../bench/analysis/pool-runs.ts';
-import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/rows/row-figures.ts';
-import type { QuorumResult } from '../../bench/analysis/schemas/result-schema.ts';
+import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/rows/row-values.ts';
+import type { Row } from '../../bench/analysis/schemas/result-schema.ts';
 import { missingNumberText } from '../../bench/analysis/verdict/series.ts';
 import { classify } from '../../bench/report/classify.ts';
 import {
@@ -207,7 +207,7 @@ function resultsOf({ runs }: SavedResult): SavedRun['result'][] {
   return runs.map(({ result }) => result);
 }
 
-function measuredRows({ runs }: SavedResult): QuorumResult[] {
+function measuredRows({ runs }: SavedResult): Row[] {
   return runs.flatMap(({ loads }) => loads).flatMap((load) => load.rows);
 }
 
@@ -236,7 +236,7 @@ function listRowNames(rows: readonly { readonly row: string }[]): string {
   return [...new Set(rows.map(({ row }) => row))].join(', ') || 'none';
 }
 
-const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: QuorumResult) => boolean])[] = [
+const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: Row) => boolean])[] = [
   ['not compared, because not timed', isUntimed],
   ['no latency to compare, because no write succeeded', hasOnlyFailures],
   ['slow writes followed each other, so intervals between single runs are too narrow', (row) => row.batch_ci95_ms !== undefined],

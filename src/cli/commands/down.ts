@@ -50,7 +50,7 @@ export async function run(context: Context, options: DownOptions): Promise<void>
   const outcome = await stop(context, name, options);
   const advice = outcome.store === null ? await (await import('../no-cluster.ts')).composeAdvice(context, 'down', options) : null;
   if (advice === null) await noteContainersBesideDefault(context);
-  context.out.result({ table: () => advice ?? sentence(name, outcome), json: rowOf(name, outcome) });
+  context.out.result({ table: () => advice ?? sentence(name, outcome), json: toResultRow(name, outcome) });
   if (outcome.ended.length === 0) await noteRunningClusters(context);
 }
 
@@ -76,7 +76,7 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
       errors.push(error);
     }
   }
-  const rows = stopped.map(({ name, outcome }) => rowOf(name, outcome));
+  const rows = stopped.map(({ name, outcome }) => toResultRow(name, outcome));
   const lines = stopped.map(({ name, outcome }) => sentence(name, outcome));
   out.result({
     table: () => (lines.length === 0 ? 'no cluster was stopped' : lines.join('\n')),
@@ -157,7 +157,7 @@ async function findDrifts(name: string): Promise<string[]> {
   return status === null ? [] : driftWarnings(status, nameOption(name));
 }
 
-function rowOf(name: string, { store, ended, isPurged, leftPaths, withoutData = [] }: Stopped): object {
+function toResultRow(name: string, { store, ended, isPurged, leftPaths, withoutData = [] }: Stopped): object {
   return { name, was_known: store !== null, ended, is_purged: isPurged, left_paths: leftPaths, without_data: withoutData };
 }
 

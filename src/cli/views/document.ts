@@ -1,5 +1,5 @@
 /** Lays out the document of a report for a terminal. */
-import { type Block, type Headline, type Line, mainBlocks, type ReportDocument } from '../../bench/report/document.ts';
+import { type Block, type Headline, mainBlocks, type ReportDocument, type TonedLine } from '../../bench/report/document.ts';
 import type { Output } from '../output/output.ts';
 import { judgementText } from './history-check.ts';
 import { wholeTableText } from './parity.ts';
@@ -29,7 +29,7 @@ function headlineLines(out: Output, { text, reason, isBad }: Headline): string[]
   return [isBad ? out.paint('red', bold) : bold, ...(reason === '' ? [] : [reason])];
 }
 
-function lineText(out: Output, { text, tone }: Line): string {
+function lineText(out: Output, { text, tone }: TonedLine): string {
   return tone === undefined ? text : out.paint(STYLES[tone], text);
 }
 

@@ -10,7 +10,7 @@ import {
   orderTitle,
   violationText,
 } from '../../bench/report/history/text.ts';
-import type { Judgement, Verdict } from '../../history/judgement.ts';
+import type { HistoryVerdict, Judgement } from '../../history/judgement.ts';
 import { capitalised, count } from '../../lib/text.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 
@@ -18,7 +18,7 @@ import type { CommandResult, Output } from '../output/output.ts';
 const SHOWN_VIOLATIONS = 3;
 const SHOWN_ORDERS = 3;
 const SHOWN_UNDECIDED = 5;
-const VERDICT_STYLE = { ok: 'green', violation: 'red', unknown: 'yellow' } as const satisfies Record<Verdict, string>;
+const VERDICT_STYLE = { ok: 'green', violation: 'red', unknown: 'yellow' } as const satisfies Record<HistoryVerdict, string>;
 
 export function showJudgement(out: Output, judgement: Judgement): CommandResult {
   return {

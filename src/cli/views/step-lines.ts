@@ -1,5 +1,5 @@
 /** Words the line of progress of a step: before it begins, while it runs, and when it has ended. */
-import type { QuorumResult } from '../../bench/analysis/schemas/result-schema.ts';
+import type { Row } from '../../bench/analysis/schemas/result-schema.ts';
 import type { StepProgress } from '../../bench/execute/execute-plan.ts';
 import { totalWrites } from '../../bench/plan/load.ts';
 import type { ExperimentPlan, Step as PlannedStep } from '../../bench/plan/plan.ts';
@@ -53,7 +53,7 @@ export function withOutcome({ kind, title }: Pick<PlannedStep, 'kind' | 'title'>
   return `${title}: ${isAboutNamed && predicates.size === 1 ? [...predicates].join() : outcome}`;
 }
 
-export function summaryOf(label: string, row: QuorumResult): string {
+export function summaryOf(label: string, row: Row): string {
   if (row.avg_latency_ms === null) return `${label}: ${row.successes === 0 ? 'no write succeeded' : 'not timed'}`;
   const failed = row.fails === 0 ? '' : `, ${row.fails} failed`;
   return `${label}: mean ${formatMs(row.avg_latency_ms)}, ${row.writes_per_s.toFixed(1)} writes/s${failed}`;

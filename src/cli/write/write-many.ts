@@ -8,7 +8,7 @@
 import { accessTo, type Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
 import { openStream } from '../../io/incoming.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { sleep } from '../../io/wait.ts';
 import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';

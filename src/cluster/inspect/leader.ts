@@ -1,7 +1,7 @@
 /** Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is. */
 
 import { isThisMachine } from '../../io/process.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { type PollOptions, sleep } from '../../io/wait.ts';
 import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';

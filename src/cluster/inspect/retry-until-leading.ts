@@ -1,5 +1,5 @@
 /** Repeats a call that a change of the leader has interrupted. */
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';

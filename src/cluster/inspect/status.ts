@@ -168,7 +168,7 @@ export async function clusterStatus(cluster: Cluster, { isBrief = false } = {}):
     failover: failoverOf(cluster, leader?.phase === 'open' || reported !== null, statuses, running),
     nodes: reports.map(({ item, status, failure, cutFrom }) => {
       const isOld = status !== null && isReplaced(status, statuses);
-      const row = rowOf(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
+      const row = toNodeRow(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
       const fromOthers = isRemote && status === null && item.process === 'running' ? reportedByOthers(item.id, leader, reported) : {};
       const replaced = copyDirectories(cluster, item.id).at(-1);
       const isCut = cutFromLeader.includes(item.id) || cutFrom?.some((other) => other === leader?.node);
@@ -336,7 +336,7 @@ interface NodeReport {
   readonly cutFrom: readonly string[] | null;
 }
 
-function rowOf(
+function toNodeRow(
   { id, url, process: state, pid, isDisconnected, data_dir, log }: InspectedNode,
   { status, failure, cutFrom }: NodeReport,
   leader: NodeStatus | null,

@@ -1,7 +1,7 @@
 /** Gets a cluster that `up` found running to accept writes, if starting its stopped nodes is enough. Pauses and partitions stay. */
 
 import { traitsOf } from '../../databases/traits.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';

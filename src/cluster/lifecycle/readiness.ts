@@ -5,7 +5,7 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { isListening } from '../../io/listening.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { decodePlans } from '../../lib/next-step.ts';

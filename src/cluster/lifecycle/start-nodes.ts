@@ -1,7 +1,7 @@
 import { traitsOf } from '../../databases/traits.ts';
 import type { ProcessIdentity } from '../../io/host/types.ts';
 import { thisMachine } from '../../io/process.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { requireFreePorts } from '../drivers/ports.ts';

@@ -64,7 +64,7 @@ export interface Circumstances {
   readonly mayShowPendingCommit: boolean;
 }
 
-export type Verdict =
+export type KeyVerdict =
   /** The follower has a row that the leader had at the checkpoint or later. */
   | 'verified'
   /** The rows differ, and the follower has not reached the checkpoint. */
@@ -76,7 +76,7 @@ export type Verdict =
   /** The same, unless a native client changed or removed the row, and it was written again between the readings. */
   | 'wrong unless restored';
 
-export function judgeKey({ first, second, wasWrittenInPlace, wasAbsent }: KeyReadings, circumstances: Circumstances): Verdict {
+export function judgeKey({ first, second, wasWrittenInPlace, wasAbsent }: KeyReadings, circumstances: Circumstances): KeyVerdict {
   if (isSameRow(first.follower, first.leader)) return 'verified';
   if (contradictsWatermark(first, circumstances)) return 'wrong';
   if (second === null) return isWrittenSinceStart(first, circumstances) ? 'unverified' : 'lag';

@@ -1,7 +1,7 @@
 /** Finds the keys in which a follower differs from its leader, and makes the rows of the result. key-verdict.ts judges each key. */
 
 import type { DumpHeader } from '../../store/api/api.ts';
-import { type ComparedRow, compareRowVersions, isSameRow, type RowPair, type Verdict } from './key-verdict.ts';
+import { type ComparedRow, compareRowVersions, isSameRow, type KeyVerdict, type RowPair } from './key-verdict.ts';
 import type { ParityReason, ParityRow, ParityTotals } from './parity-schema.ts';
 
 type DifferenceKind = 'missing' | 'stale' | 'extra' | 'corrupt';
@@ -53,7 +53,7 @@ export class RowPairing {
 /** A key that differed in the first reading. */
 export interface JudgedKey extends RowPair {
   readonly key: string;
-  readonly verdict: Verdict;
+  readonly verdict: KeyVerdict;
 }
 
 export interface JudgedFollower extends Pick<ParityRow, 'node' | 'url' | 'altered'> {

@@ -4,7 +4,7 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { pollFor, sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';

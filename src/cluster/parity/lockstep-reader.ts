@@ -2,7 +2,7 @@
  * Reads several streams at the same pace, so that the difference between them stays small. A silent stream delays the others only
  * for a short time, because their nodes disconnect a client that stops reading.
  */
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 

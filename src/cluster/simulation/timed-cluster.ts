@@ -36,7 +36,7 @@ export interface StoredValue {
 }
 
 /** The result of a read at one node. */
-export interface Reading extends StoredValue {
+export interface NodeRead extends StoredValue {
   readonly atMs: Ms;
   readonly key: string;
   /** What the leader had stored at the same moment; null without a leader. */
@@ -86,7 +86,7 @@ export class TimedCluster {
   /** Writes that no leader accepted. The reader empties this list. */
   refused: RefusedWrite[] = [];
   /** The result of the last action if that was a read; otherwise null. */
-  reading: Reading | null = null;
+  reading: NodeRead | null = null;
   readonly #schedule = new EventQueue();
   /** The labels of recent writes, like `a = 17`, by version. */
   readonly #labels = new Map<string, string>();
@@ -234,7 +234,7 @@ export class TimedCluster {
   }
 
   /** Returns null before the first acknowledged write. */
-  #read(node: CoreNode): Reading | null {
+  #read(node: CoreNode): NodeRead | null {
     if (this.#lastAcknowledged === null) return null;
     const { key, version, value: acknowledged } = this.#lastAcknowledged;
     const storedAt = ({ id, store }: CoreNode): StoredValue => ({ node: id, value: store.get(key)?.value ?? null });

@@ -268,7 +268,7 @@ export class EtcdEngine implements Engine {
       key: encode(key),
       serializable: isLocal || node !== primary,
     });
-    return kvs[0] === undefined ? null : rowOf(kvs[0]);
+    return kvs[0] === undefined ? null : toEngineRow(kvs[0]);
   }
 
   async list(node: number, { prefix, after, limit }: EngineRange): Promise<readonly EngineRow[]> {
@@ -279,7 +279,7 @@ export class EtcdEngine implements Engine {
       range_end: end === null ? SENTINEL_KEY : encode(end),
       limit: Math.min(limit, SCAN_ROWS),
     });
-    return kvs.map(rowOf);
+    return kvs.map(toEngineRow);
   }
 
   async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, { primary }: ReadOptions): Promise<ScanResult> {
@@ -292,7 +292,7 @@ export class EtcdEngine implements Engine {
       revision ??= header.revision;
       const last = kvs.at(-1);
       if (last === undefined) break;
-      await onBatch(kvs.values().map(rowOf));
+      await onBatch(kvs.values().map(toEngineRow));
       key = successorOf(last.key);
     }
     const head = Number(revision);
@@ -392,7 +392,7 @@ function statusInMetrics(metrics: ReadonlyMap<string, number>): EngineStatus {
   return { head, position: head, received: head, isStreaming: metrics.get('etcd_server_has_leader') === 1 };
 }
 
-function rowOf({ key, value = '', mod_revision }: KeyValue): EngineRow {
+function toEngineRow({ key, value = '', mod_revision }: KeyValue): EngineRow {
   return { key: decode(key), value: asJson(decode(value)), seq: Number(mod_revision) };
 }
 

@@ -13,7 +13,7 @@ import { requireQuorumInRange } from './refusals.ts';
 import { whileReleased } from './release.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 import { Takeover, type TakeoverOrder } from './takeover.ts';
-import { judge, type Verdict, whyCannotCatchUp } from './verdict.ts';
+import { judge, type PromotionVerdict, whyCannotCatchUp } from './verdict.ts';
 
 /** How long a promotion may take by default. */
 const PROMOTE_MS: Ms = 30_000;
@@ -24,7 +24,7 @@ const FOLLOW_MS: Ms = 3_000;
 const POLL_MS: Ms = 5;
 
 interface Outcome {
-  readonly verdict: Verdict;
+  readonly verdict: PromotionVerdict;
   readonly assessment: Assessment;
   /** How many of kvctl's writes the candidate received. */
   readonly recovered: number;
@@ -78,7 +78,7 @@ export async function promote(context: Context, opening: Opening, candidate: num
   }
 }
 
-async function replacePrimary(context: Context, opening: Opening, order: TakeoverOrder, before: Verdict): Promise<Outcome> {
+async function replacePrimary(context: Context, opening: Opening, order: TakeoverOrder, before: PromotionVerdict): Promise<Outcome> {
   const { leadership, servers, engine, time } = context;
   const { candidate, gather, deadline } = order;
   const { primary: oldPrimary } = leadership.roles;

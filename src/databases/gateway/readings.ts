@@ -8,16 +8,16 @@ import { isDataSetting, READ_ONLY } from '../data-settings.ts';
 import type { SettingDrift, SettingsReading } from '../engine.ts';
 import type { Leadership } from './leadership.ts';
 
-interface Reading extends SettingsReading {
+interface ServerSettings extends SettingsReading {
   readonly epoch: number;
   readonly incarnation: string;
 }
 
 export class Readings {
   readonly #leadership: Leadership;
-  readonly #byNode = new Map<number, Reading>();
+  readonly #byNode = new Map<number, ServerSettings>();
   /** By node: the last reading that had a setting of data-settings.ts. */
-  readonly #withDataSetting = new Map<number, Reading>();
+  readonly #withDataSetting = new Map<number, ServerSettings>();
   /** By node: the incarnation of the primary when the node was last seen to accept the writes of clients. */
   readonly #writableUnder = new Map<number, string | null>();
 
@@ -25,7 +25,7 @@ export class Readings {
     this.#leadership = leadership;
   }
 
-  record(node: number, reading: Reading): void {
+  record(node: number, reading: ServerSettings): void {
     this.#byNode.set(node, reading);
     if (reading.drifts.some(isDataSetting)) this.#withDataSetting.set(node, reading);
     if (reading.drifts.some(({ name }) => name === READ_ONLY)) this.#writableUnder.set(node, this.#leadership.phase.incarnation);

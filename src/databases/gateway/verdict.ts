@@ -13,7 +13,7 @@ import { notOpenError } from './refusals.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 import { type SurveyOrder, survey } from './survey.ts';
 
-export interface Verdict extends Assessment {
+export interface PromotionVerdict extends Assessment {
   /** With any of these, even a safe promotion promises nothing. */
   readonly doubts: readonly Doubt[];
   /** True if the candidate lacks a write that no log will give it. */
@@ -21,7 +21,7 @@ export interface Verdict extends Assessment {
 }
 
 /** Throws if the promotion is refused. Otherwise `isLossless` says whether the logs make it safe. */
-export async function judge(context: Context, order: SurveyOrder): Promise<Verdict> {
+export async function judge(context: Context, order: SurveyOrder): Promise<PromotionVerdict> {
   const { leadership, servers, engine } = context;
   const { candidate, gather } = order;
   const assessment = await survey(context, order, servers.all);

@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { connect, type NetConnectOpts, type Socket } from 'node:net';
 import { type ConnectionOptions, createConnection, type Connection as Driver } from 'mysql2';
-import { afterAwake } from '../../io/standstill.ts';
+import { afterAwake } from '../../io/suspension.ts';
 import type { Ms } from '../../lib/units.ts';
 
 export interface Target extends Pick<ConnectionOptions, 'user' | 'password' | 'database' | 'ssl' | 'host' | 'multipleStatements'> {

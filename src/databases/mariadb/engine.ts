@@ -248,14 +248,14 @@ export class MariadbEngine implements Engine {
 
   async read(node: number, key: string): Promise<EngineRow | null> {
     const [row] = await this.#connections.use(node, (client) => client.execute<StoredRow>(READ, [Buffer.from(key)]));
-    return row === undefined || row.value === null ? null : rowOf(row);
+    return row === undefined || row.value === null ? null : toEngineRow(row);
   }
 
   async list(node: number, { prefix, after, limit }: EngineRange): Promise<readonly EngineRow[]> {
     const first = Buffer.from(prefix);
     const range = [Buffer.from(after), first, Buffer.concat([first, LAST_BYTE])];
     const rows = await this.#connections.use(node, (client) => client.execute<StoredRow>(LIST, range));
-    return rows.slice(0, limit).map(rowOf);
+    return rows.slice(0, limit).map(toEngineRow);
   }
 
   /** Commits need not be in the order of their numbers, so only the position in the log tells whether a replica has everything. */
@@ -270,7 +270,7 @@ export class MariadbEngine implements Engine {
         const last = rows.at(-1);
         if (last === undefined) break;
         head = Math.max(head, ...rows.map(({ seq }) => seq));
-        await onBatch(rows.values().map(rowOf));
+        await onBatch(rows.values().map(toEngineRow));
         from = Buffer.concat([last.name, Buffer.of(0)]);
       }
       await client.query('commit');
@@ -453,6 +453,6 @@ async function isSemiSynchronous(client: Connection): Promise<boolean> {
   return status.get('rpl_semi_sync_master_status') === 'ON';
 }
 
-function rowOf({ name, value, seq }: StoredRow): EngineRow {
+function toEngineRow({ name, value, seq }: StoredRow): EngineRow {
   return { key: name.toString(), value: value === null ? null : asJson(value.toString()), seq };
 }

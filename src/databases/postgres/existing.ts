@@ -357,7 +357,7 @@ async function clientAfter(query: Promise<unknown>, client: Promise<Client>): Pr
   return client;
 }
 
-/** Throws if the server does not respond. The driver's own timeout would expire during a standstill of kvctl. */
+/** Throws if the server does not respond. The driver's own timeout would expire during a suspension of kvctl. */
 async function queryInTime<T extends object>(client: Client, text: string, values: unknown[] = []): Promise<T[]> {
   const result = await within(WRITE_MS, client.query<T>(text, values));
   if (result === null) throw new Error(`no response within ${WRITE_MS / 1_000} s`);

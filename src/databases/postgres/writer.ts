@@ -1,7 +1,7 @@
 /** A connection that writes to an existing PostgreSQL, one commit at a time. */
 
 import { type Client, DatabaseError, escapeLiteral } from 'pg';
-import { afterAwake } from '../../io/standstill.ts';
+import { afterAwake } from '../../io/suspension.ts';
 import { sleep } from '../../io/wait.ts';
 import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Address } from '../address.ts';

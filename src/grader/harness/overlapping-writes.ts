@@ -4,7 +4,7 @@
  * The watched writes of measure-timing.ts do not overlap on a slow machine, because polling is expensive. Here each follower is read only
  * once, after the acknowledgement. A slow read can hide an early acknowledgement, but cannot make a correct one look early.
  */
-import { type Reading, type Reply, shows } from '../../labs/api/client.ts';
+import { type LabRead, type Reply, shows } from '../../labs/api/client.ts';
 import { provesEarly } from '../inference/quorum-timing.ts';
 import type { SystemUnderTest } from './system-under-test.ts';
 
@@ -18,7 +18,7 @@ export interface EarlyWhileOverlapping {
 interface CheckedWrite {
   readonly reply: Reply;
   /** The reads that were sent after the acknowledgement, and did not return the value. */
-  readonly lacking: readonly Reading[];
+  readonly lacking: readonly LabRead[];
 }
 
 /** More writes would make the reads wait for each other. */

@@ -4,7 +4,7 @@
  */
 
 import { pollFor } from '../../io/wait.ts';
-import type { Reading, Reply } from '../../labs/api/client.ts';
+import type { LabRead, Reply } from '../../labs/api/client.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -42,8 +42,8 @@ export interface IndeterminateKey {
   readonly tried: unknown;
   readonly reply: Reply;
   /** What the leader and the followers that stayed up show in the end. */
-  readonly atLeader: Reading;
-  readonly atFollowers: readonly Reading[];
+  readonly atLeader: LabRead;
+  readonly atFollowers: readonly LabRead[];
 }
 
 export interface Recovery {
@@ -211,6 +211,6 @@ async function readBackIndeterminate(
   return pollFor(readEverywhere, isSettled, subject.pollOptions(pace.settleMs));
 }
 
-export function isSameReading(a: Reading, b: Reading): boolean {
+export function isSameReading(a: LabRead, b: LabRead): boolean {
   return a.outcome === b.outcome && JSON.stringify(a.value) === JSON.stringify(b.value);
 }

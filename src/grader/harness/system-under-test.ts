@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type PollOptions, pollFor, until } from '../../io/wait.ts';
-import { Api, type Reading, type Reply, shows } from '../../labs/api/client.ts';
+import { Api, type LabRead, type Reply, shows } from '../../labs/api/client.ts';
 import { assignments, type ExchangeSettings } from '../../labs/api/exchange.ts';
 import { askFor } from '../../labs/api/mapping-file.ts';
 import { FIRST_PACE, type GradingPace } from '../../labs/polling-intervals.ts';
@@ -22,7 +22,7 @@ import type { GradedServers } from './graded-servers.ts';
 export interface Mismatch {
   readonly peer: LabNode;
   readonly key: string;
-  readonly reading: Reading;
+  readonly reading: LabRead;
 }
 
 /** What every node should show, by key; null for a key that should have no value. */
@@ -214,7 +214,7 @@ export class SystemUnderTest {
   /** Reads the keys from all nodes at the same time, a few keys at once from each. */
   async readAll(
     wanted: readonly { readonly peer: LabNode; readonly key: string }[],
-  ): Promise<{ peer: LabNode; key: string; reading: Reading }[]> {
+  ): Promise<{ peer: LabNode; key: string; reading: LabRead }[]> {
     const byPeer = Map.groupBy(wanted, ({ peer }) => peer.name);
     const results = await Promise.all(
       [...byPeer.values()].map((items) =>

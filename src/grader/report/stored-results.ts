@@ -13,7 +13,7 @@ import { realPath, stateHome } from '../../cluster/state/paths.ts';
 import { commitOf, readVersion } from '../../io/installation.ts';
 import { replaceFile } from '../../io/private-files.ts';
 import { readText } from '../../io/read-text.ts';
-import { stillMsBetween } from '../../io/standstill.ts';
+import { stillMsBetween } from '../../io/suspension.ts';
 import { isTemporary } from '../../labs/grading-error.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';

@@ -16,7 +16,7 @@ export interface Reply extends LabExchange {
   readonly outcome: 'success' | 'refused' | 'unanswered';
 }
 
-export interface Reading extends LabExchange {
+export interface LabRead extends LabExchange {
   /** failed: a status of 500 or more. */
   readonly outcome: 'value' | 'absent' | 'failed' | 'unanswered';
   /** The value as parsed JSON; undefined if there is none. The answer for a missing key may also be a valid value, like an empty text. */
@@ -60,7 +60,7 @@ export class Api {
     return replyOf(await this.send(peer, renderRequest(this.mapping.remove as DialectCall, { key })));
   }
 
-  async read(peer: LabNode, key: string): Promise<Reading> {
+  async read(peer: LabNode, key: string): Promise<LabRead> {
     const { read = this.mapping.read } = peer;
     const reading = readingOf(read, key, await this.send(peer, renderRequest(read, { key }), Math.min(MAX_READ_MS, this.#timeoutMs)));
     const isAbsent = reading.outcome === 'value' && this.#absent.has(withoutKey(reading.answer, key));
@@ -68,7 +68,7 @@ export class Api {
   }
 
   /** Reads until the answer fits or the time is over, and returns the last one. */
-  readUntil(peer: LabNode, key: string, fits: (reading: Reading) => boolean, pollOptions: PollOptions): Promise<Reading> {
+  readUntil(peer: LabNode, key: string, fits: (reading: LabRead) => boolean, pollOptions: PollOptions): Promise<LabRead> {
     return pollFor(() => this.read(peer, key), fits, pollOptions);
   }
 
@@ -86,7 +86,7 @@ export function replyOf(exchange: LabExchange): Reply {
 }
 
 /** `key` is the key that was asked for. */
-function readingOf(call: DialectCall, key: string, exchange: LabExchange): Reading {
+function readingOf(call: DialectCall, key: string, exchange: LabExchange): LabRead {
   const { status, answer } = exchange;
   if (status === null) return { ...exchange, outcome: 'unanswered', value: undefined };
   if (status >= 500) return { ...exchange, outcome: 'failed', value: undefined };
@@ -175,7 +175,7 @@ function withoutLineFeed(text: string): string {
 }
 
 /** Returns true if the reading shows the expected value. null stands for no value. */
-export function shows(reading: Reading, expected: unknown): boolean {
+export function shows(reading: LabRead, expected: unknown): boolean {
   if (expected === null || expected === undefined) return reading.outcome === 'absent';
   return reading.value !== undefined && sameJson(reading.value, expected);
 }

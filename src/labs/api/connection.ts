@@ -13,7 +13,7 @@
 import { promisify } from 'node:util';
 import { brotliDecompress, gunzip, inflate } from 'node:zlib';
 import { sendRequest } from '../../io/http.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import type { RenderedRequest } from '../../store/api/labs/call.ts';
 import { reasonOf } from '../../store/client/response.ts';
 import type { LabNode } from '../servers.ts';

@@ -5,7 +5,7 @@
  * Invariant: a read in the result has returned a value that was written at the leader.
  */
 
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { until } from '../../io/wait.ts';
 import { renderRequest } from '../../store/api/labs/call.ts';
 import type { DialectCall, Mapping } from '../../store/api/labs/dialect.ts';

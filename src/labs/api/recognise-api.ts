@@ -9,7 +9,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { pollFor, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { callText, renderRequest } from '../../store/api/labs/call.ts';

@@ -8,7 +8,7 @@ import type { KvctlError } from '../../lib/errors.ts';
 import { callText } from '../../store/api/labs/call.ts';
 import { advised } from '../grading-error.ts';
 import type { LabNode, LabServers } from '../servers.ts';
-import { Api, type Reading, type Reply, shows, withoutKey } from './client.ts';
+import { Api, type LabRead, type Reply, shows, withoutKey } from './client.ts';
 import { wordsOf } from './exchange.ts';
 import { DESCRIBE_API, freshText } from './recognise-api.ts';
 
@@ -33,7 +33,7 @@ export async function followersAmong(
   await api.write(leader, text, text);
   const pollOptions = { withinMs: FOLLOWS_MS, everyMs: PAUSE_MS, signal };
   const readings = await Promise.all(candidates.map((peer) => api.readUntil(peer, text, (reading) => shows(reading, text), pollOptions)));
-  return candidates.filter((_, index) => shows(readings[index] as Reading, text));
+  return candidates.filter((_, index) => shows(readings[index] as LabRead, text));
 }
 
 /**
@@ -52,7 +52,7 @@ export async function verifyMapping(
   const reply = await api.writeOnceReady(leader, key, value, ready);
   if (!isTried && reply.status !== null && reply.status >= 400 && reply.status < 500) throw misfit('write', 'success', reply);
   if (reply.outcome === 'success') {
-    const seen = (reading: Reading) => shows(reading, value);
+    const seen = (reading: LabRead) => shows(reading, value);
     const atLeader = await api.readUntil(leader, key, seen, shown);
     const isAnswered = atLeader.status !== null && atLeader.status < 500;
     if (isAnswered && !seen(atLeader) && (!isTried || atLeader.answer.includes(value)))
@@ -67,7 +67,7 @@ export async function verifyMapping(
   if (same !== undefined) throw misfit('read', 'nothing for a key that was never written', same);
   return new Set(answers.filter(({ outcome }) => outcome === 'value').map(({ answer }) => withoutKey(answer, never)));
 
-  function misfit(call: 'write' | 'read', expected: string, { node, method, url, status, answer }: Reply | Reading): KvctlError {
+  function misfit(call: 'write' | 'read', expected: string, { node, method, url, status, answer }: Reply | LabRead): KvctlError {
     const { pathname, search } = new URL(url);
     const got = status === null ? `no answer (${answer})` : `${status}: ${wordsOf({ answer })}`;
     return advised(

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { type CommandOptions, docker, engineResources, composeText as runCompose } from '../../cluster/drivers/compose/docker.ts';
 import { listContainers, PROJECT_LABEL, type ServiceContainer } from '../../cluster/drivers/compose/list-containers.ts';
 import { projectNameOf, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';

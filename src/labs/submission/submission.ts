@@ -7,7 +7,7 @@
 import { randomInt } from 'node:crypto';
 import { abandonedProjects, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
 import { isPortFree } from '../../cluster/drivers/ports.ts';
-import { awakeNow } from '../../io/standstill.ts';
+import { awakeNow } from '../../io/suspension.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';

@@ -2,7 +2,7 @@
 
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
 import { bringBack, type Diagnosis, describeDiagnosis, diagnose, isAvailable, unreplicatedFinding } from '../../cluster/model/diagnosis.ts';
-import type { Reading, StoredValue } from '../../cluster/simulation/timed-cluster.ts';
+import type { NodeRead, StoredValue } from '../../cluster/simulation/timed-cluster.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -87,7 +87,7 @@ export function disconnectedHeadline(connection: PageConnection, feed: Feed): Pa
   );
 }
 
-export function readHeadline(reading: Reading | null): PageHeadline | null {
+export function readHeadline(reading: NodeRead | null): PageHeadline | null {
   if (reading === null) return null;
   const { node, key, value, leader, acknowledged, isStale } = reading;
   const ofLeader = leader === null ? 'there is no leader' : `the leader has ${valueText(key, leader)}`;

@@ -2,7 +2,7 @@
 
 import type { PageAction } from '../../cluster/model/action.ts';
 import type { ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
-import type { Reading } from '../../cluster/simulation/timed-cluster.ts';
+import type { NodeRead } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Cost, costsOf, networkOf, scaleOf } from './costs.ts';
 import { disconnectedHeadline, headlineOf, type PageHeadline, readHeadline } from './headline.ts';
@@ -52,7 +52,7 @@ export interface Shown {
   readonly costsMs: Ms;
   readonly scaleMs: Ms;
   /** The read that was made at this moment; null if there is none. */
-  readonly reading: Reading | null;
+  readonly reading: NodeRead | null;
   readonly headline: PageHeadline;
 }
 

@@ -14,7 +14,7 @@ import type {
   ShownNode,
   ShownWrite,
 } from '../../cluster/model/dashboard-protocol.ts';
-import type { Reading } from '../../cluster/simulation/timed-cluster.ts';
+import type { NodeRead } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 
@@ -88,7 +88,7 @@ export interface State {
   /** What the last actions are called on the command line, the newest first. */
   readonly commands: readonly string[];
   /** The result of the last action if that was a read. */
-  readonly reading: Reading | null;
+  readonly reading: NodeRead | null;
   readonly progress: LessonProgress | null;
   readonly lessons: readonly Lesson[];
   /** In a frame of another page: whether it still waits for its reader to play the run. Null in a page of its own. */

@@ -17,7 +17,7 @@ export interface DigestSource {
   readonly read: () => Promise<DumpHeader>;
 }
 
-interface Reading {
+interface DigestRead {
   readonly position: string;
   readonly header: DumpHeader;
   /** True if the reading before it had the same digest. */
@@ -27,7 +27,7 @@ interface Reading {
 export class Digests {
   readonly #now: () => Ms;
   #positions: ReadonlyMap<string, string> = new Map();
-  readonly #readings = new Map<string, Reading>();
+  readonly #readings = new Map<string, DigestRead>();
   /** Infinity while the node is being read. */
   readonly #pausedUntil = new Map<string, Ms>();
 
@@ -59,7 +59,7 @@ export class Digests {
     return ofNode.head === ofLeader.head && ofNode.watermark === ofLeader.watermark ? false : null;
   }
 
-  #current(id: string): Reading | null {
+  #current(id: string): DigestRead | null {
     const reading = this.#readings.get(id);
     return reading !== undefined && reading.position === this.#positions.get(id) ? reading : null;
   }

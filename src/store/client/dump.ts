@@ -50,7 +50,7 @@ export async function openDump(chunks: AsyncIterable<Uint8Array>): Promise<OpenD
     let [live, characters] = [0, 0];
     let batch: KeyedRow[] = [];
     for await (const line of lines) {
-      const row = rowOf(line);
+      const row = parseRow(line);
       if (row.digest !== null) {
         live += 1;
         if (live > header.count) throw new Error(`a dump with more than the ${header.count} values that its header announces`);
@@ -76,7 +76,7 @@ export async function parseDump(chunks: AsyncIterable<Uint8Array>): Promise<Dump
   return { ...header, isIntact: isIntact(), rows };
 }
 
-function rowOf(line: string): KeyedRow {
+function parseRow(line: string): KeyedRow {
   const { key, value, version } = parseLine(line, dumpRow, 'a dump');
   const text = value === undefined ? null : valueText(line, key, version, value);
   const digest = text === null ? null : hash('sha256', `${key}\0${text}\0${version}`).slice(0, DIGEST_DIGITS);

@@ -3,7 +3,7 @@
 import http from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { afterAwake } from '../../io/standstill.ts';
+import { afterAwake } from '../../io/suspension.ts';
 import { type ExpectedNode, handshake } from '../handshake/handshake.ts';
 import type { Call } from './response.ts';
 

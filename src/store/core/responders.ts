@@ -90,10 +90,10 @@ export function electionOptionsFor(reason: ElectionOptions['reason']): ElectionO
 }
 
 /** `unsafe`: the candidate may lead only because it is forced, and acknowledged writes may be lost. */
-export type Verdict = { readonly t: 'safe' | 'unsafe' } | { readonly t: 'refused'; readonly rule: Rule };
+export type ElectionVerdict = { readonly t: 'safe' | 'unsafe' } | { readonly t: 'refused'; readonly rule: Rule };
 
 /** Judges a pre-vote, which is all that a dry run has, and a vote alike. */
-export function judge(options: ElectionOptions, own: NodePosition, assessment: Assessment): Verdict {
+export function judge(options: ElectionOptions, own: NodePosition, assessment: Assessment): ElectionVerdict {
   const rule = findBrokenRule(options, own, assessment);
   if (rule !== null) return { t: 'refused', rule };
   return { t: assessment.isLossless && assessment.isMajority && options.gathers ? 'safe' : 'unsafe' };

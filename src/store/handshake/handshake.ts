@@ -8,7 +8,7 @@
 
 import type { Socket } from 'node:net';
 import { host } from '../../io/host/host.ts';
-import { afterAwake } from '../../io/standstill.ts';
+import { afterAwake } from '../../io/suspension.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { type Doubt, doubtOf, NO_DOUBT } from '../../../src/bench/analysis/compare/bounds.ts';
 import { type Change, type ComparedRowData, compareRuns } from '../../../src/bench/analysis/compare/runs.ts';
-import type { QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 import { exponential, type Random, seeded, shareOf, times } from '../simulated-latencies.ts';
 
@@ -67,7 +67,7 @@ test('a burst of failures in one run of a series is no significant change', () =
 
 const RECORDED = [{ code: 'recorded', text: 'a reason' }] as const;
 
-test.each<[string, Partial<QuorumResult>, Partial<Doubt>]>([
+test.each<[string, Partial<Row>, Partial<Doubt>]>([
   ['faults on a busy machine', { others_busy: 0.7, overhead_ms: null }, {}],
   ['a busy leader on an idle machine', { others_busy: 0, caveats: [{ code: 'leader_busy' }] }, { overheadShare: 0.5 }],
   ['a busy leader on an unknown machine', { caveats: [{ code: 'leader_busy' }] }, { overheadShare: 1 }],

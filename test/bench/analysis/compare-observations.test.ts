@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { compareObservations } from '../../../src/bench/analysis/compare/observations.ts';
-import type { QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { observationSentences } from '../../../src/bench/report/comparison.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 
 const ROW = makeBench({ quorums: [1], writes: 20, readShare: 0.5 }).result.results[0]!;
 
-type Figures = Partial<QuorumResult>;
+type Figures = Partial<Row>;
 
 function reads(requests: number, fails: number, stale: number): Figures {
   return { reads: { ...ROW.reads!, requests, successes: requests - fails, fails, stale } };
@@ -28,6 +28,6 @@ test.each<[string, Figures[], Figures[], string]>([
   ['nearly equal lags', [lag(1000)], [lag(1100)], ''],
   ['tiny lags', [lag(2)], [lag(20)], ''],
 ])('the remark of compare on %s', (_, a, b, sentence) => {
-  const rowsWith = (runs: Figures[]): QuorumResult[] => runs.map((figures) => ({ ...ROW, ...figures }));
+  const rowsWith = (runs: Figures[]): Row[] => runs.map((figures) => ({ ...ROW, ...figures }));
   expect(observationSentences(compareObservations(rowsWith(a), rowsWith(b))).join(' ')).toBe(sentence);
 });

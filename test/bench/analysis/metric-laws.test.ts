@@ -4,7 +4,7 @@ import { boundOfLeft, doubtsAbout } from '../../../src/bench/analysis/metrics/me
 import type { RowEvidence, RowMetric } from '../../../src/bench/analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import type { Threshold } from '../../../src/bench/analysis/metrics/threshold.ts';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude, describeGot } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { runRows } from '../../../src/bench/report/exports/csv.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
@@ -18,7 +18,7 @@ const SWEEP = BENCH.result.sweeps[0]!;
 const EXACT = SWEEP.results[0]!;
 const UNJUDGED_READS = { ...EXACT.reads!, requests: 100, successes: 100, stale: 73, unjudged: 5 };
 /** Every value that can be a bound is one, and has a number that no other cell has. */
-const BOUNDED: QuorumResult = {
+const BOUNDED: Row = {
   ...EXACT,
   lost: 7_001,
   gap: { ms: 7_002, at_ms: 0, is_over: false },
@@ -29,8 +29,8 @@ const BOUNDED: QuorumResult = {
 };
 
 const named = (metrics: readonly RowMetric[]) => metrics.map((metric) => ({ name: metric.names[0], metric }));
-const evidenceOf = (row: QuorumResult): RowEvidence => ({ row, latencies: [], atLastAck: [], settled: [] });
-const runWith = (row: QuorumResult): RunResult => ({ ...BENCH.result, sweeps: [{ ...SWEEP, results: [row] }] });
+const evidenceOf = (row: Row): RowEvidence => ({ row, latencies: [], atLastAck: [], settled: [] });
+const runWith = (row: Row): RunResult => ({ ...BENCH.result, sweeps: [{ ...SWEEP, results: [row] }] });
 const thresholdOf = (text: string): Threshold => orUsage(parseRowLimit(text, '--expect')).threshold;
 
 function concluded(run: RunResult): RunResult {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
-import { INTERRUPTED, type QuorumResult, type RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { INTERRUPTED, type Row, type RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { type Spread, spreadOf } from '../../../src/bench/report/exports/series-rows.ts';
 import { makeBenchRun } from '../report/run-fixture.ts';
 
-function runWith(override: (row: QuorumResult) => Partial<QuorumResult>, quorums = [1, 3]): RunResult {
+function runWith(override: (row: Row) => Partial<Row>, quorums = [1, 3]): RunResult {
   return makeBenchRun({ quorums, writes: 20, readShare: 0.5, override }).result;
 }
 

@@ -7,15 +7,15 @@ import { lookupOf } from '../../../src/bench/analysis/metrics/metric.ts';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../../src/bench/analysis/metrics/step-metrics.ts';
 import { isUndecided, judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/analysis/metrics/threshold.ts';
-import type { QuorumResult, StalePoint } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, StalePoint } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { parityRow } from '../../support/parity-row.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 
-const [ROW] = makeBench({ quorums: [1], delay: '20', writes: 30, readShare: 0.5, seed: 4 }).result.results as [QuorumResult];
-const [FAILED] = makeBench({ quorums: [1], delay: '20', writes: 10, failShare: () => 1 }).result.results as [QuorumResult];
+const [ROW] = makeBench({ quorums: [1], delay: '20', writes: 30, readShare: 0.5, seed: 4 }).result.results as [Row];
+const [FAILED] = makeBench({ quorums: [1], delay: '20', writes: 10, failShare: () => 1 }).result.results as [Row];
 const POINT: StalePoint = { row: 'r', after_ms: 0, sent_ms: 1, reads: 10, stale: 3, share: 0.3, ci95: [0.1, 0.6], model: 0.5 };
 const replicas = (...statuses: ParityRow['status'][]) => statuses.map((status, i) => parityRow({ status, missing: i, stale: 2 * i }));
 const EVIDENCE = {
@@ -25,7 +25,7 @@ const EVIDENCE = {
   atLastAck: replicas('lag', 'match'),
   settled: replicas('match'),
 };
-const rowOf = (row: QuorumResult): Lookup => lookupOf(ROW_METRICS, { row, latencies: [], atLastAck: [], settled: [] });
+const rowOf = (row: Row): Lookup => lookupOf(ROW_METRICS, { row, latencies: [], atLastAck: [], settled: [] });
 const LEADER = { lag_records: 3, lag_ms: 4.5, up: 2, streaming: 1, waiting_writes: 0, leader: 'open' };
 const SILENT = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { type ClusterFacts, Recorder, type RowMeasurements, type SegmentEvidence } from '../../../src/bench/execute/recorder.ts';
 import type { ExperimentPlan, MeasureStep } from '../../../src/bench/plan/plan.ts';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
@@ -26,7 +26,7 @@ expect:
 `;
 
 const { result: BENCH } = makeBench({ quorums: [1], followers: 2 });
-const [ROW] = BENCH.results as [QuorumResult];
+const [ROW] = BENCH.results as [Row];
 const FACTS: ClusterFacts = { ...BENCH.cluster, name: 'run-1', leaderUrl: 'http://a' };
 const replicas = (...statuses: ParityRow['status'][]) => statuses.map((status, i) => parityRow({ node: `n${i + 2}`, status }));
 

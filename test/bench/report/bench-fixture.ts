@@ -13,8 +13,8 @@ import type {
   LoadFacts,
   Parameter,
   ParityColumn,
-  QuorumResult,
-  RowFigures,
+  Row,
+  RowValues,
   Workload,
 } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
@@ -58,7 +58,7 @@ export interface Lab {
   /** How much longer a write takes on the disks of these followers, in ms. */
   readonly slowDisks?: Readonly<Record<string, number>>;
   readonly busy?: { readonly generator?: number; readonly leader?: number };
-  readonly override?: (row: QuorumResult) => Partial<QuorumResult>;
+  readonly override?: (row: Row) => Partial<Row>;
 }
 
 /**
@@ -104,7 +104,7 @@ export function makeSweep(lab: SweptLab): MadeBench {
     return made;
   });
   const isSplit = parameter === 'from';
-  const results = runs.map(({ row: figures }, index): QuorumResult => {
+  const results = runs.map(({ row: figures }, index): Row => {
     const loadName = isSplit ? name : figures.row;
     const value = values[index]!;
     const row = { ...figures, value, load: loadFacts(loadName), conditions: conditionsOf({ ...lab, ...lab.each(value) }, figures.quorum) };
@@ -202,7 +202,7 @@ function delayText(delay: string, followers: number): string {
 }
 
 interface Simulated {
-  readonly row: RowFigures;
+  readonly row: RowValues;
   readonly samples: Sample[];
   readonly trace: WriteTrace[];
   readonly parity: readonly ParityColumn[];

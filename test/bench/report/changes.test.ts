@@ -1,7 +1,7 @@
 /** The headline, the optional columns and the first plot of a scenario follow from the figures that differ between its rows. */
 import { expect, test } from 'vitest';
 import { addAwayFollowers } from '../../../src/bench/analysis/followers/away-followers.ts';
-import type { LoadLosses, Mark, Parameter, QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { LoadLosses, Mark, Parameter, Row } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
 import { screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
@@ -51,7 +51,7 @@ function sweep(
   };
 }
 
-function withLag(lagMs: (row: QuorumResult) => number): Pick<Lab, 'override'> {
+function withLag(lagMs: (row: Row) => number): Pick<Lab, 'override'> {
   return { override: (row) => ({ lag: [{ node: 'n3', max_ms: lagMs(row), has_gaps: false }] }) };
 }
 
@@ -329,7 +329,7 @@ test.each([
   ['lines', ['first', 'second']],
 ])('a lower bound of lost writes is "at least" in a chart with %s', (_kind, names) => {
   const none = { lost: 0, is_exact: true };
-  const override = ({ value }: QuorumResult) => ({
+  const override = ({ value }: Row) => ({
     lost_writes: { own: { lost: value === '1' ? 0 : 40, is_exact: false }, later: none, of_earlier_rows: none },
   });
   const { charts } = shown({ sweeps: names.map((name) => sweep('keys', [1, 5], undefined, { name, override })) });
@@ -354,7 +354,7 @@ const NONE_LOST = { lost: 0, is_exact: true };
 
 /** Returns a run with these losses in its rows, by their swept values or by the names of their loads. */
 function shownWithLosses(sweeps: readonly SweptLab[], losses: Readonly<Record<string, Partial<LoadLosses>>>): Shown {
-  const override = ({ value, row }: QuorumResult) => {
+  const override = ({ value, row }: Row) => {
     const own = losses[value] ?? losses[row.split(' ')[0]!];
     return { lost_writes: { own: NONE_LOST, later: NONE_LOST, of_earlier_rows: NONE_LOST, ...own } };
   };

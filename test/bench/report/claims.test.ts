@@ -1,7 +1,7 @@
 /** Laws of the sentences about a figure, on random lines whose truth is known: chance is no difference, and a bound is not ranked. */
 import { expect, test } from 'vitest';
-import type { FigureName } from '../../../src/bench/analysis/metrics/figures.ts';
-import { type Line, NO_REQUESTS } from '../../../src/bench/analysis/metrics/line.ts';
+import { type Measurement, NO_REQUESTS } from '../../../src/bench/analysis/metrics/measurement.ts';
+import type { ReportedMetricName } from '../../../src/bench/analysis/metrics/reported-metrics.ts';
 import { explainMetric } from '../../../src/bench/report/headline/comparisons.ts';
 import { mean, meanInterval95 } from '../../../src/bench/stats/statistics.ts';
 import { Prng } from '../../../src/lib/prng.ts';
@@ -11,7 +11,7 @@ const COMPARISONS = 400;
 const DIFFERENCE = / (?:rises|falls) from |, and .* at loss /;
 
 /** Words the lines as the phases of a load, which begin with the events `1`, `2` and so on, or as the rows of a sweep of the loss. */
-function textOf(name: FigureName, lines: readonly Line[], arrangement: 'phases' | 'rows' = 'phases'): string {
+function textOf(name: ReportedMetricName, lines: readonly Measurement[], arrangement: 'phases' | 'rows' = 'phases'): string {
   const measurements = lines.map((line, index) => {
     const place = { step: 'a', swept: {}, events: null, afterMs: null };
     if (arrangement === 'rows') return { ...line, place: { ...place, swept: { loss: `${index}` } } };
@@ -34,13 +34,13 @@ type Random = ReturnType<typeof randomOf>;
 
 const SIZES = [3, 5, 10, 20, 50, 200];
 
-function latencyLine({ pick, next }: Random, scale: number): Line {
+function latencyLine({ pick, next }: Random, scale: number): Measurement {
   const latencies = Array.from({ length: pick(SIZES) }, () => scale * next());
   return { ...NO_REQUESTS, quorum: 1, writes: latencies.length, mean_ms: mean(latencies), ci95_ms: meanInterval95(latencies) };
 }
 
 /** Each draws a line from a distribution with this share, or with latencies of up to a thousand times as many ms. */
-const DRAWS: Readonly<Partial<Record<FigureName, (random: Random, share: number) => Line>>> = {
+const DRAWS: Readonly<Partial<Record<ReportedMetricName, (random: Random, share: number) => Measurement>>> = {
   stale: ({ pick, hits }, share) => {
     const reads = pick(SIZES);
     return { ...NO_REQUESTS, reads, reads_stale: hits(reads, share) };
@@ -56,12 +56,14 @@ const DRAWS: Readonly<Partial<Record<FigureName, (random: Random, share: number)
   latency: (random, share) => latencyLine(random, 1000 * share),
 };
 
-const CASES = Object.entries(DRAWS).flatMap(([name, draw]) => [2, 3, 8].map((lines) => ({ name: name as FigureName, draw, lines })));
+const CASES = Object.entries(DRAWS).flatMap(([name, draw]) =>
+  [2, 3, 8].map((lines) => ({ name: name as ReportedMetricName, draw, lines })),
+);
 
 test.each(CASES)('at most 1 in 20 comparisons of $name in $lines equal lines claims a difference', ({ name, draw, lines }) => {
   const random = randomOf(`${name} ${lines}`);
   for (const share of [0, 0.02, 0.14, 0.5]) {
-    const drawLines = (): Line[] => Array.from({ length: lines }, () => draw(random, share));
+    const drawLines = (): Measurement[] => Array.from({ length: lines }, () => draw(random, share));
     const claims = Array.from({ length: COMPARISONS }, drawLines).filter((drawn) =>
       DIFFERENCE.test(textOf(name, drawn) + textOf(name, drawn, 'rows')),
     );
@@ -101,12 +103,12 @@ test.each([
 
 /** A line, and the least and the greatest value that it allows. */
 interface Bounded {
-  readonly line: Line;
+  readonly line: Measurement;
   readonly least: number;
   readonly most: number;
 }
 
-const BOUNDED: Readonly<Partial<Record<FigureName, (random: Random) => Bounded>>> = {
+const BOUNDED: Readonly<Partial<Record<ReportedMetricName, (random: Random) => Bounded>>> = {
   lag: ({ pick }) => {
     const least = pick([10, 60, 100, 300, 900]);
     const { more, ...marks } = pick([{ more: 0 }, { more: 0 }, { more: 100, poll_ms: 100 }, { more: Infinity, has_gaps: true }]);
@@ -125,7 +127,7 @@ test.each(Object.entries(BOUNDED))('no sentence about %s contradicts a value tha
     const all = Array.from({ length: random.pick([2, 3, 4]) }, () => draw(random));
     const arrangement = round % 2 === 0 ? 'phases' : 'rows';
     const lines = all.map(({ line }) => line);
-    const text = textOf(name as FigureName, lines, arrangement);
+    const text = textOf(name as ReportedMetricName, lines, arrangement);
     const account = `${text} ${JSON.stringify(all.map(({ least, most }) => [least, most]))}`;
     const ofPhases = [...text.matchAll(/(rises|falls) [^,]* after "(\d)"/g)].map(([, verb, to]) => [verb, Number(to) - 1, to]);
     const ofRows = [...text.matchAll(/(rises|falls) from .* at loss (\d) to .* at loss (\d)/g)].map(([, ...claim]) => claim);

@@ -1,7 +1,7 @@
 /** The cells of the parity table for each state of a follower. test/e2e/processes/first-screen.slow.test.ts checks its numbers on real nodes. */
 import { expect, test } from 'vitest';
 import { type Run, withLoads } from '../../../src/bench/analysis/loads.ts';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/tables/parity-table.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { wholeTableText } from '../../../src/cli/views/parity.ts';
@@ -18,7 +18,7 @@ const TRACE = { source: 'trace', read_after_ms: null, waited_ms: 10_400 } as con
 const READ = { source: 'read', read_after_ms: 48, waited_ms: 300 } as const;
 
 /** Returns a benchmark of one load with these comparisons. */
-function runWith(first: readonly State[], final: readonly State[], changes: Partial<QuorumResult> = {}): Run {
+function runWith(first: readonly State[], final: readonly State[], changes: Partial<Row> = {}): Run {
   const parity = [lookOf('quorum=1', 'last ack', 0, first), lookOf('quorum=1', 'settled', 1, final)];
   const row = {
     parity_at_last_ack: parityTotals(parity[0]!.rows),
@@ -70,7 +70,7 @@ test.each<[string, RunResult, string]>([
   expect(parityTable(withLoads(result))?.table.rows.map((cells) => cells.join(' | '))).toEqual([row]);
 });
 
-test.each<[Partial<QuorumResult>, string]>([
+test.each<[Partial<Row>, string]>([
   [{}, 'Parity: keys that were out of date at the last acknowledgement (✓ = none)'],
   [{ parity_method: READ }, 'Parity: keys that were out of date, read up to 48.0 ms after the last write'],
   [{ parity_method: undefined }, 'Parity: keys that were out of date, read at an unknown time after the last write'],

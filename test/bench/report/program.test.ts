@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { judgedByCurve } from '../../../src/bench/analysis/programs/program-curve.ts';
-import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { BenchResult, LabResult, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { checkCommand, programsText } from '../../../src/bench/report/program/program.ts';
 import { exampleOfDifference, explainDifferences } from '../../../src/bench/report/program/program-differences.ts';
@@ -27,14 +27,10 @@ const LAB: LabResult = {
   differences: [],
 };
 
-const meanOf = (ms: number): Partial<QuorumResult> => ({ avg_latency_ms: ms, ci95_ms: [ms - 4, ms + 4] });
+const meanOf = (ms: number): Partial<Row> => ({ avg_latency_ms: ms, ci95_ms: [ms - 4, ms + 4] });
 
 /** Returns the run of a program whose writes take `msAt` at each quorum. */
-function runOf(
-  msAt: (quorum: number) => number,
-  lab: Partial<LabResult> = {},
-  change: (row: QuorumResult) => Partial<QuorumResult> = () => ({}),
-): RunResult {
+function runOf(msAt: (quorum: number) => number, lab: Partial<LabResult> = {}, change: (row: Row) => Partial<Row> = () => ({})): RunResult {
   const { result } = makeBench({ override: (row) => ({ ...meanOf(5 + msAt(row.quorum)), ...change(row) }) });
   const { answer: _, ...sweep } = result;
   return { ...BENCH, sweeps: [withCluster(sweep, { store: 'lab' })], lab: { ...LAB, ...lab } };
@@ -95,7 +91,7 @@ function causesOf(experiments: readonly Experiment[], isInSyncAtFullQuorum = tru
 }
 
 test('a row is unreliable only if it is far above the curve that fits, on a busy machine', () => {
-  const doubted = (means: readonly number[], change: () => Partial<QuorumResult>): number[] => {
+  const doubted = (means: readonly number[], change: () => Partial<Row>): number[] => {
     const { lab, sweeps } = runOf((quorum) => means[quorum - 1] as number, singleWrites(850, ALL), change);
     return judgedByCurve(lab as LabResult, sweeps[0] as BenchResult).flatMap(({ quorum, verdict }) => (verdict === 'ok' ? [] : [quorum]));
   };

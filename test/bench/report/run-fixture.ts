@@ -5,7 +5,7 @@ import type {
   ExpectationResult,
   Mark,
   ParityColumn,
-  QuorumResult,
+  Row,
   RunResult,
   StaleReads,
   StepResult,
@@ -107,7 +107,7 @@ export function makeRun(story: Story = {}): MadeRun {
 }
 
 /** Returns an expectation about the first row, judged by its values. */
-function expectationsOf(row: QuorumResult | undefined): ExpectationResult[] {
+function expectationsOf(row: Row | undefined): ExpectationResult[] {
   if (row === undefined) return [];
   const got = row.p95_latency_ms;
   return [{ step: row.row, threshold: 'p(95)<900', got, is_met: got !== null && got < 900 }];

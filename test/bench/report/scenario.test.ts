@@ -6,7 +6,7 @@
  * The indented lines below it are its events, each with its time in ms.
  */
 import { z } from 'zod';
-import type { Mark, QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { addTimelines } from '../../../src/bench/analysis/timeline.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
@@ -64,7 +64,7 @@ const run = command({
     const sweep = made.result.sweeps[0]!;
     const samples = new Map(sweep.results.map(({ row }, i) => [row, samplesOf(rows[i]![0]!, made.samples[0]!)]));
     const marks = rows.flatMap(([, ...events], i) => marksOf(events, i * ROW_MS, old));
-    const results = sweep.results.map((row, i): QuorumResult => {
+    const results = sweep.results.map((row, i): Row => {
       const own = samples.get(row.row)!;
       const fails = own.filter(({ ok }) => !ok).length;
       const leaders = ['n1', ...rows[i]!.flatMap((line) => /n\d(?= took)|(?<=promote )n\d/.exec(line) ?? [])];

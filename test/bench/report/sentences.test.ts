@@ -3,7 +3,7 @@
 import { expect } from 'vitest';
 import { z } from 'zod';
 import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.ts';
-import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { BenchResult, DatabaseResult, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
 import { terminalChart } from '../../../src/bench/report/charts/terminal-chart.ts';
@@ -104,7 +104,7 @@ const NO_TEXT = '(no text)';
 
 function labOf({ fail, waitsFor, busy, means, interval, ...options }: Experiment): Lab {
   const failing = new Map(fail);
-  const changesOf = ({ quorum }: QuorumResult): Partial<QuorumResult> => {
+  const changesOf = ({ quorum }: Row): Partial<Row> => {
     const mean = means?.[quorum - 1];
     return mean === undefined ? {} : { avg_latency_ms: mean, ci95_ms: [mean - interval, mean + interval] };
   };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { chartsOf, type ReportDocument } from '../../../src/bench/report/document.ts';
 import { reportMarkdown, screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { seriesDocument } from '../../../src/bench/report/kinds/series.ts';
@@ -12,7 +12,7 @@ import { makeBenchRun, makeRun } from './run-fixture.ts';
 /** Each run has these means at quorums 1 and 5. */
 function seriesOf(means: readonly (readonly [number, number])[], labOfRun: (index: number) => Lab = () => ({})): ReportDocument {
   const results = means.map(([low, high], index) => {
-    const override = ({ quorum }: QuorumResult): Partial<QuorumResult> => {
+    const override = ({ quorum }: Row): Partial<Row> => {
       const mean = quorum === 1 ? low : high;
       return { avg_latency_ms: mean, ci95_ms: [mean - 30, mean + 30] };
     };
@@ -65,7 +65,7 @@ test('a series that shows no trend does not speak of one run', () => {
 });
 
 test('the short delays of an interrupted load are not put down to chance', () => {
-  const mentionsChance = (more: Partial<QuorumResult>): boolean => {
+  const mentionsChance = (more: Partial<Row>): boolean => {
     const { input } = makeBenchRun({ quorums: [1, 2], override: () => ({ floor_ms: 50, ...more }) });
     return reportMarkdown(documentOf(input), true).includes('by chance');
   };

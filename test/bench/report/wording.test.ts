@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { labCurveOf } from '../../../src/bench/analysis/programs/program-curve.ts';
 import { type Caveat, caveatSchema, reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
-import type { Mark, QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
@@ -20,7 +20,7 @@ const MARKS: Readonly<Record<string, Mark>> = {
   'several groups': { kind: 'partition', text: 'partition n1 | n2', groups: ['n1', 'n2'], nodes: ['n1'], ...lasting },
 };
 
-function withRows(result: RunResult, change: (row: QuorumResult) => Partial<QuorumResult>): RunResult {
+function withRows(result: RunResult, change: (row: Row) => Partial<Row>): RunResult {
   return {
     ...result,
     sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => ({ ...row, ...change(row) })) })),
@@ -59,7 +59,7 @@ test.each(CAVEATS)('the wording of the reason $code decides nothing', (caveat) =
     );
 });
 
-const override = ({ began_ms: at }: QuorumResult): Partial<QuorumResult> => ({
+const override = ({ began_ms: at }: Row): Partial<Row> => ({
   leaders: ['n1', 'n2'],
   gap: { ms: 900, at_ms: at, is_over: true },
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { onTestFinished, vi } from 'vitest';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { CLUSTER_MODE } from '../../../src/cli/bench/cluster.ts';
 import { DURABILITY_MODE } from '../../../src/cli/bench/durability.ts';
 import type { BenchOptions } from '../../../src/cli/bench/options.ts';
@@ -76,7 +76,7 @@ const steady = (progress: string) =>
     .replace(/(?<=mean |after )[\d.]+ m?s|[\d.]+(?= writes\/s| % were| messages)/g, '…');
 
 /** Returns the settings of a row and its findings. The counts are left out if something happened during its load. */
-export function rowText(row: QuorumResult, hasCounts = row.leaders === undefined): string {
+export function rowText(row: Row, hasCounts = row.leaders === undefined): string {
   const { requests, successes, dropped, reads, replication_samples: acks, replication_unacked: unacked, floor_ms: floor } = row;
   const { match, lag, mismatch, unreachable } = row.parity_at_last_ack;
   const counts = `${successes} of ${requests} writes, ${dropped} dropped, ${reads?.successes ?? 'no'} reads, ${acks} acks, ${unacked} missing`;

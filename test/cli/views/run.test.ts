@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf, withHeadline } from '../../../src/bench/report/report.ts';
@@ -201,7 +201,7 @@ test('the failed writes of a step that counts stale reads are below its table, a
 });
 
 test('a scenario whose loads all ended without a leader says that no replica was compared', () => {
-  const override = ({ load }: QuorumResult) => ({ load: { ...load, ended_without_leader: true } });
+  const override = ({ load }: Row) => ({ load: { ...load, ended_without_leader: true } });
   const { result } = makeRun({ sweeps: ['a', 'b'].map((name) => singleLoad(name, { ...SMALL, override })) });
   expect(printed(result, 'table', 80)).toContain('Not compared, because the leader did not respond: a quorum=3 and b quorum=3.');
 });

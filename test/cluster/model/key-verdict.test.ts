@@ -3,8 +3,8 @@ import {
   type Circumstances,
   type ComparedRow,
   judgeKey,
+  type KeyVerdict,
   type RowPair,
-  type Verdict,
   versionOf,
 } from '../../../src/cluster/model/key-verdict.ts';
 import { Prng } from '../../../src/lib/prng.ts';
@@ -38,7 +38,7 @@ function pairOf(text: string): RowPair {
   return { leader, follower };
 }
 
-type Case = [what: string, store: keyof typeof STORES, first: string, second: string | null, inPlace: boolean | null, verdict: Verdict];
+type Case = [what: string, store: keyof typeof STORES, first: string, second: string | null, inPlace: boolean | null, verdict: KeyVerdict];
 
 test.each<Case>([
   ['the same row', 'store', '2.5a 2.5a', null, false, 'verified'],

@@ -12,7 +12,7 @@ import { listNames, loadState } from '../../../src/cluster/state/state-file.ts';
 import type { GradeReport } from '../../../src/grader/report/document.ts';
 import { StoredResults } from '../../../src/grader/report/stored-results.ts';
 import { readText } from '../../../src/io/read-text.ts';
-import { awakeNow, measureStalls, watchStandstills } from '../../../src/io/standstill.ts';
+import { awakeNow, measureStalls, watchSuspensions } from '../../../src/io/suspension.ts';
 import { failedStart } from '../../../src/labs/grading-error.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import type { Ms } from '../../../src/lib/units.ts';
@@ -249,7 +249,7 @@ const CASES: Readonly<Record<string, (context: TestContext) => Promise<void>>> =
 test.for(Object.entries(CASES))('after a standstill, %s', ([, runCase], context) => runCase(context));
 
 test('a submission that could not be graded during a standstill is graded again', () => {
-  watchStandstills();
+  watchSuspensions();
   const root = directoryWith({ 'app.py': '' });
   const results = (): StoredResults => new StoredResults(root, { checks: [], timeout: 1_000 }, home.path);
   const disturbed = results();

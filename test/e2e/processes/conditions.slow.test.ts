@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { type ConditionName, differingConditions } from '../../../src/bench/analysis/conditions.ts';
 import { greatestLag } from '../../../src/bench/analysis/followers/lag.ts';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
-import type { QuorumResult, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { Recorder } from '../../../src/bench/execute/recorder.ts';
 import { rowsOf } from '../../../src/bench/plan/plan.ts';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
@@ -38,7 +38,7 @@ function run(home: Home, changes: object): Promise<RunResult> {
 }
 
 /** Returns the first row of each step. */
-function rowsIn({ sweeps }: RunResult): QuorumResult[] {
+function rowsIn({ sweeps }: RunResult): Row[] {
   return sweeps.map(({ results }) => results[0]!);
 }
 
@@ -148,7 +148,7 @@ test('the seed and each field of the cluster change their own conditions', async
 });
 
 /** Gives the recorder a finished row, so that this needs no containers. */
-function recordedOn(target: string): QuorumResult[] {
+function recordedOn(target: string): Row[] {
   const loaded = loadScenario(JSON.stringify({ ...SCENARIO, target }));
   const planned = loaded.ok ? planScenario(loaded.value, { clusterName: 'law', target: null, seed: null }) : loaded;
   if (!planned.ok) throw new Error(planned.message);
@@ -176,7 +176,7 @@ test('a row on a running cluster has its settings, and a partition that another 
   await succeed(home, 'partition', 'n3');
   await succeed(home, 'heal', 'n2');
   const { results } = JSON.parse((await bench).stdout);
-  expect(results.map(({ conditions }: QuorumResult) => conditions)).toMatchObject([
+  expect(results.map(({ conditions }: Row) => conditions)).toMatchObject([
     { settings: 'QUORUM_TIMEOUT_MS=29000', faults: 'n1-n2 and n2-n3 cut' },
     { settings: 'QUORUM_TIMEOUT_MS=29000', faults: expect.stringMatching(/^n1-n3 .*cut$/) },
   ]);
@@ -192,7 +192,7 @@ test('a series has the reads and the lag of all its runs', async () => {
     ...result,
     sweeps: [{ ...sweep, name: 'w', results: [{ ...sweep.results[0]!, row: 'w' }] }],
   }));
-  const [first, second] = rowsIn(result) as [QuorumResult, QuorumResult];
+  const [first, second] = rowsIn(result) as [Row, Row];
   const pooled = poolRuns(runs).rows[0]?.row;
   expect(second.reads?.stale).toBeGreaterThan(0);
   expect(pooled?.reads).toMatchObject({

@@ -7,7 +7,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type ExpectStatic, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { QuorumResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { finished, Home, type Ran } from '../../cli/kvctl.ts';
 import { DockerStandIn } from '../../support/docker-stand-in.ts';
 
@@ -53,7 +53,7 @@ async function expectTrueExplanation({ odd, fits, possible }: (typeof LEADERS)[n
   const words = 'bench labs/mine --quorums 1,3,5 --writes 40 --delay 0-600 --out run'.split(' ');
   const { exitCode, stdout, stderr } = await runOn(home, { leader: odd }, words);
   const { answer, lab, sweeps } = JSON.parse(readFileSync(join(home.path, 'run/summary.json'), 'utf8'));
-  const rows: readonly QuorumResult[] = sweeps[0].results;
+  const rows: readonly Row[] = sweeps[0].results;
   const [, named = null] = /this fits a leader that (.*)\.$/.exec(answer.sentence) ?? [];
   const wasBusy = rows.some(({ others_busy: share, reasons }) => (share ?? 1) > 0.2 || reasons.length > 0);
   // A correct leader must not be given a fault, not even with a caveat.
@@ -123,7 +123,7 @@ test('followers that apply a numbered log in order are in sync at each quorum', 
   using home = new Home();
   const words = 'bench labs/mine --quorums 1,2 --writes 20 --delay 0-20 -o json'.split(' ');
   const { stdout } = await runOn(home, { follower: 'in-order', followers: 2, quorum: 2 }, words);
-  const rows: readonly QuorumResult[] = JSON.parse(stdout).results;
+  const rows: readonly Row[] = JSON.parse(stdout).results;
   expect(rows.map(({ successes, settle_ms: ms }) => [successes, ms !== null])).toEqual([
     [20, true],
     [20, true],

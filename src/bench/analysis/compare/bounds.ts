@@ -6,7 +6,7 @@
 import { VARYING_SHARE } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
 import { judgeRow, MANY_OTHERS } from '../rows/row-reliability.ts';
-import type { QuorumResult } from '../schemas/result-schema.ts';
+import type { Row } from '../schemas/result-schema.ts';
 
 export interface Doubt {
   /** The part of each write's time above its floor that another run might not have, from 0 to 1. */
@@ -45,7 +45,7 @@ const EFFECTS: Readonly<Record<Caveat['code'], Effect>> = {
   recorded: 'other conditions',
 };
 
-export function doubtOf(row: QuorumResult): Doubt {
+export function doubtOf(row: Row): Doubt {
   const effects = new Set(codedCaveats(row).map(({ code }) => EFFECTS[code]));
   return {
     overheadShare: doubtedOverhead(row, effects),
@@ -55,11 +55,11 @@ export function doubtOf(row: QuorumResult): Doubt {
   };
 }
 
-export function hadBusyMachine(row: QuorumResult): boolean {
+export function hadBusyMachine(row: Row): boolean {
   return (row.others_busy ?? 0) > MANY_OTHERS;
 }
 
-function doubtedOverhead(row: QuorumResult, effects: ReadonlySet<Effect>): number {
+function doubtedOverhead(row: Row, effects: ReadonlySet<Effect>): number {
   // A row with faults or lost messages has no overhead: its time above the floor is what it measures.
   if (effects.has('disturbed') || (hadBusyMachine(row) && row.overhead_ms !== null)) return 1;
   if (!effects.has('own overhead')) return 0;
@@ -68,7 +68,7 @@ function doubtedOverhead(row: QuorumResult, effects: ReadonlySet<Effect>): numbe
 }
 
 /** Older versions stored reasons without codes. The figures of the row give the codes again, unless it had further reasons. */
-function codedCaveats(row: QuorumResult): readonly Caveat[] {
+function codedCaveats(row: Row): readonly Caveat[] {
   const coded = row.caveats.filter(({ code }) => code !== 'recorded');
   if (coded.length === row.caveats.length) return coded;
   const { caveats } = judgeRow(row, coded);

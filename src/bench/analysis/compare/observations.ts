@@ -7,16 +7,16 @@ import { Z95 } from '../../stats/confidence-intervals.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { lostIn } from '../loads.ts';
 import type { Bound } from '../metrics/bound.ts';
-import { FIGURES, type Figure, readingsOf } from '../metrics/figures.ts';
-import type { Reading } from '../metrics/line.ts';
-import { type Line, NO_REQUESTS, readCounts } from '../metrics/line.ts';
+import type { MetricValue } from '../metrics/measurement.ts';
+import { type Measurement, NO_REQUESTS, readCounts } from '../metrics/measurement.ts';
+import { REPORTED_METRICS, type ReportedMetric, readMetricValues } from '../metrics/reported-metrics.ts';
 import { poolReads } from '../pool-runs.ts';
-import type { LossCount, QuorumResult, RunResult } from '../schemas/result-schema.ts';
+import type { LossCount, Row, RunResult } from '../schemas/result-schema.ts';
 import { WHOLE_RUN } from '../verdict/finding.ts';
 
-const LOST_TOTAL: Figure = { ...FIGURES.lost, observedAs: 'lost_total' };
-const ROW_FIGURES = Object.values(FIGURES).filter(({ observedAs }) => observedAs !== undefined);
-export const OBSERVED_FIGURES: readonly Figure[] = [LOST_TOTAL, ...ROW_FIGURES];
+const LOST_TOTAL: ReportedMetric = { ...REPORTED_METRICS.lost, observedAs: 'lost_total' };
+const ROW_FIGURES = Object.values(REPORTED_METRICS).filter(({ observedAs }) => observedAs !== undefined);
+export const OBSERVED_FIGURES: readonly ReportedMetric[] = [LOST_TOTAL, ...ROW_FIGURES];
 
 export interface Observed {
   readonly value: number;
@@ -25,22 +25,22 @@ export interface Observed {
 
 export interface ObservedDifference {
   readonly row: string;
-  readonly figure: Figure['observedAs'];
-  readonly unit: Figure['unit'];
+  readonly figure: ReportedMetric['observedAs'];
+  readonly unit: ReportedMetric['unit'];
   /** Null if the run did not measure it. */
   readonly a: Observed | null;
   readonly b: Observed | null;
 }
 
 /** Takes the rows of all runs of each side. */
-export function compareObservations(a: readonly QuorumResult[], b: readonly QuorumResult[]): ObservedDifference[] {
+export function compareObservations(a: readonly Row[], b: readonly Row[]): ObservedDifference[] {
   const rowsOfB = Map.groupBy(b, ({ row }) => row);
   return ROW_FIGURES.flatMap((figure) =>
     [...Map.groupBy(a, ({ row }) => row)].flatMap(([row, rowsOfA]) => {
       const others = rowsOfB.get(row);
       if (others === undefined) return [];
-      const [before] = readingsOf(figure, [pooledLine(rowsOfA)]);
-      const [after] = readingsOf(figure, [pooledLine(others)]);
+      const [before] = readMetricValues(figure, [pooledLine(rowsOfA)]);
+      const [after] = readMetricValues(figure, [pooledLine(others)]);
       return isNotable(figure, before, after) ? differenceOf(row, figure, before, after) : [];
     }),
   );
@@ -50,7 +50,7 @@ export function compareObservations(a: readonly QuorumResult[], b: readonly Quor
 export function compareAccounts(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
   const [before, after] = [a, b].map((runs) => {
     const lost = greatestLoss(runs.map(({ lost_writes: account }) => account));
-    return readingsOf(LOST_TOTAL, [{ ...NO_REQUESTS, lost }])[0];
+    return readMetricValues(LOST_TOTAL, [{ ...NO_REQUESTS, lost }])[0];
   });
   return before?.value || after?.value ? [differenceOf(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
 }
@@ -64,12 +64,12 @@ export function isDifference({ a, b }: ObservedDifference): boolean {
  * Returns true if the stale reads of this row were counted by a release whose reads asked for the keys of earlier writes, and never
  * fell between two writes of a rate. Such a release did not record the span of the reads.
  */
-export function hasOlderStaleMethod({ reads }: QuorumResult): boolean {
+export function hasOlderStaleMethod({ reads }: Row): boolean {
   return reads?.stale !== undefined && reads.span_ms === undefined;
 }
 
 /** A series has the shares of all its reads, and the greatest loss and lag of one run. */
-function pooledLine(rows: readonly QuorumResult[]): Line {
+function pooledLine(rows: readonly Row[]): Measurement {
   const peaks = rows.flatMap((row) => greatestLag(row.lag) ?? []);
   return { ...NO_REQUESTS, ...readCounts(poolReads(rows)), lag: greatestLag(peaks), lost: greatestLoss(rows.map(lostIn)) };
 }
@@ -81,13 +81,17 @@ function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | u
 }
 
 /** A harm that only one run has is always named. */
-function isNotable({ isHarm, isBeyondNoise }: Figure, a: Reading | undefined, b: Reading | undefined): boolean {
+function isNotable({ isHarm, isBeyondNoise }: ReportedMetric, a: MetricValue | undefined, b: MetricValue | undefined): boolean {
   if (isHarm && !(a?.value && b?.value)) return Boolean(a?.value || b?.value);
   if (a === undefined || b === undefined || a.value === b.value) return false;
   return a.value > b.value ? isBeyondNoise(a, b, Z95) : isBeyondNoise(b, a, Z95);
 }
 
-function differenceOf(row: string, { observedAs, unit }: Figure, ...sides: [Reading | undefined, Reading | undefined]): ObservedDifference {
+function differenceOf(
+  row: string,
+  { observedAs, unit }: ReportedMetric,
+  ...sides: [MetricValue | undefined, MetricValue | undefined]
+): ObservedDifference {
   const [a = null, b = null] = sides.map((reading) => reading && { value: reading.value, bound: reading.bound?.side ?? null });
   return { row, figure: observedAs, unit, a, b };
 }

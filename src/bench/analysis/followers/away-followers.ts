@@ -1,6 +1,6 @@
 /** Marks the greatest lag of a follower that was down, paused or cut off, so that it is not taken for the lag of the followers that work. */
 import type { Ms } from '../../../lib/units.ts';
-import type { BenchResult, Mark, QuorumResult, RunResult } from '../schemas/result-schema.ts';
+import type { BenchResult, Mark, Row, RunResult } from '../schemas/result-schema.ts';
 import type { PeakLag } from './lag.ts';
 
 /** A part of the run with one leader. */
@@ -21,7 +21,7 @@ export function withAway(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, 
 
 /** Marks the lags of all rows. Those of phases are marked in timeline.ts. */
 export function addAwayFollowers(result: RunResult): RunResult {
-  const markRow = (row: QuorumResult, { cluster }: BenchResult): QuorumResult => {
+  const markRow = (row: Row, { cluster }: BenchResult): Row => {
     if (row.lag === undefined) return row;
     const period = { fromMs: row.began_ms, toMs: row.ended_ms, leader: row.leaders?.at(-1) ?? cluster.leader };
     // A follower of a running cluster may have been down before the run.

@@ -7,7 +7,7 @@
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
-import type { QuorumResult } from '../schemas/result-schema.ts';
+import type { Row } from '../schemas/result-schema.ts';
 import { ROUNDING_MS } from './trace-parity.ts';
 
 interface Message {
@@ -20,7 +20,7 @@ interface Message {
  * Returns undefined unless the trace has every write of the load. A failed write has no version by which to find it there. Followers that
  * did not get every write as a message, for example because they were down, are left out.
  */
-export function reorderingOf(samples: readonly Sample[], trace: readonly WriteTrace[]): QuorumResult['reordering'] {
+export function reorderingOf(samples: readonly Sample[], trace: readonly WriteTrace[]): Row['reordering'] {
   const traced = new Map(trace.map((write) => [write.version, write]));
   const writes = measured(samples, 'put').map((sample) => ({ sample, write: traced.get(sample.version ?? '') }));
   const total = { messages: 0, out_of_order: 0, values: 0, wrong_values: 0 };

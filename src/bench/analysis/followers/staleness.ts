@@ -11,7 +11,7 @@ import type { Ms } from '../../../lib/units.ts';
 import type { DumpedRow } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { Bound } from '../metrics/bound.ts';
-import type { RowFigures } from '../schemas/result-schema.ts';
+import type { RowValues } from '../schemas/result-schema.ts';
 
 /** Its times are on the clock of the reads. */
 export interface AcknowledgedWrite {
@@ -84,6 +84,6 @@ export function staleBound(unjudged = 0): Bound | null {
 }
 
 /** Returns true if most reads of a row found no value. They count as fresh, so its stale share says little. */
-export function foundFewValues({ reads }: Pick<RowFigures, 'reads'>): boolean {
+export function foundFewValues({ reads }: Pick<RowValues, 'reads'>): boolean {
   return reads !== null && (reads.without_value ?? 0) > reads.successes / 2;
 }

@@ -3,7 +3,7 @@
  * docs/scenario-reference.md read that entry, and have no list of their own.
  */
 
-import type { ParityColumn, QuorumResult } from '../schemas/result-schema.ts';
+import type { ParityColumn, Row } from '../schemas/result-schema.ts';
 import type { FindingKind } from '../verdict/finding.ts';
 import type { Bound } from './bound.ts';
 import { judge, type Lookup, type Term, type Threshold, termNamed, termsIn, type Value } from './threshold.ts';
@@ -43,8 +43,8 @@ export interface Metric<Data = never> extends Term {
 /** What a threshold was judged on. */
 export interface Scope {
   /** Its own rows, and all rows of their load. Both are empty unless it is about a load. */
-  readonly rows: readonly QuorumResult[];
-  readonly rowsOfLoad: readonly QuorumResult[];
+  readonly rows: readonly Row[];
+  readonly rowsOfLoad: readonly Row[];
   /** The comparisons of the replicas in its step. */
   readonly comparisons: readonly ParityColumn[];
 }

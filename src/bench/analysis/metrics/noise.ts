@@ -5,7 +5,7 @@
 import { normalQuantile } from '../../../lib/normal.ts';
 import { newcombe, Z95 } from '../../stats/confidence-intervals.ts';
 import { BATCHES } from '../../stats/statistics.ts';
-import type { Line, Reading } from './line.ts';
+import type { Measurement, MetricValue } from './measurement.ts';
 
 /** Means and rates that differ by less than this share count as equal. */
 export const NEARLY_EQUAL = 0.1;
@@ -27,30 +27,30 @@ export function zAmong(lines: number): number {
 }
 
 /** Takes half a request off a count. Without this correction, one failure among three requests would exceed a share of 2 %. */
-export function withContinuityCorrection(high: Reading): Reading {
+export function withContinuityCorrection(high: MetricValue): MetricValue {
   const { counts } = high;
   return counts === undefined ? high : { ...high, counts: { ...counts, hits: Math.max(0, counts.hits - 0.5) } };
 }
 
 /** Treats the requests as independent. */
-export function isHigherShare({ counts: high }: Reading, { counts: low }: Reading, z: number): boolean {
+export function isHigherShare({ counts: high }: MetricValue, { counts: low }: MetricValue, z: number): boolean {
   return high !== undefined && low !== undefined && newcombe(low, high, z)[0] > 0;
 }
 
 /** Treats the two means as independent, and allows for an overhead that varies by itself. */
-export function isHigherLatency(high: Reading, low: Reading, z: number): boolean {
-  const noiseMs = Math.hypot(chanceMs(high.line, z), chanceMs(low.line, z));
-  const varyingMs = VARYING_SHARE * Math.max(0, overheadMs(high.line) - noiseMs);
+export function isHigherLatency(high: MetricValue, low: MetricValue, z: number): boolean {
+  const noiseMs = Math.hypot(chanceMs(high.measurement, z), chanceMs(low.measurement, z));
+  const varyingMs = VARYING_SHARE * Math.max(0, overheadMs(high.measurement) - noiseMs);
   return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, noiseMs + varyingMs);
 }
 
-export function isHigherReadLatency(high: Reading, low: Reading): boolean {
+export function isHigherReadLatency(high: MetricValue, low: MetricValue): boolean {
   return (1 - VARYING_SHARE) * high.value > low.value + MIN_READ_CHANGE_MS;
 }
 
 /** Clients that wait for their responses are as uncertain in their rate as in their mean latency. */
-export function isHigherRate(high: Reading, low: Reading, z: number): boolean {
-  const chanceOf = ({ line, value }: Reading): number => {
+export function isHigherRate(high: MetricValue, low: MetricValue, z: number): boolean {
+  const chanceOf = ({ measurement: line, value }: MetricValue): number => {
     const share = chanceMs(line, z) / (line.mean_ms ?? 1);
     return isClosedLoop(line) && Number.isFinite(share) ? share * value : 0;
   };
@@ -58,17 +58,17 @@ export function isHigherRate(high: Reading, low: Reading, z: number): boolean {
 }
 
 /** A lag is no more precise than its polls. */
-export function isHigherLag(high: Reading, low: Reading): boolean {
-  const resolutionMs = Math.max(MIN_LAG_CHANGE_MS, high.line.lag?.poll_ms ?? 0, low.line.lag?.poll_ms ?? 0);
+export function isHigherLag(high: MetricValue, low: MetricValue): boolean {
+  const resolutionMs = Math.max(MIN_LAG_CHANGE_MS, high.measurement.lag?.poll_ms ?? 0, low.measurement.lag?.poll_ms ?? 0);
   return high.value >= MIN_LAG_RATIO * low.value && high.value - low.value >= resolutionMs;
 }
 
-export function isClosedLoop({ conditions }: Line): boolean {
+export function isClosedLoop({ conditions }: Measurement): boolean {
   return conditions?.rate == null;
 }
 
 /** Returns how far the mean may be too low by chance. */
-function chanceMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Line, z: number): number {
+function chanceMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Measurement, z: number): number {
   if (interval == null || meanMs == null) return Number.POSITIVE_INFINITY;
   const freedom = Math.max(1, Math.min(writes - failed, BATCHES) - 1);
   return ((interval[1] - meanMs) * studentOf(z, freedom)) / studentOf(Z95, freedom);
@@ -80,6 +80,6 @@ function studentOf(z: number, freedom: number): number {
 }
 
 /** At quorum 0, a write waits for no follower. Under a fault or with loss, the overhead is unknown, and small beside the waits. */
-function overheadMs({ quorum, mean_ms: meanMs, wholeRow }: Line): number {
+function overheadMs({ quorum, mean_ms: meanMs, wholeRow }: Measurement): number {
   return quorum === 0 ? (meanMs ?? 0) : Math.max(0, wholeRow?.overhead_ms?.mean ?? 0);
 }

@@ -1,15 +1,15 @@
-/** What an entry of row-metrics.ts or figures.ts consists of, and the members that several entries share. */
+/** What an entry of row-metrics.ts or reported-metrics.ts consists of, and the members that several entries share. */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { foundFewValues } from '../followers/staleness.ts';
-import type { RowFigures } from '../schemas/result-schema.ts';
+import type { RowValues } from '../schemas/result-schema.ts';
 import type { Metric } from './metric.ts';
 
 /** A row, and the raw data that only its thresholds get. */
 export interface RowEvidence {
-  readonly row: RowFigures;
+  readonly row: RowValues;
   /** How long each successful write took, and each failed one, in ms and in any order. */
   readonly latencies: readonly number[];
   readonly failures?: readonly number[];
@@ -34,7 +34,7 @@ export interface RowMetric extends Metric<RowEvidence> {
   /** `figure` is the name in `compare`, and `statistic` the mean or a percentile. Its interval needs `minWrites` successful writes. */
   readonly comparedLatencies?: readonly { readonly figure: string; readonly statistic: 'mean' | number; readonly minWrites: number }[];
   /** `noun` completes "run b has more …". `count` gets the requests of a row, and the row unless the run ended before it had one. */
-  readonly comparedShare?: { readonly noun: string; readonly count: (requests: readonly Sample[], row?: RowFigures) => Trials };
+  readonly comparedShare?: { readonly noun: string; readonly count: (requests: readonly Sample[], row?: RowValues) => Trials };
 }
 
 export const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
@@ -68,7 +68,7 @@ export function withoutSuspension(evidence: RowEvidence): RowEvidence | null {
   return { ...evidence, failures: otherFailures, row: { ...withSuspendedAsSuccesses(row), reads } };
 }
 
-function withSuspendedAsSuccesses<Counts extends Pick<RowFigures, 'successes' | 'fails' | 'suspended_fails'>>(counts: Counts): Counts {
+function withSuspendedAsSuccesses<Counts extends Pick<RowValues, 'successes' | 'fails' | 'suspended_fails'>>(counts: Counts): Counts {
   const { successes, fails, suspended_fails: suspended = 0 } = counts;
   return { ...counts, successes: successes + suspended, fails: fails - suspended };
 }

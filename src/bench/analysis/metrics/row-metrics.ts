@@ -1,6 +1,6 @@
 /**
  * The metrics of a row of a load, in the order of their columns. metric.ts explains the members of an entry. The entries of the metrics
- * that reports show are in figures.ts.
+ * that reports show are in reported-metrics.ts.
  *
  * To add a metric, compute it in summarize-row.ts, store it in an optional member of the row in sweep-schema.ts, and append an entry.
  * Its `column` puts it into summary.csv, and its `compared…` member into `compare`. `npm run test:update test/docs/readme` adds it to the manual.
@@ -14,11 +14,11 @@ import type { Trials } from '../../stats/confidence-intervals.ts';
 import { summarise } from '../../stats/statistics.ts';
 import { staleBound } from '../followers/staleness.ts';
 import { totalOf } from '../loads.ts';
-import { hasOnlyFailures } from '../rows/row-figures.ts';
-import type { RowFigures } from '../schemas/result-schema.ts';
+import { hasOnlyFailures } from '../rows/row-values.ts';
+import type { RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
-import { FIGURES } from './figures.ts';
 import type { Scope } from './metric.ts';
+import { REPORTED_METRICS } from './reported-metrics.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
 import { STATUSES, uncomparedAt, worstStatus } from './step-metrics.ts';
 
@@ -40,7 +40,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     value: ({ row }) => row.fails,
     comparedShare: { noun: 'failed writes', count: failedOrDropped },
   },
-  FIGURES.failed,
+  REPORTED_METRICS.failed,
   {
     names: ['ok'],
     meaning: 'number of acknowledged writes',
@@ -50,7 +50,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     better: 'more',
     value: ({ row }) => row.successes,
   },
-  FIGURES.latency,
+  REPORTED_METRICS.latency,
   {
     names: ['med', 'median'],
     meaning: 'median latency',
@@ -91,7 +91,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
       { figure: 'p(99)', statistic: 99, minWrites: 100 },
     ],
   },
-  FIGURES.throughput,
+  REPORTED_METRICS.throughput,
   {
     names: ['model'],
     meaning: 'mean latency that the distributions of the delays predict',
@@ -158,7 +158,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     covers: 'dropped_requests',
     value: ({ row }) => row.dropped,
   },
-  FIGURES.lost,
+  REPORTED_METRICS.lost,
   {
     names: ['failed_max'],
     meaning: 'longest time until a failed write got its response; 0 if none failed',
@@ -166,7 +166,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     whenSlow: 'higher',
     value: ({ row, failures = [] }) => percentileOf(failures, 100) ?? (row.fails === 0 ? 0 : null),
   },
-  FIGURES.outage,
+  REPORTED_METRICS.outage,
   {
     names: ['level'],
     meaning: 'number of followers that were in sync at the last acknowledgement',
@@ -192,8 +192,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
     ...READ_FAILURES,
     value: ({ row }) => row.reads?.fails ?? 0,
   },
-  FIGURES.failedReads,
-  FIGURES.readLatency,
+  REPORTED_METRICS.failedReads,
+  REPORTED_METRICS.readLatency,
   {
     names: ['reads_p95'],
     meaning: '95th percentile of the latency of reads',
@@ -239,8 +239,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
     value: ({ row }) => row.reads?.stale ?? null,
     bound: ({ row }) => staleBound(row.reads?.unjudged),
   },
-  FIGURES.stale,
-  FIGURES.lag,
+  REPORTED_METRICS.stale,
+  REPORTED_METRICS.lag,
 ];
 
 function percentileOf(values: readonly number[], rank: number): number | null {
@@ -261,7 +261,7 @@ function floorsOf({ trace = [] }: RowEvidence): number[] {
 }
 
 /** Dropped requests have no samples, so they are divided into writes and reads like those that were sent. */
-function failedOrDropped(requests: readonly Sample[], row?: RowFigures): Trials {
+function failedOrDropped(requests: readonly Sample[], row?: RowValues): Trials {
   const writes = measured(requests, 'put');
   const writeShare = writes.length / Math.max(1, writes.length + measured(requests, 'get').length);
   const due = writes.length + Math.ceil((row?.dropped ?? 0) * writeShare);

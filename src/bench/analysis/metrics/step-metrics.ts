@@ -2,8 +2,8 @@
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { list } from '../../../lib/text.ts';
-import { isCompared } from '../rows/row-figures.ts';
-import type { LossAccount, ParityColumn, StalePoint, StaleReads } from '../schemas/result-schema.ts';
+import { isCompared } from '../rows/row-values.ts';
+import type { LossTotal, ParityColumn, StalePoint, StaleReads } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
 import type { Metric, Scope } from './metric.ts';
 import type { Value } from './threshold.ts';
@@ -145,7 +145,7 @@ export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
 
 const MORE_LOST_IN_TOTAL: Bound = { side: 'lower', doubt: 'whether more writes were lost' };
 
-export const ACCOUNT_METRICS: readonly Metric<LossAccount>[] = [
+export const LOSS_TOTAL_METRICS: readonly Metric<LossTotal>[] = [
   {
     names: ['lost_total'],
     meaning: 'number of acknowledged writes of all steps that [were lost](verdicts.md#lost-writes)',

@@ -9,7 +9,7 @@ import { expectedKth } from '../../stats/order-statistic.ts';
 import { hadBusyMachine } from '../compare/bounds.ts';
 import { type Caveat, reliabilityOf } from '../rows/caveats.ts';
 import { withBatchInterval } from '../rows/figure-limits.ts';
-import type { BenchResult, LabResult, QuorumResult } from '../schemas/result-schema.ts';
+import type { BenchResult, LabResult, Row } from '../schemas/result-schema.ts';
 import { type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf, predictedLatencyMs } from './infer-fan-out.ts';
 
 /** The mean of fewer writes varies too much for a fit. */
@@ -19,7 +19,7 @@ const FAR = 0.2;
 
 export interface LabCurve extends FanOutEvidence {
   /** The rows that are reliable enough for the fit. */
-  readonly rows: readonly QuorumResult[];
+  readonly rows: readonly Row[];
   /** How the leader seems to send a write to its followers; null if no curve fits. */
   readonly fanOut: FanOut | null;
 }
@@ -40,12 +40,12 @@ export function labCurveOf(lab: LabFindings, { results, cluster, workload }: Ben
 }
 
 /** The fit is repeated after each row, so a caveat from an earlier fit does not exclude a row. */
-function isFitForCurve({ successes, caveats }: QuorumResult): boolean {
+function isFitForCurve({ successes, caveats }: Row): boolean {
   return successes >= MIN_WRITES && caveats.every(({ code }) => code === 'above_curve');
 }
 
 /** Returns the rows of a sweep. Those that are far above the curve that fits, on a busy machine, are inconclusive. */
-export function judgedByCurve(lab: LabFindings, sweep: BenchResult): QuorumResult[] {
+export function judgedByCurve(lab: LabFindings, sweep: BenchResult): Row[] {
   const curve = labCurveOf(lab, sweep);
   return sweep.results.map((row) => {
     if (!curve.rows.includes(row)) return row;
@@ -57,12 +57,12 @@ export function judgedByCurve(lab: LabFindings, sweep: BenchResult): QuorumResul
 }
 
 /** Returns the rows that are far above, or far below, the model of a correct leader. */
-export function farFromModel(curve: LabCurve, side: 'above' | 'below'): QuorumResult[] {
+export function farFromModel(curve: LabCurve, side: 'above' | 'below'): Row[] {
   if (curve.delays.length === 0) return [];
   return curve.rows.filter((row) => sideOf(row, expectedKth(curve.delays, row.quorum), curve) === side);
 }
 
-function sideOf(row: QuorumResult, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
+function sideOf(row: Row, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
   const interval = withBatchInterval(row).ci95_ms;
   if (interval === null) return 'near';
   const farMs = FAR * Math.max(curveMs, meanDelayOf(evidence));

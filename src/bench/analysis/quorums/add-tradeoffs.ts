@@ -1,8 +1,8 @@
 /** Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts). */
 
 import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
-import { toleratedOutagesIn } from '../rows/row-figures.ts';
-import type { BenchResult, DatabaseResult, QuorumResult, QuorumTradeoffs, RunResult } from '../schemas/result-schema.ts';
+import { toleratedOutagesIn } from '../rows/row-values.ts';
+import type { BenchResult, DatabaseResult, QuorumTradeoffs, Row, RunResult } from '../schemas/result-schema.ts';
 import { existingAdvice, type Placement } from './advice.ts';
 import { computeTradeoffs, type MeasuredCost } from './quorum-tradeoffs.ts';
 import { followerIds, observedSlowFollower } from './slow-follower.ts';
@@ -43,7 +43,7 @@ function withObservedOutages(answer: QuorumTradeoffs, { results }: BenchResult):
   return { ...answer, quorums };
 }
 
-function costOf({ quorum, verdict, row_locks_ms: locksMs = 0 }: QuorumResult, samples: readonly Sample[]): MeasuredCost {
+function costOf({ quorum, verdict, row_locks_ms: locksMs = 0 }: Row, samples: readonly Sample[]): MeasuredCost {
   const writes = inOrderOfDraws(measured(samples, 'put'));
   return {
     quorum,

@@ -4,7 +4,7 @@
  */
 import { reliabilityOf } from '../rows/caveats.ts';
 import { withBatchInterval } from '../rows/figure-limits.ts';
-import type { LabResult, QuorumResult } from '../schemas/result-schema.ts';
+import type { LabResult, Row } from '../schemas/result-schema.ts';
 
 /** The intervals of the two means must be this factor apart, because the speed of a machine also changes between rows. */
 const MIN_RISE = 1.05;
@@ -16,7 +16,7 @@ export function isQuorumRequested(lab: QuorumSource): boolean {
 }
 
 /** Returns true if several quorums were requested and measured, and their latencies do not confirm them. */
-export function showsNoEffect(lab: QuorumSource, rows: readonly QuorumResult[]): boolean {
+export function showsNoEffect(lab: QuorumSource, rows: readonly Row[]): boolean {
   const measured = rows
     .filter(({ successes }) => successes > 0)
     .map(withBatchInterval)
@@ -28,7 +28,7 @@ export function showsNoEffect(lab: QuorumSource, rows: readonly QuorumResult[]):
 }
 
 /** Returns the rows, marked if their quorums show no effect. A later row can remove the mark from earlier ones. */
-export function judgedByEffect(lab: QuorumSource, rows: readonly QuorumResult[]): QuorumResult[] {
+export function judgedByEffect(lab: QuorumSource, rows: readonly Row[]): Row[] {
   const marks = showsNoEffect(lab, rows) ? [{ code: 'quorum_unconfirmed' } as const] : [];
   return rows.map((row) => {
     if (row.successes === 0) return row;

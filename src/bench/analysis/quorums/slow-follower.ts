@@ -2,7 +2,7 @@
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { type DelayPlan, delaysOf, recordedDelays } from '../../../lib/delay-plan.ts';
 import { meanOf } from '../../../lib/distribution.ts';
-import type { BenchCluster, QuorumResult } from '../schemas/result-schema.ts';
+import type { BenchCluster, Row } from '../schemas/result-schema.ts';
 
 /** A follower is named as the slow one if its mean delay is at least this many times that of the next faster one. */
 const FAR_BEHIND = 1.5;
@@ -37,7 +37,7 @@ export function awaitedFollower(trace: readonly WriteTrace[], quorum: number): s
 }
 
 /** Returns the slow follower by the delays, unless the trace of the row shows that its writes did not wait for that one. */
-export function observedSlowFollower({ quorum, delay, waited_for: observed }: QuorumResult, ids: readonly string[]): string | null {
+export function observedSlowFollower({ quorum, delay, waited_for: observed }: Row, ids: readonly string[]): string | null {
   const expected = slowFollower(quorum, recordedDelays(delay), ids);
   return observed === undefined || observed === expected ? expected : null;
 }

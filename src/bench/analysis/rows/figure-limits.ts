@@ -2,7 +2,7 @@
 import { latencyOf, type Sample } from '../../../store/client/sample.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { areCorrelated } from '../../stats/correlated.ts';
-import type { QuorumResult } from '../schemas/result-schema.ts';
+import type { Row } from '../schemas/result-schema.ts';
 
 /** Clients that waited for responses during less of the load than this were idle enough to distort its rate. */
 const MIN_OCCUPIED = 0.6;
@@ -32,15 +32,12 @@ export function isMostlyRampDown(samples: readonly Sample[]): boolean {
  * If slow writes follow each other, the `usual` 95 % interval of the mean is too narrow. The row then shows none, and keeps it in
  * `batch_ci95_ms`. Returns these two members, or null if the usual interval holds.
  */
-export function correlatedInterval(
-  latencies: readonly number[],
-  usual: Interval | null,
-): Pick<QuorumResult, 'ci95_ms' | 'batch_ci95_ms'> | null {
+export function correlatedInterval(latencies: readonly number[], usual: Interval | null): Pick<Row, 'ci95_ms' | 'batch_ci95_ms'> | null {
   if (usual === null || usual[1] < NEGLIGIBLE_RATIO * usual[0]) return null;
   return areCorrelated(latencies) ? { ci95_ms: null, batch_ci95_ms: usual } : null;
 }
 
 /** Puts a withdrawn interval back, to compare the rows of one run. Without any, no row with a growing queue would count as slower. */
-export function withBatchInterval<Row extends Pick<QuorumResult, 'ci95_ms' | 'batch_ci95_ms'>>(row: Row): Row {
+export function withBatchInterval<Row extends Pick<Row, 'ci95_ms' | 'batch_ci95_ms'>>(row: Row): Row {
   return { ...row, ci95_ms: row.batch_ci95_ms ?? row.ci95_ms };
 }

@@ -3,7 +3,7 @@
  * too few values is marked in its cell; and neighbouring quorums whose means cannot be distinguished are listed.
  */
 import { percentileRank } from '../../../lib/quantile.ts';
-import type { Phase, QuorumResult, ReadResult } from '../schemas/result-schema.ts';
+import type { Phase, ReadResult, Row } from '../schemas/result-schema.ts';
 import { type Caveat, type Reliability, reliabilityOf } from './caveats.ts';
 
 /**
@@ -21,7 +21,7 @@ const STANDSTILL_MS = 1_000;
 export const MAX_FAILED_SHARE = 0.01;
 
 type JudgedRow = Pick<
-  QuorumResult,
+  Row,
   | 'quorum'
   | 'requests'
   | 'successes'
@@ -106,9 +106,7 @@ export function thinFields(percentiles: Readonly<Record<string, number>>, n = 0)
  * Returns the pairs of neighbouring quorums whose confidence intervals of the mean overlap. This is cautious: all rows draw the same
  * delays, so a comparison write by write would find more differences.
  */
-export function overlappingQuorums(
-  rows: readonly Pick<QuorumResult, 'quorum' | 'ci95_ms' | 'batch_ci95_ms'>[],
-): (readonly [number, number])[] {
+export function overlappingQuorums(rows: readonly Pick<Row, 'quorum' | 'ci95_ms' | 'batch_ci95_ms'>[]): (readonly [number, number])[] {
   const known = rows.flatMap((row) => {
     const interval = row.batch_ci95_ms ?? row.ci95_ms;
     return interval === null ? [] : [{ quorum: row.quorum, ci95_ms: interval }];

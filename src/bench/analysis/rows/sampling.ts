@@ -2,8 +2,8 @@
 import { listDelays, recordedDelays } from '../../../lib/delay-plan.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import { mean } from '../../stats/statistics.ts';
-import type { QuorumResult } from '../schemas/result-schema.ts';
-import { followersOf, isFragment } from './row-figures.ts';
+import type { Row } from '../schemas/result-schema.ts';
+import { followersOf, isFragment } from './row-values.ts';
 
 /** The number of evenly spaced quantiles that stand for the distribution. They give its spread within 1 % for uniform delays. */
 const QUANTILES = 100;
@@ -11,12 +11,12 @@ const QUANTILES = 100;
 const MIN_DISTANCE_MS = 0.01;
 
 /** The writes that failed, or that Ctrl-C cut off, are those with the longest delays. The others are then short, but not by chance. */
-export function lacksSlowWrites(row: QuorumResult): boolean {
+export function lacksSlowWrites(row: Row): boolean {
   return row.fails > 0 || isFragment(row);
 }
 
 /** Returns the distance in standard errors of the model; 0 without a model, and if the sample lacks its slowest writes. */
-export function samplingErrors(row: QuorumResult): number {
+export function samplingErrors(row: Row): number {
   const { model_ms: model, floor_ms: drawn, quorum } = row;
   if (model === null || drawn === null || lacksSlowWrites(row) || Math.abs(drawn - model) < MIN_DISTANCE_MS) return 0;
   // The spread below is that of all followers.

@@ -20,12 +20,12 @@ import { type LagSample, peakLags } from '../followers/lag.ts';
 import { reorderingOf } from '../followers/reordering.ts';
 import { countStale, countUnjudged } from '../followers/staleness.ts';
 import { awaitedFollower } from '../quorums/slow-follower.ts';
-import type { ReadResult, RowFigures } from '../schemas/result-schema.ts';
+import type { ReadResult, RowValues } from '../schemas/result-schema.ts';
 import { longestGap } from '../write-outage.ts';
 import type { Caveat } from './caveats.ts';
 import { correlatedInterval, isMostlyRampDown } from './figure-limits.ts';
-import { toleratedOutagesIn } from './row-figures.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
+import { toleratedOutagesIn } from './row-values.ts';
 
 interface RowInput {
   /** The name of the row, for example `quorum=3`. */
@@ -57,8 +57,8 @@ interface RowInput {
   /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
   readonly isBeyondModel: boolean;
   readonly parityAtLastAck: ParityTotals;
-  readonly cutOff?: RowFigures['cut_off'];
-  readonly parityMethod?: RowFigures['parity_method'];
+  readonly cutOff?: RowValues['cut_off'];
+  readonly parityMethod?: RowValues['parity_method'];
   /** Time from the last answer until all replicas were equal; null if that took too long. */
   readonly settleMs: Ms | null;
   readonly reachableSettleMs?: number | undefined;
@@ -81,12 +81,12 @@ interface RowInput {
   /** The leaders during the load, in order, and the number of acknowledged writes that were lost; absent if that was not checked. */
   readonly leaders?: readonly string[] | undefined;
   readonly hasNewLeader?: boolean;
-  readonly losses?: Pick<RowFigures, 'lost' | 'lost_unprotected'>;
+  readonly losses?: Pick<RowValues, 'lost' | 'lost_unprotected'>;
   /** Number of requests of an open loop that were due but never sent, because too many waited for their answers. */
   readonly dropped: number;
 }
 
-export function summarizeRow(run: RowInput): RowFigures {
+export function summarizeRow(run: RowInput): RowValues {
   const writes = measured(run.samples, 'put');
   const acknowledged = writes.filter((sample) => sample.ok).sort((a, b) => a.startMs - b.startMs);
   const latencies = acknowledged.map(latencyOf);
@@ -180,7 +180,7 @@ function throughputOf({ elapsedMs, offeredMs }: RowInput, acknowledged: readonly
   return periodMs > 0 ? (acknowledged.length / periodMs) * 1000 : 0;
 }
 
-function summarizeReads(samples: readonly Sample[]): Pick<RowFigures, 'reads' | 'reads_by_node'> {
+function summarizeReads(samples: readonly Sample[]): Pick<RowValues, 'reads' | 'reads_by_node'> {
   const reads = measured(samples, 'get');
   if (reads.length === 0) return { reads: null };
   const groups = [...Map.groupBy(reads, ({ node }) => node)];
@@ -203,7 +203,7 @@ function readFigures(reads: readonly Sample[]): ReadResult {
   };
 }
 
-function requestCounts(samples: readonly Sample[]): Pick<RowFigures, 'requests' | 'successes' | 'fails' | 'suspended_fails'> {
+function requestCounts(samples: readonly Sample[]): Pick<RowValues, 'requests' | 'successes' | 'fails' | 'suspended_fails'> {
   const successes = samples.filter((sample) => sample.ok).length;
   const suspended = samples.filter((sample) => sample.wasSuspended).length;
   return { requests: samples.length, successes, fails: samples.length - successes, ...(suspended > 0 && { suspended_fails: suspended }) };
@@ -223,7 +223,7 @@ function latencyFields(latency: LatencySummary | null): Record<keyof typeof LATE
  * Estimates how long writes waited for row locks. A write without contention takes the simulated delays plus the database's overhead,
  * for which the 10th percentile of all overheads is used.
  */
-function estimateRowLockWait(run: RowInput, writes: readonly Sample[], floors: readonly Floor[]): Pick<RowFigures, 'row_locks_ms'> {
+function estimateRowLockWait(run: RowInput, writes: readonly Sample[], floors: readonly Floor[]): Pick<RowValues, 'row_locks_ms'> {
   const modelMs = modelLatencyMs(run);
   if (run.lockedInFlight === undefined || modelMs === null || floors.length === 0) return {};
   const overheads = floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs).sort((a, b) => a - b);

@@ -3,7 +3,7 @@ import { MAX_FAILED_SHARE } from '../rows/row-reliability.ts';
 import type { RunResult } from '../schemas/result-schema.ts';
 import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, findingAt, type Place, WHOLE_RUN } from './finding.ts';
 
-export type Verdict = RunResult['verdict'];
+export type RunVerdict = RunResult['verdict'];
 
 export interface JudgedThreshold extends Place {
   /** The metrics that it names. */
@@ -22,15 +22,15 @@ export interface Policy {
 }
 
 export interface Decision {
-  readonly verdict: Verdict;
+  readonly verdict: RunVerdict;
   /** The worst first, each with the rule that accepts it. */
   readonly findings: readonly Finding[];
 }
 
 interface Consequence {
-  readonly verdict: Verdict;
+  readonly verdict: RunVerdict;
   /** The verdict of a scenario, if it is another one. */
-  readonly inScenario?: Verdict;
+  readonly inScenario?: RunVerdict;
   readonly acceptedBy: readonly Acceptance[];
 }
 

@@ -3,7 +3,7 @@ import { count } from '../../../lib/text.ts';
 import { staleBound } from '../followers/staleness.ts';
 import type { Load } from '../loads.ts';
 import { type Caveat, reasonsWhere } from '../rows/caveats.ts';
-import type { QuorumResult } from '../schemas/result-schema.ts';
+import type { Row } from '../schemas/result-schema.ts';
 import { type Finding, failedRequests, findingAt, type Place, wholeStep } from './finding.ts';
 
 /** These caveats are findings of their own kind. */
@@ -33,21 +33,21 @@ function failedWrites({ rows }: Load): Finding[] {
   return findings;
 }
 
-function failedReads(row: QuorumResult): Finding[] {
+function failedReads(row: Row): Finding[] {
   return row.reads === null ? [] : failedRequests(placeOf(row), 'read', row.reads.fails, row.reads.requests);
 }
 
-function unjudgedReads(row: QuorumResult): Finding[] {
+function unjudgedReads(row: Row): Finding[] {
   const bound = staleBound(row.reads?.unjudged);
   return bound === null ? [] : [findingAt(placeOf(row), 'unchecked', bound.doubt)];
 }
 
-function unreliableMean(row: QuorumResult): Finding[] {
+function unreliableMean(row: Row): Finding[] {
   const [reason] = reasonsWhere(row, ({ code }) => !COUNTED_CAVEATS.includes(code));
   return reason === undefined ? [] : [findingAt(placeOf(row), 'unreliable_mean', reason)];
 }
 
-function placeOf({ load, row }: QuorumResult): Place {
+function placeOf({ load, row }: Row): Place {
   return { step: load.name, row };
 }
 

@@ -4,7 +4,7 @@ import { isDisturbed, type Run, withLoads } from '../loads.ts';
 import { withBound } from '../metrics/bound.ts';
 import type { Scope } from '../metrics/metric.ts';
 import { ROW_METRICS } from '../metrics/row-metrics.ts';
-import { ACCOUNT_METRICS, PARITY_METRICS, STALE_METRICS, uncomparedAt } from '../metrics/step-metrics.ts';
+import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS, uncomparedAt } from '../metrics/step-metrics.ts';
 import { termsIn } from '../metrics/threshold.ts';
 import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
 import { chaosFindings } from './chaos-findings.ts';
@@ -80,7 +80,7 @@ function policyOf(run: Measured, accepted: Accepted): Policy {
 
 /** Finds the place and the metrics of an expectation. Its subject is the run, a point of stale reads, a parity step, a load or a row. */
 export function resolveThreshold({ step: subject, threshold, is_met: isMet }: ExpectationResult, run: Measured): JudgedThreshold {
-  if (subject === WHOLE_RUN) return { ...wholeStep(subject), metrics: termsIn(threshold, ACCOUNT_METRICS), isMet };
+  if (subject === WHOLE_RUN) return { ...wholeStep(subject), metrics: termsIn(threshold, LOSS_TOTAL_METRICS), isMet };
   const reads = run.stale_reads.find(({ points }) => points.some(({ row }) => row === subject));
   if (reads !== undefined) return { step: reads.name, row: subject, metrics: termsIn(threshold, STALE_METRICS), isMet };
   const isParityStep = run.parity.some(({ step, moment }) => step === subject && moment === 'looked');

@@ -18,7 +18,7 @@ import { LeaderHistory, threatTo } from './leader-history.ts';
 import { type LeaderRows, LossProof, type Traits } from './loss-proof.ts';
 import { SnapshotChain } from './snapshot-chain.ts';
 
-export interface Reading {
+export interface LeaderSnapshot {
   readonly atMs: Ms;
   readonly epoch: number;
   readonly rows: LeaderRows;
@@ -33,7 +33,7 @@ export interface LossPeriod {
 }
 
 /** The last final reading. */
-interface Settlement extends Omit<Reading, 'isFinal'> {
+interface Settlement extends Omit<LeaderSnapshot, 'isFinal'> {
   /** How many of `LeaderHistory.changes` came before it. */
   readonly changes: number;
 }
@@ -139,7 +139,7 @@ export class WriteLedger {
   }
 
   /** Returns what a reading proves, or without one, what the versions and snapshots prove. Only a final reading settles the fates. */
-  judge(reading: Reading | null): LossProof {
+  judge(reading: LeaderSnapshot | null): LossProof {
     const proof = new LossProof({
       traits: this.#traits,
       history: this.history,
@@ -221,7 +221,7 @@ export class WriteLedger {
     return isDurable || this.history.restartSince(this.#settled.atMs) === undefined;
   }
 
-  #settle(proof: LossProof, { atMs, epoch, rows }: Reading): void {
+  #settle(proof: LossProof, { atMs, epoch, rows }: LeaderSnapshot): void {
     const lost = this.closeLost(proof);
     // Any loss shows that the quorum cannot be relied on in this run.
     const isQuorumReliable = this.#hasOwnGuarantees && lost.length === 0;

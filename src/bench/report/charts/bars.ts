@@ -1,8 +1,8 @@
 /** The bar charts of a sweep: one figure of each row, and the state of the replicas at the last acknowledgement. */
 
 import { capitalised } from '../../../lib/text.ts';
-import type { Figure } from '../../analysis/metrics/figures.ts';
-import { followersOf, hasOnlyFailures } from '../../analysis/rows/row-figures.ts';
+import type { ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
+import { followersOf, hasOnlyFailures } from '../../analysis/rows/row-values.ts';
 import { sweepCaption } from '../captions.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { Facts } from '../sweep-analysis.ts';
@@ -17,7 +17,7 @@ import { sweptBands } from './swept-axis.ts';
 /** Narrower bars have no room for words, in px with the gap beside them. */
 const MIN_WORDED_BAR = 66;
 
-export function barsPanel(facts: Facts, figure: Figure): Panel {
+export function barsPanel(facts: Facts, figure: ReportedMetric): Panel {
   const bars = facts.rows.map((row) => barOf(row, figure));
   const caveat = facts.rows.some((row) => pointOf(row, figure)?.mark) ? ` · ${CAVEAT_MARK} not reliable` : '';
   return {
@@ -28,7 +28,7 @@ export function barsPanel(facts: Facts, figure: Figure): Panel {
   };
 }
 
-function barOf(row: SweptRow, figure: Figure): Bar {
+function barOf(row: SweptRow, figure: ReportedMetric): Bar {
   const { x } = row;
   const point = pointOf(row, figure);
   if (point !== null) return { x, height: point.ms, text: pointText(point, formatOf(figure)), color: COLORS.measured };

@@ -1,35 +1,35 @@
 /** The figures of a row as charts draw them. A share is drawn in %. */
 
-import { FIGURES, type Figure } from '../../analysis/metrics/figures.ts';
-import { lineOfRow } from '../../analysis/metrics/line.ts';
+import { toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { REPORTED_METRICS, type ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
 import { figure, latencyText, ms } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import type { Point } from './series.ts';
 
 /** Returns null if the row lacks the figure. The layers of all charts read the value from `ms`, whatever its unit is. */
-export function pointOf(row: SweptRow, entry: Figure): Point | null {
-  const reading = entry.read(lineOfRow(row));
+export function pointOf(row: SweptRow, entry: ReportedMetric): Point | null {
+  const reading = entry.read(toMeasurement(row));
   if (reading === null) return null;
   const value = entry.unit === 'share' ? 100 * reading.value : reading.value;
   return { x: row.x, ms: value, isOpen: reading.bound !== null, mark: reading.isUnreliable ? CAVEAT_MARK : '' };
 }
 
 /** Returns what a reader needs besides the value, like `n4, down`. */
-export function noteOf(row: SweptRow, entry: Figure): string | null {
-  const { lag } = lineOfRow(row);
-  return entry === FIGURES.lag && lag?.max_ms != null && lag.away !== undefined ? `${lag.node}, ${lag.away}` : null;
+export function noteOf(row: SweptRow, entry: ReportedMetric): string | null {
+  const { lag } = toMeasurement(row);
+  return entry === REPORTED_METRICS.lag && lag?.max_ms != null && lag.away !== undefined ? `${lag.node}, ${lag.away}` : null;
 }
 
 /** Formats the value of a point. The axis has the unit of a rate. */
-export function formatOf({ unit, isLatency }: Figure): (value: number) => string {
+export function formatOf({ unit, isLatency }: ReportedMetric): (value: number) => string {
   if (unit === 'share') return (value) => `${figure(value)} %`;
   if (unit === 'ms') return isLatency ? latencyText : ms;
   return unit === 'count' ? String : figure;
 }
 
 /** Returns the legend for the notes of these rows, like `Greatest lag of a follower: n4, down`. */
-export function noteLegend(rows: readonly SweptRow[], entry: Figure): string[] {
+export function noteLegend(rows: readonly SweptRow[], entry: ReportedMetric): string[] {
   const notes = new Set(rows.flatMap((row) => noteOf(row, entry) ?? []));
   return notes.size === 0 ? [] : [`${entry.title}: ${[...notes].join('; ')}`];
 }

@@ -1,7 +1,7 @@
 /** The line chart of latency against the write quorum, or against another parameter of a sweep. */
 
 import { isDisturbed } from '../../analysis/loads.ts';
-import { halfInterval } from '../../analysis/rows/row-figures.ts';
+import { halfInterval } from '../../analysis/rows/row-values.ts';
 import { sweepCaption } from '../captions.ts';
 import { describeTrend } from '../explain/latency.ts';
 import { latencyText, ms } from '../format.ts';

@@ -1,7 +1,7 @@
 /** Line charts of sweeps of one parameter, with a panel for each figure. A series has its single runs behind the pooled lines. */
 
 import { list } from '../../../lib/text.ts';
-import { FIGURES, type Figure, type FigureName } from '../../analysis/metrics/figures.ts';
+import { REPORTED_METRICS, type ReportedMetric, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
@@ -26,7 +26,7 @@ export interface PlottedSweeps {
 export function seriesChart(plotted: PlottedSweeps, finding: string): Chart {
   const name = 'latency-vs-quorum';
   const rows = plotted.sweeps.flatMap(({ results }) => results);
-  if (rows.every(({ reads }) => reads === null)) return chart(name, { ...figurePanel(plotted, FIGURES.latency), title: finding });
+  if (rows.every(({ reads }) => reads === null)) return chart(name, { ...figurePanel(plotted, REPORTED_METRICS.latency), title: finding });
   return panelsChart(name, 'Writes, reads and lag', plotted, ['latency', 'stale', 'readLatency', 'lag']);
 }
 
@@ -36,8 +36,8 @@ export function tradeoffChart(prefix: string, plotted: PlottedSweeps): Chart {
 }
 
 /** A figure that no row has gets no panel. */
-function panelsChart(name: string, title: string, plotted: PlottedSweeps, names: readonly FigureName[]): Chart {
-  const figures = names.map((each) => FIGURES[each]);
+function panelsChart(name: string, title: string, plotted: PlottedSweeps, names: readonly ReportedMetricName[]): Chart {
+  const figures = names.map((each) => REPORTED_METRICS[each]);
   const measured = figures.filter((figure) => plotted.sweeps.some((sweep) => pointsOf(sweep, figure).length > 0));
   const panels = measured.map((figure) => figurePanel(plotted, figure));
   return chartOfPanels(name, title, panels);
@@ -55,7 +55,7 @@ export function chartOfPanels(name: string, title: string, panels: readonly Pane
   return { ...overviewOf(name, { title, subtitle }, panels, height), alt: panels.map(({ alt }) => alt).join(' '), onPage };
 }
 
-export function figurePanel(plotted: PlottedSweeps, figure: Figure): Panel {
+export function figurePanel(plotted: PlottedSweeps, figure: ReportedMetric): Panel {
   const { sweeps, runs, caption } = plotted;
   const { title, axis } = figure;
   const format = formatOf(figure);
@@ -66,13 +66,13 @@ export function figurePanel(plotted: PlottedSweeps, figure: Figure): Panel {
   };
   const strong = sweeps.map((sweep) => lineOf(sweep, 'strong'));
   const faint = runs.map((run) => lineOf(run, 'faint'));
-  const models = figure === FIGURES.latency ? modelsOf(facts.measured) : [];
+  const models = figure === REPORTED_METRICS.latency ? modelsOf(facts.measured) : [];
   const intervals = sweeps.map((sweep) => barsOf(sweep, figure, plotted));
   const legend: string[] = [];
   if (runs.length > 0) legend.push('faint lines: the single runs');
   if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
   if (strong.some(({ points }) => points.some(({ mark }) => mark))) legend.push(`${CAVEAT_MARK} not reliable`);
-  const marksFailures = figure === FIGURES.latency && sweeps.length === 1;
+  const marksFailures = figure === REPORTED_METRICS.latency && sweeps.length === 1;
   if (marksFailures) legend.push(...failureLegend(facts));
   legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), figure));
   const described = strong.map(({ label, points }) =>
@@ -87,15 +87,15 @@ export function figurePanel(plotted: PlottedSweeps, figure: Figure): Panel {
   };
 }
 
-function barsOf(sweep: BenchResult, figure: Figure, { staleIntervals }: PlottedSweeps): ReturnType<typeof intervalsOf> {
-  if (figure === FIGURES.latency) return intervalsOf(factsOf(sweep).measured);
-  if (figure !== FIGURES.stale) return [];
+function barsOf(sweep: BenchResult, figure: ReportedMetric, { staleIntervals }: PlottedSweeps): ReturnType<typeof intervalsOf> {
+  if (figure === REPORTED_METRICS.latency) return intervalsOf(factsOf(sweep).measured);
+  if (figure !== REPORTED_METRICS.stale) return [];
   return rowsInAxisOrder(sweep).flatMap(({ row, x }) => {
     const interval = staleIntervals?.get(row);
     return interval == null ? [] : { x, ms: 100 * interval[0], high: 100 * interval[1] };
   });
 }
 
-function pointsOf(sweep: BenchResult, figure: Figure): Point[] {
+function pointsOf(sweep: BenchResult, figure: ReportedMetric): Point[] {
   return rowsInAxisOrder(sweep).flatMap((row) => pointOf(row, figure) ?? []);
 }

@@ -1,6 +1,6 @@
 /** The charts of a sweep: an overview, and each of its panels as a chart of its own. */
 
-import { FIGURES } from '../../analysis/metrics/figures.ts';
+import { REPORTED_METRICS } from '../../analysis/metrics/reported-metrics.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import { slug } from '../format.ts';
@@ -46,11 +46,11 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
   const histogramsHeight = Math.max(LOW / 2, ROW_HEIGHT * distributions.length);
   const histograms: Drawn[] = distribution === null ? [] : [[`${prefix}latency-distribution`, distribution, histogramsHeight]];
   if (sweep.results.length < 2) return histograms.map((each) => chart(...each));
-  if (hasSuccessor(sweep)) return [chart(`${prefix}${mainChartName(sweep)}`, barsPanel(facts, FIGURES.outage), LOW)];
+  if (hasSuccessor(sweep)) return [chart(`${prefix}${mainChartName(sweep)}`, barsPanel(facts, REPORTED_METRICS.outage), LOW)];
   const panels: Drawn[] = [
     [`${prefix}${mainChartName(sweep)}`, latencyPanel(facts)],
     ...histograms,
-    [`${prefix}throughput`, barsPanel(facts, FIGURES.throughput), LOW],
+    [`${prefix}throughput`, barsPanel(facts, REPORTED_METRICS.throughput), LOW],
   ];
   if (facts.followers > 0) panels.push([`${prefix}parity-at-last-ack`, parityAtLastAck(facts), LOW]);
   const title = `Latency, throughput and parity by ${PARAMETERS[sweep.sweep.parameter].noun}`;

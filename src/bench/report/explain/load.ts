@@ -4,8 +4,8 @@ import { isDisturbed, totalOf } from '../../analysis/loads.ts';
 import { describeLongDelay } from '../../analysis/quorums/quorum-timeout.ts';
 import { shownReasons } from '../../analysis/rows/caveats.ts';
 import { delayCondition } from '../../analysis/rows/row-conditions.ts';
-import { followersOf } from '../../analysis/rows/row-figures.ts';
-import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import { followersOf } from '../../analysis/rows/row-values.ts';
+import type { Row } from '../../analysis/schemas/result-schema.ts';
 import type { Facts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 
@@ -41,7 +41,7 @@ export function explainFailures({ rows }: Pick<Facts, 'rows'>): string | null {
   return [`${causes.join('; ')}.`, ...explainUnreplicated(rows)].join(' ');
 }
 
-export function explainUnreplicated(rows: readonly QuorumResult[]): string[] {
+export function explainUnreplicated(rows: readonly Row[]): string[] {
   const writes = totalOf(rows, 'unreplicated');
   if (writes === 1) return ['1 failed write is unreplicated: committed without its copies.'];
   return writes === 0 ? [] : [`${writes} failed writes are unreplicated: committed without their copies.`];
@@ -59,19 +59,19 @@ function whyQuorumWasMissed(rows: Facts['rows']): string | null {
   return causes.size === 1 ? ([...causes][0] ?? null) : null;
 }
 
-function missingFollowers(row: QuorumResult): string | null {
+function missingFollowers(row: Row): string | null {
   const { unreachable } = row.parity_at_last_ack;
   // The followers were counted after the load, so the number holds only if nothing happened during it.
   const isCause = !isDisturbed(row.load) && unreachable > 0 && followersOf(row) - unreachable < row.quorum;
   return isCause ? `${unreachable} of ${count(followersOf(row), 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable` : null;
 }
 
-function suspension({ fails, suspended_fails: suspended }: QuorumResult): string | null {
+function suspension({ fails, suspended_fails: suspended }: Row): string | null {
   return suspended === fails ? 'they timed out while kvctl was suspended' : null;
 }
 
 /** The rows of a sweep may have different delays, so the sentence names those of all rows that missed their quorum. */
-function longDelay({ quorum_timeout: timeout }: QuorumResult, missed: readonly QuorumResult[]): string | null {
+function longDelay({ quorum_timeout: timeout }: Row, missed: readonly Row[]): string | null {
   if (timeout === undefined) return null;
   const delays = new Set(missed.map(({ delay }) => delayCondition(delay)));
   const cause = describeLongDelay([...delays], timeout.ms);

@@ -2,7 +2,7 @@
 import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { isSlower, quorumAgainstZone, type Recommendation, recommend, toleratedFailures } from '../../analysis/quorums/recommendation.ts';
-import type { BenchResult, QuorumResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, QuorumTradeoffs, Row } from '../../analysis/schemas/result-schema.ts';
 import type { Headline } from '../document.ts';
 import { hasSettingsTable } from '../tables/advice-tables.ts';
 import { explainChoice, explainObstacle } from './advice.ts';
@@ -21,7 +21,7 @@ export function isRecommendationAsked(answer: QuorumTradeoffs | undefined): bool
 }
 
 /** @param rows the rows that were measured, which show whether followers were unreachable */
-export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly QuorumResult[] = []): Headline {
+export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly Row[] = []): Headline {
   const { advice } = answer;
   const basis = answer.source === 'model' ? basisOf(answer) : '';
   const unreachableAt = (wanted: number): number => rows.find(({ quorum }) => quorum === wanted)?.parity_at_last_ack.unreachable ?? 0;
@@ -63,7 +63,7 @@ function basisOf({ store = 'sqlite' }: QuorumTradeoffs): string {
 }
 
 /** Gives the reason for the choice in one line. A quorum survives failures if writes can go on and no acknowledged write is lost. */
-function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, rows: readonly QuorumResult[]): string {
+function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, rows: readonly Row[]): string {
   const { followers, leader_zone: zone } = answer;
   const survived = (quorum: number): number => toleratedFailures(answer, quorum);
   const all = Array.from({ length: quorumLimit(answer.store ?? 'sqlite', followers).most }, (_, index) => index + 1);

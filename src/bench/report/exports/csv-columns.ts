@@ -6,8 +6,8 @@ import type { Bound } from '../../analysis/metrics/bound.ts';
 import type { RowEvidence, RowMetric } from '../../analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
 import { termNamed } from '../../analysis/metrics/threshold.ts';
-import { toleratedOutagesIn } from '../../analysis/rows/row-figures.ts';
-import type { LossCount, RowFigures, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
+import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { notBelowZero } from '../../stats/statistics.ts';
 
 export type FlatRow = Readonly<Record<string, string | number | null>>;
@@ -87,7 +87,7 @@ function exactnessOf(losses: LossCount | undefined): number | null {
   return losses === undefined ? null : Number(losses.is_exact);
 }
 
-function columnsWithBound(side: Bound['side'], row: RowFigures): string {
+function columnsWithBound(side: Bound['side'], row: RowValues): string {
   const bounded = ROW_METRICS.filter(
     (metric) => metric.column && typeof cellOf(metric, row) === 'number' && metric.bound?.(storedEvidence(row))?.side === side,
   );
@@ -98,18 +98,18 @@ function metrics(...names: readonly string[]): Column[] {
   return names.flatMap((name) => termNamed(ROW_METRICS, name) ?? []);
 }
 
-export function cellsOf(columns: readonly Column[], row: RowFigures): FlatRow {
+export function cellsOf(columns: readonly Column[], row: RowValues): FlatRow {
   return Object.fromEntries(columns.map((each) => [each.column, cellOf(each, row)]));
 }
 
 /** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
-function cellOf({ value }: Column, row: RowFigures): FlatRow[string] {
+function cellOf({ value }: Column, row: RowValues): FlatRow[string] {
   const cell = value(storedEvidence(row), 0);
   if (typeof cell !== 'object' || cell === null) return cell;
   return 'atLeast' in cell ? cell.atLeast : cell.word;
 }
 
 /** A stored row has no single requests. */
-function storedEvidence(row: RowFigures): RowEvidence {
+function storedEvidence(row: RowValues): RowEvidence {
   return { row, latencies: [], atLastAck: [], settled: [] };
 }

@@ -1,5 +1,5 @@
 import { columnsOf } from '../../../lib/csv.ts';
-import type { BenchResult, Parameter, QuorumResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, Parameter, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { RawRequest } from '../input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from '../sweep.ts';
 import { accountCells, cellsOf, type FlatRow, lastColumns, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
@@ -158,7 +158,7 @@ function moreOf({ answer }: BenchResult, quorum: number): FlatRow {
 }
 
 /** Returns the figures of the reads, if any row of the sweep has some, and the last columns. */
-function endOf(result: RunResult, { results }: BenchResult, row: QuorumResult): FlatRow {
+function endOf(result: RunResult, { results }: BenchResult, row: Row): FlatRow {
   const ofReads = results.some(({ reads }) => reads !== null) ? READ_COLUMNS : [];
   return cellsOf([...ofReads, ...lastColumns(result)], row);
 }

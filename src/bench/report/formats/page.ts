@@ -1,5 +1,5 @@
 /** Lays out a report as one web page. */
-import { type Block, type ChartBlock, chartsIn, type Line, type Part, type ReportDocument } from '../document.ts';
+import { type Block, type ChartBlock, chartsIn, type Part, type ReportDocument, type TonedLine } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
 import { fits, mainColumns } from '../tables/table.ts';
@@ -97,7 +97,7 @@ function blockHtml(block: Block, pictures: Pictures, level: 'h2' | 'h3'): string
   }
 }
 
-function listItem({ text, tone }: Line): string {
+function listItem({ text, tone }: TonedLine): string {
   return `<li${tone === undefined ? '' : ` class="${tone}"`}>${escapeHtml(text)}</li>`;
 }
 

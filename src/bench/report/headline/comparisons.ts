@@ -1,14 +1,14 @@
 /** Words the values of the metrics of one experiment, and how they differ. A sentence says what followed what, and claims no cause. */
 
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
+import { REPORTED_METRICS, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { valueText } from '../figure-text.ts';
 import { rangeText } from '../format.ts';
 import { compareLines } from '../loads/differing-figures.ts';
 import { type Experiment, isSingleLoad } from '../loads/experiments.ts';
-import type { Place } from '../loads/measurement.ts';
+import type { Place } from '../loads/placed-measurement.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import {
   type Change,
@@ -39,7 +39,7 @@ export function explainExperiment(experiment: Experiment): string[] {
 }
 
 /** Returns the sentences about one metric, whether or not it is notable; none if it was not measured. */
-export function explainMetric(name: FigureName, experiment: Experiment): string[] {
+export function explainMetric(name: ReportedMetricName, experiment: Experiment): string[] {
   const { measurements } = experiment;
   const metric = { ...compareLines(name, measurements), differences: findDifferences(name, measurements) };
   return metric.readings.length === 0 ? [] : explainMetrics([metric], experiment);
@@ -67,13 +67,13 @@ function describePlaceIn(experiment: Experiment, place: Place): string {
   return describePlace(stepNames(experiment).length === 1 ? { ...place, step: '' } : place);
 }
 
-function describeSubject(name: FigureName, { measurements }: Experiment): string {
+function describeSubject(name: ReportedMetricName, { measurements }: Experiment): string {
   const isBesideReads = name === 'latency' && measurements.some(({ reads }) => reads > 0);
-  return isBesideReads ? `${FIGURES.latency.subject} of a write` : FIGURES[name].subject;
+  return isBesideReads ? `${REPORTED_METRICS.latency.subject} of a write` : REPORTED_METRICS[name].subject;
 }
 
 /** Gives the values of the first series. It also names the others, because a reader would otherwise assume that they do not differ. */
-function describeDifferences(name: FigureName, [first, ...others]: ParallelDifferences, experiment: Experiment): Statement[] {
+function describeDifferences(name: ReportedMetricName, [first, ...others]: ParallelDifferences, experiment: Experiment): Statement[] {
   const describeShared = ({ series }: Difference): string => describePlaceIn(experiment, sharedPlace(series));
   const predicate = first.kind === 'changes' ? describeChanges(name, first.series, first.changes) : describeLevels(name, first);
   const ofFirst = { context: describeShared(first), clause: `${describeSubject(name, experiment)} ${predicate}` };
@@ -83,7 +83,7 @@ function describeDifferences(name: FigureName, [first, ...others]: ParallelDiffe
   return [ofFirst, { context: '', clause: `${verb} ${elsewhere}` }];
 }
 
-function describeChanges(name: FigureName, series: Series, changes: readonly Change[]): string {
+function describeChanges(name: ReportedMetricName, series: Series, changes: readonly Change[]): string {
   const size = ({ before, after }: Change): number => Math.abs(after.value - before.value);
   const largest = changes.toSorted((a, b) => size(b) - size(a)).slice(0, MAX_CHANGES);
   const named = changes.filter((change) => largest.includes(change));
@@ -96,22 +96,22 @@ function describeChanges(name: FigureName, series: Series, changes: readonly Cha
  * Returns `rises from 128 ms to 762 ms after "kill n2"`. Two loads are named, too, because they may have no single event between them.
  * @param previous the change that the sentence names before this one; its value is not repeated
  */
-function describeChange(name: FigureName, { variable }: Series, change: Change, previous: Change | undefined): string {
+function describeChange(name: ReportedMetricName, { variable }: Series, change: Change, previous: Change | undefined): string {
   const { before, after } = change;
   const describeEnd = (end: MeasuredValue): string => {
     const value = describeValue(name, end);
-    return variable.kind === 'step' ? `${value} in "${end.line.place.step}"` : value;
+    return variable.kind === 'step' ? `${value} in "${end.measurement.place.step}"` : value;
   };
   const origin = previous?.after === before ? '' : `from ${describeEnd(before)}`;
-  const event = after.line.event === undefined ? '' : `after "${after.line.event}"`;
+  const event = after.measurement.event === undefined ? '' : `after "${after.measurement.event}"`;
   return joinWords([describeDirection(change), origin, `to ${describeEnd(after)}`, event]);
 }
 
 /** Names the rows of each level together, in the order of the sweep. */
-function describeLevels(name: FigureName, levels: Levels): string {
+function describeLevels(name: ReportedMetricName, levels: Levels): string {
   const { series, low, middle, high } = levels;
   const describeLevel = (level: readonly MeasuredValue[]): string => {
-    const rows = level.map(({ line }) => line);
+    const rows = level.map(({ measurement: line }) => line);
     return `${describeRange(name, level)} ${describeRows(series, rows)}`;
   };
   const trend = findTrend(levels);
@@ -133,11 +133,11 @@ function joinClauses(clauses: readonly string[]): string {
 /** Gives the values of a metric that differs in no series. It neither ranks them nor calls them equal. */
 function describeValues(metric: NamedMetric, experiment: Experiment): string {
   const { name, readings: values, isDiffering } = metric;
-  if (FIGURES[name].countText !== undefined) return describeTotal(metric, experiment);
+  if (REPORTED_METRICS[name].countText !== undefined) return describeTotal(metric, experiment);
   const subject = describeSubject(name, experiment);
   const { lowest, highest } = findExtremes(values);
   const [lowText, highText] = [describeValue(name, lowest), describeValue(name, highest)];
-  if (values.length === 1) return joinWords([subject, 'is', highText, describePlaceIn(experiment, highest.line.place)]);
+  if (values.length === 1) return joinWords([subject, 'is', highText, describePlaceIn(experiment, highest.measurement.place)]);
   const scope = describeScope(values, experiment);
   if (values.every((value) => describeValue(name, value) === highText)) return `${subject} is ${highText} ${scope}`;
   if (values.some(({ bound }) => bound !== null)) return `${subject} reaches ${highText} ${scope}`;
@@ -149,7 +149,7 @@ function describeValues(metric: NamedMetric, experiment: Experiment): string {
 /** Says which measurements have these values, like `in the 3 phases` or `in "near" and "far"`. */
 function describeScope(values: readonly MeasuredValue[], experiment: Experiment): string {
   const { loads, measurements } = experiment;
-  const steps = [...new Set(values.map(({ line }) => `"${line.place.step}"`))];
+  const steps = [...new Set(values.map(({ measurement: line }) => `"${line.place.step}"`))];
   const areSingleLoads = loads.every(isSingleLoad);
   if (areSingleLoads && steps.length <= MAX_LISTED) return `in ${list(steps)}`;
   const hasPhases = measurements.some(({ place }) => place.events !== null);
@@ -173,11 +173,11 @@ function describeTotal({ name, readings, isDiffering }: NamedMetric, experiment:
   const isBound = values.some(({ bound }) => bound !== null);
   const place = describeCommonPlace(values, experiment);
   if (name === 'stale' && total.hits === 0 && !isBound) return joinWords(['no read was stale', place]);
-  return joinWords([isBound ? 'at least' : '', FIGURES[name].countText?.(total) ?? '', place]);
+  return joinWords([isBound ? 'at least' : '', REPORTED_METRICS[name].countText?.(total) ?? '', place]);
 }
 
 function describeCommonPlace(values: readonly MeasuredValue[], experiment: Experiment): string {
-  const [first, ...others] = values.map(({ line }) => line.place);
+  const [first, ...others] = values.map(({ measurement: line }) => line.place);
   if (first === undefined) return '';
   if (others.length === 0) return describePlaceIn(experiment, first);
   const hasOneTime = first.afterMs !== null && others.every(({ afterMs }) => afterMs === first.afterMs);
@@ -188,19 +188,19 @@ function describeCommonPlace(values: readonly MeasuredValue[], experiment: Exper
 }
 
 /** Returns one text for the values of several rows, like `100 to 120 ms`. */
-function describeRange(name: FigureName, values: readonly MeasuredValue[]): string {
+function describeRange(name: ReportedMetricName, values: readonly MeasuredValue[]): string {
   if (isShownAsCount(name)) return describeCounts(values);
   const { lowest, highest } = findExtremes(values);
-  const range = rangeText(valueText(FIGURES[name], lowest), valueText(FIGURES[name], highest));
+  const range = rangeText(valueText(REPORTED_METRICS[name], lowest), valueText(REPORTED_METRICS[name], highest));
   return values.some(({ isUnreliable }) => isUnreliable) ? `${range} (${CAVEAT_MARK})` : range;
 }
 
-function describeValue(name: FigureName, value: MeasuredValue): string {
+function describeValue(name: ReportedMetricName, value: MeasuredValue): string {
   return describeRange(name, [value]);
 }
 
 /** The tables have the numbers of failed requests, and not their percentages. */
-function isShownAsCount(name: FigureName): boolean {
+function isShownAsCount(name: ReportedMetricName): boolean {
   return name === 'failed' || name === 'failedReads';
 }
 

@@ -1,12 +1,12 @@
 /** Finds how a metric differs within a series: between neighbours in time, or between the rows of a sweep. */
 
-import { FIGURES, type FigureName, readingsOf } from '../../analysis/metrics/figures.ts';
-import type { Reading } from '../../analysis/metrics/line.ts';
+import type { MetricValue } from '../../analysis/metrics/measurement.ts';
+import { REPORTED_METRICS, type ReportedMetricName, readMetricValues } from '../../analysis/metrics/reported-metrics.ts';
 import { compareLines } from '../loads/differing-figures.ts';
-import type { Measurement } from '../loads/measurement.ts';
+import type { PlacedMeasurement } from '../loads/placed-measurement.ts';
 import { findSeries, type Series } from './series.ts';
 
-export type MeasuredValue = Reading<Measurement>;
+export type MeasuredValue = MetricValue<PlacedMeasurement>;
 
 /** Returns true if `high` exceeds `low` by more than noise. */
 type NoiseTest = (high: MeasuredValue, low: MeasuredValue) => boolean;
@@ -40,7 +40,7 @@ export type Difference = Changes | Levels;
 export type ParallelDifferences = readonly [Difference, ...Difference[]];
 
 /** Returns an entry for each variable with which the metric differs. */
-export function findDifferences(name: FigureName, measurements: readonly Measurement[]): ParallelDifferences[] {
+export function findDifferences(name: ReportedMetricName, measurements: readonly PlacedMeasurement[]): ParallelDifferences[] {
   // Each comparison is another chance of a false difference, so the test allows for all measurements of the experiment.
   const { exceeds } = compareLines(name, measurements);
   const found: ParallelDifferences[] = [];
@@ -51,8 +51,8 @@ export function findDifferences(name: FigureName, measurements: readonly Measure
   return found;
 }
 
-function findDifference(name: FigureName, series: Series, exceeds: NoiseTest): Difference | null {
-  const values = readingsOf(FIGURES[name], series.measurements);
+function findDifference(name: ReportedMetricName, series: Series, exceeds: NoiseTest): Difference | null {
+  const values = readMetricValues(REPORTED_METRICS[name], series.measurements);
   const isSequence = series.variable.kind === 'phase' || series.variable.kind === 'step';
   return isSequence ? findChanges(series, values, exceeds) : findLevels(series, values, exceeds);
 }
@@ -60,12 +60,12 @@ function findDifference(name: FigureName, series: Series, exceeds: NoiseTest): D
 function findChanges(series: Series, values: readonly MeasuredValue[], exceeds: NoiseTest): Difference | null {
   // A write counts for the phase in which it was due. If it then waits through a pause of the next phase, it raises the mean of its own
   // phase. Such a value must not pass for an effect of the event that began this phase.
-  const isHigher: NoiseTest = (high, low) => !high.line.precedesOutage && exceeds(high, low);
+  const isHigher: NoiseTest = (high, low) => !high.measurement.precedesOutage && exceeds(high, low);
   const changes: Change[] = [];
   for (const after of values) {
-    const previous = series.measurements[series.measurements.indexOf(after.line) - 1];
+    const previous = series.measurements[series.measurements.indexOf(after.measurement) - 1];
     // A phase in which every write failed has no latency. The phases around it are no neighbours, so they are not compared.
-    const before = values.find(({ line }) => line === previous);
+    const before = values.find(({ measurement: line }) => line === previous);
     if (before === undefined) continue;
     if (isHigher(after, before) || isHigher(before, after)) changes.push({ before, after });
   }

@@ -5,8 +5,8 @@
 
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
-import type { FigureName } from '../../analysis/metrics/figures.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import type { ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import { type Headline, headlineFrom } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { explainUnreplicated } from '../explain/load.ts';
@@ -54,7 +54,7 @@ function explainFocus(focus: Experiment | null, all: Loads): string[] {
 }
 
 /** Returns the metrics whose values the headline gives about this experiment. */
-export function namedMetricNames(experiment: Experiment): FigureName[] {
+export function namedMetricNames(experiment: Experiment): ReportedMetricName[] {
   if (isLikeBench(experiment)) return ['latency'];
   return chooseMetrics(experiment).map(({ name }) => name);
 }
@@ -89,7 +89,7 @@ export function explainOnlyReads(loads: Loads): string[] | null {
 }
 
 /** Returns the sentences about the experiment with the greatest value of a metric; none if no value is above 0. */
-function explainWorst(name: FigureName, loads: Loads): string[] {
+function explainWorst(name: ReportedMetricName, loads: Loads): string[] {
   const worst = findWorst(name, findLoadExperiments(loads));
   return worst === undefined ? [] : explainMetric(name, worst);
 }

@@ -1,14 +1,19 @@
 /** Chooses the experiment and the metrics that the headline is about. The first plot and the optional columns show the same ones. */
 
-import { FIGURE_NAMES, FIGURES, type FigureName, readingsOf } from '../../analysis/metrics/figures.ts';
+import {
+  REPORTED_METRIC_NAMES,
+  REPORTED_METRICS,
+  type ReportedMetricName,
+  readMetricValues,
+} from '../../analysis/metrics/reported-metrics.ts';
 import { isUnended, type NotableFigure, notableFigures } from '../loads/differing-figures.ts';
 import { areSteady, type Experiment } from '../loads/experiments.ts';
 import { lostInAllSteps } from '../loads/losses.ts';
-import type { Measurement } from '../loads/measurement.ts';
+import type { PlacedMeasurement } from '../loads/placed-measurement.ts';
 import { isSwept } from '../sweep.ts';
 import { findDifferences, type ParallelDifferences } from './differences.ts';
 
-export interface NamedMetric extends NotableFigure<Measurement> {
+export interface NamedMetric extends NotableFigure<PlacedMeasurement> {
   /** The headline has a sentence for each of these. Without any, it has one sentence that gives the values. */
   readonly differences: readonly ParallelDifferences[];
 }
@@ -45,13 +50,13 @@ function limitComparisons(metrics: readonly NamedMetric[]): NamedMetric[] {
 }
 
 /** Returns true if requests failed, or if writes had an outage. */
-export function isFailure({ name, isHarmful }: NotableFigure<Measurement>): boolean {
+export function isFailure({ name, isHarmful }: NotableFigure<PlacedMeasurement>): boolean {
   return isHarmful && name !== 'stale' && name !== 'lost';
 }
 
 /** The lag of a follower that is away only says how much time has passed. The table has it, with a note. */
-function isElapsedTime({ name, readings }: NotableFigure<Measurement>): boolean {
-  return name === 'lag' && readings.some(({ line }) => line.lag?.away !== undefined);
+function isElapsedTime({ name, readings }: NotableFigure<PlacedMeasurement>): boolean {
+  return name === 'lag' && readings.some(({ measurement: line }) => line.lag?.away !== undefined);
 }
 
 /** Returns the experiment with the gravest harm, or else the first one in which a metric differs. Null if nothing was measured. */
@@ -64,22 +69,22 @@ export function chooseExperiment(experiments: readonly Experiment[]): Experiment
 }
 
 function findGravestHarm(experiments: readonly Experiment[]): Experiment | undefined {
-  const withUnendedOutage = experiments.find(({ measurements }) => readingsOf(FIGURES.outage, measurements).some(isUnended));
+  const withUnendedOutage = experiments.find(({ measurements }) => readMetricValues(REPORTED_METRICS.outage, measurements).some(isUnended));
   const withLoss = experiments.find(({ loads }) => loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost));
   // The figures are listed with the gravest harm first.
-  const harms = FIGURE_NAMES.filter((name) => FIGURES[name].isHarm);
+  const harms = REPORTED_METRIC_NAMES.filter((name) => REPORTED_METRICS[name].isHarm);
   const withOtherHarms = harms.flatMap((name) => findWorst(name, experiments) ?? []);
   return withUnendedOutage ?? withLoss ?? withOtherHarms[0];
 }
 
 /** Returns the experiment that has the greatest value of a metric; undefined if none has a value above 0. */
-export function findWorst(name: FigureName, experiments: readonly Experiment[]): Experiment | undefined {
-  const figure = FIGURES[name];
+export function findWorst(name: ReportedMetricName, experiments: readonly Experiment[]): Experiment | undefined {
+  const figure = REPORTED_METRICS[name];
   let worst: Experiment | undefined;
   let greatest = 0;
   for (const experiment of experiments) {
     if (figure.isMirror?.(experiment.measurements)) continue;
-    const own = Math.max(0, ...readingsOf(figure, experiment.measurements).map(({ value }) => value));
+    const own = Math.max(0, ...readMetricValues(figure, experiment.measurements).map(({ value }) => value));
     if (own > greatest) [worst, greatest] = [experiment, own];
   }
   return worst;

@@ -3,7 +3,7 @@
 import { count, list } from '../../../lib/text.ts';
 import { quorums } from '../format.ts';
 import { whereOf } from '../loads/labels.ts';
-import { type Measurement, type Place, sweptValue } from '../loads/measurement.ts';
+import { type Place, type PlacedMeasurement, sweptValue } from '../loads/placed-measurement.ts';
 import { nameValues } from '../sweep.ts';
 import { type Series, withoutVariable } from './series.ts';
 
@@ -30,7 +30,7 @@ export function sharedPlace({ measurements: [first], variable }: Series): Place 
 }
 
 /** Names some rows of a sweep together, like `at delay 100 and 110 ms`. */
-export function describeRows({ variable }: Series, rows: readonly Measurement[]): string {
+export function describeRows({ variable }: Series, rows: readonly PlacedMeasurement[]): string {
   const places = rows.map(({ place }) => place);
   if (variable.kind !== 'parameter') return `after ${list(places.map(({ afterMs }) => `${afterMs}`))} ms`;
   const values = places.map((place) => sweptValue(place, variable.parameter));

@@ -9,7 +9,7 @@
  */
 
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
-import { type Measurement, type Place, sweptValue } from '../loads/measurement.ts';
+import { type Place, type PlacedMeasurement, sweptValue } from '../loads/placed-measurement.ts';
 import { numberOnAxis } from '../sweep.ts';
 
 /** The one thing in which the measurements of a series differ. */
@@ -22,13 +22,13 @@ export type Variable =
 
 export interface Series {
   readonly variable: Variable;
-  readonly measurements: readonly Measurement[];
+  readonly measurements: readonly PlacedMeasurement[];
   /** False for the rows of a sweep whose values are no numbers, such as stores. */
   readonly isOrdered: boolean;
 }
 
 /** Returns for each variable the series along it. A variable that has only one value is left out. */
-export function findSeries(measurements: readonly Measurement[]): Series[][] {
+export function findSeries(measurements: readonly PlacedMeasurement[]): Series[][] {
   const parameters = new Set(measurements.flatMap(({ place }) => Object.keys(place.swept) as Parameter[]));
   // The last parameter of a sweep is on the axis of its plot, so it comes first.
   const sweptVariables = [...parameters].reverse().map((parameter): Variable => ({ kind: 'parameter', parameter }));
@@ -36,13 +36,13 @@ export function findSeries(measurements: readonly Measurement[]): Series[][] {
   return variables.map((variable) => findSeriesAlong(variable, measurements)).filter((parallel) => parallel.length > 0);
 }
 
-function findSeriesAlong(variable: Variable, measurements: readonly Measurement[]): Series[] {
+function findSeriesAlong(variable: Variable, measurements: readonly PlacedMeasurement[]): Series[] {
   const groups = Map.groupBy(measurements, ({ place }) => JSON.stringify(withoutVariable(place, variable)));
   const comparable = [...groups.values()].filter(hasSeveralPlaces);
   return comparable.map((group) => toSeries(variable, group));
 }
 
-function hasSeveralPlaces(measurements: readonly Measurement[]): boolean {
+function hasSeveralPlaces(measurements: readonly PlacedMeasurement[]): boolean {
   return new Set(measurements.map(({ place }) => JSON.stringify(place))).size > 1;
 }
 
@@ -61,10 +61,10 @@ export function withoutVariable(place: Place, variable: Variable): Place {
 }
 
 /** Sorts the rows of a sweep by their values if these are numbers. Other measurements are in their order already. */
-function toSeries(variable: Variable, measurements: readonly Measurement[]): Series {
+function toSeries(variable: Variable, measurements: readonly PlacedMeasurement[]): Series {
   if (variable.kind !== 'parameter') return { variable, measurements, isOrdered: true };
   const { parameter } = variable;
-  const position = ({ place }: Measurement): number => numberOnAxis(parameter, sweptValue(place, parameter));
+  const position = ({ place }: PlacedMeasurement): number => numberOnAxis(parameter, sweptValue(place, parameter));
   if (measurements.some((each) => Number.isNaN(position(each)))) return { variable, measurements, isOrdered: false };
   return { variable, measurements: measurements.toSorted((a, b) => position(a) - position(b)), isOrdered: true };
 }

@@ -2,7 +2,7 @@
 import type { Advice } from '../../../databases/advice/topology.ts';
 import { withLoads } from '../../analysis/loads.ts';
 import { existingAdvice } from '../../analysis/quorums/advice.ts';
-import { hasOnlyReads, isUntimed } from '../../analysis/rows/row-figures.ts';
+import { hasOnlyReads, isUntimed } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../document.ts';

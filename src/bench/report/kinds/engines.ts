@@ -2,7 +2,7 @@
 
 import { list } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import { enginesChart } from '../charts/engines.ts';
 import { chartBlocks, headlineFrom, titledBlocks } from '../document.ts';
 import { comparedEngines, engineFinding } from '../explain/engine.ts';

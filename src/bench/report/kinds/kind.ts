@@ -5,7 +5,7 @@ import type { Metric } from '../../analysis/metrics/metric.ts';
 import type { ExpectationResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { describeGot, resolveThreshold, worstNodeOf } from '../../analysis/verdict/run-verdict.ts';
 import { statedExpectations } from '../../analysis/verdict/step-checks.ts';
-import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
+import { type Block, type Headline, type ReportDocument, type Section, type Terms, type TonedLine, tableBlock } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { expectationsTable } from '../tables/run-tables.ts';
 
@@ -41,7 +41,7 @@ export function missedExpectations({ expectations, verdict }: RunResult): Expect
 /** Returns one line for each threshold that is met, and one for each row that misses one. */
 export function expectationBlocks(run: Run, { listsMet = true } = {}): Block[] {
   const missed = missedExpectations(run);
-  const lines: Line[] = [];
+  const lines: TonedLine[] = [];
   for (const [threshold, own] of Map.groupBy(run.expectations, (each) => each.threshold)) {
     const met = own.filter(({ is_met: isMet }) => isMet);
     if (listsMet && met.length > 0) lines.push({ text: `✓ ${threshold} (${subjectsText(met, run)})`, tone: 'good' });

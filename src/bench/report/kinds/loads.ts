@@ -2,7 +2,7 @@
 
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { Run } from '../../analysis/loads.ts';
-import { mayHaveStaleReads } from '../../analysis/rows/row-figures.ts';
+import { mayHaveStaleReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepsCaptionParts } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';

@@ -1,7 +1,7 @@
 /** The two parts of the report of one sweep: why the latency is as it is, and whether the replicas match. */
 
 import type { Run } from '../../analysis/loads.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { type Block, type Part, titledBlocks } from '../document.ts';
 import { explainRise } from '../explain/latency.ts';

@@ -1,6 +1,6 @@
 /** The report of `bench` on a user's own program. */
 import type { Run } from '../../analysis/loads.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, textBlocks, titledBlocks } from '../document.ts';

@@ -2,7 +2,7 @@
 
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';

@@ -4,7 +4,7 @@ import { count } from '../../../lib/text.ts';
 import { sharedConditions } from '../../analysis/conditions.ts';
 import { withLoads } from '../../analysis/loads.ts';
 import type { PooledRuns } from '../../analysis/pool-runs.ts';
-import { isUntimed } from '../../analysis/rows/row-figures.ts';
+import { isUntimed } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { describeDifferences, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
 import { seriesChart } from '../charts/runs.ts';

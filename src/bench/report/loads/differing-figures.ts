@@ -5,36 +5,41 @@
  * A difference must be beyond chance, and must hold for every value that a bound allows.
  */
 
-import { FIGURE_NAMES, FIGURES, type FigureName, readingsOf } from '../../analysis/metrics/figures.ts';
-import type { Line, Reading } from '../../analysis/metrics/line.ts';
+import type { Measurement, MetricValue } from '../../analysis/metrics/measurement.ts';
 import { withContinuityCorrection, zAmong } from '../../analysis/metrics/noise.ts';
+import {
+  REPORTED_METRIC_NAMES,
+  REPORTED_METRICS,
+  type ReportedMetricName,
+  readMetricValues,
+} from '../../analysis/metrics/reported-metrics.ts';
 
-export interface NotableFigure<Of extends Line> {
-  readonly name: FigureName;
+export interface NotableFigure<Of extends Measurement> {
+  readonly name: ReportedMetricName;
   /** Of the lines that have one, in their order. */
-  readonly readings: readonly Reading<Of>[];
+  readonly readings: readonly MetricValue<Of>[];
   readonly isHarmful: boolean;
   readonly isDiffering: boolean;
   /** Returns true if `high` exceeds `low` by more than noise. */
-  readonly exceeds: (high: Reading, low: Reading) => boolean;
+  readonly exceeds: (high: MetricValue, low: MetricValue) => boolean;
 }
 
 /** Returns the figures that show a harm or differ between these lines, and those whose equal values are a result. */
-export function notableFigures<Of extends Line>(lines: readonly Of[]): NotableFigure<Of>[] {
-  return FIGURE_NAMES.flatMap((name) => {
-    const { isMirror, isAsked } = FIGURES[name];
+export function notableFigures<Of extends Measurement>(lines: readonly Of[]): NotableFigure<Of>[] {
+  return REPORTED_METRIC_NAMES.flatMap((name) => {
+    const { isMirror, isAsked } = REPORTED_METRICS[name];
     const figure = compareLines(name, lines);
-    const measured = figure.readings.map(({ line }) => line);
+    const measured = figure.readings.map(({ measurement: line }) => line);
     if (measured.length === 0 || isMirror?.(measured)) return [];
     return figure.isHarmful || figure.isDiffering || isAsked?.(lines) ? figure : [];
   });
 }
 
-export function compareLines<Of extends Line>(name: FigureName, lines: readonly Of[]): NotableFigure<Of> {
-  const { isHarm = false, isBeyondNoise } = FIGURES[name];
-  const readings = readingsOf(FIGURES[name], lines);
+export function compareLines<Of extends Measurement>(name: ReportedMetricName, lines: readonly Of[]): NotableFigure<Of> {
+  const { isHarm = false, isBeyondNoise } = REPORTED_METRICS[name];
+  const readings = readMetricValues(REPORTED_METRICS[name], lines);
   const z = zAmong(readings.length);
-  const exceeds = (high: Reading, low: Reading): boolean => {
+  const exceeds = (high: MetricValue, low: MetricValue): boolean => {
     const greatest = atMost(low);
     return high.value > greatest.value && isBeyondNoise(withContinuityCorrection(high), greatest, z);
   };
@@ -48,7 +53,7 @@ export function compareLines<Of extends Line>(name: FigureName, lines: readonly 
 }
 
 /** Returns the greatest value that the reading allows. The figures have only lower bounds. */
-function atMost(reading: Reading): Reading {
+function atMost(reading: MetricValue): MetricValue {
   const { value, bound, counts } = reading;
   if (bound === null) return reading;
   const greatest = value + (bound.within ?? Number.POSITIVE_INFINITY);
@@ -57,6 +62,6 @@ function atMost(reading: Reading): Reading {
 }
 
 /** Returns true for an outage that lasted until the end of its load. Its length only says how long that load was. */
-export function isUnended({ line, value }: Reading): boolean {
+export function isUnended({ measurement: line, value }: MetricValue): boolean {
   return line.outage?.is_over === false && line.outage.ms === value;
 }

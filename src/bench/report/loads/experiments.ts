@@ -10,7 +10,7 @@ import { beginningOf } from '../../analysis/timeline.ts';
 import { isSwept } from '../sweep.ts';
 import { eventsText, type LabelledLoad, sweepsOf } from './labels.ts';
 import { type LoadLine, loadLines } from './load-lines.ts';
-import type { Measurement } from './measurement.ts';
+import type { PlacedMeasurement } from './placed-measurement.ts';
 import { staleMeasurements } from './stale-reads.ts';
 
 type Loads = readonly LabelledLoad[];
@@ -19,7 +19,7 @@ export interface Experiment {
   /** None for a `stale-reads` step. */
   readonly loads: Loads;
   /** The lines that the table of the run has for it, in their order. A long sweep has none for its phases. */
-  readonly measurements: readonly Measurement[];
+  readonly measurements: readonly PlacedMeasurement[];
   /** True if other steps measure too, so that a sentence must say which step it is about. */
   readonly isOneOfSeveral: boolean;
 }
@@ -62,7 +62,7 @@ function splitAtOtherLoads(group: Loads, all: Loads): Loads[] {
   return [...Map.groupBy(group, otherLoadsBefore).values()];
 }
 
-function measureLoads(loads: Loads, marks: readonly Mark[]): Measurement[] {
+function measureLoads(loads: Loads, marks: readonly Mark[]): PlacedMeasurement[] {
   return loadLines(loads).map((line) => {
     if (line.phase !== null) return measurePhase(line, line.phase);
     const { load } = line;
@@ -73,7 +73,7 @@ function measureLoads(loads: Loads, marks: readonly Mark[]): Measurement[] {
   });
 }
 
-function measurePhase(line: LoadLine, index: number): Measurement {
+function measurePhase(line: LoadLine, index: number): PlacedMeasurement {
   const { sweep, swept, timeline } = line.load;
   const events = timeline?.phases.slice(1, index + 1).map(eventsText) ?? [];
   return {

@@ -1,8 +1,8 @@
 /** Chooses the table and the charts with which the report of a scenario begins. */
 
 import type { Run } from '../../analysis/loads.ts';
-import type { FigureName } from '../../analysis/metrics/figures.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import type { ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { Chart } from '../charts/chart.ts';
 import { type Block, chartBlocks, titledBlocks } from '../document.ts';
@@ -82,7 +82,7 @@ function firstTable(result: Run, loads: readonly LabelledLoad[], focus: Experime
 }
 
 /** Returns the table of `bench`. `loads` are the rows of the sweep. */
-function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: readonly FigureName[]): TitledTable {
+function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: readonly ReportedMetricName[]): TitledTable {
   const { isQuorumSweep } = factsOf(sweep);
   return latencyTable(sweep, {
     legend: isQuorumSweep ? quorumLegend(sweep) : [],

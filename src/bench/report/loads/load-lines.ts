@@ -2,15 +2,15 @@
 
 import { partAt } from '../../analysis/boundary.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import { type Line, lineOfRow } from '../../analysis/metrics/line.ts';
+import { type Measurement, toMeasurement } from '../../analysis/metrics/measurement.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { downCondition } from '../../analysis/rows/row-conditions.ts';
-import { mayHaveStaleReads } from '../../analysis/rows/row-figures.ts';
 import { MAX_FAILED_SHARE } from '../../analysis/rows/row-reliability.ts';
+import { mayHaveStaleReads } from '../../analysis/rows/row-values.ts';
 import type { Outage, Phase, Timeline } from '../../analysis/schemas/result-schema.ts';
 import type { LabelledLoad } from './labels.ts';
 
-export interface LoadLine extends Omit<Phase, 'down' | 'leader'>, Omit<Line, keyof Phase> {
+export interface LoadLine extends Omit<Phase, 'down' | 'leader'>, Omit<Measurement, keyof Phase> {
   readonly load: LabelledLoad;
   /** The index of its phase; null for a whole load. */
   readonly phase: number | null;
@@ -53,7 +53,7 @@ export function phaseLines(load: LabelledLoad): LoadLine[] {
 function wholeLines(load: LabelledLoad): LoadLine[] {
   const timedOut = load.timeline === undefined ? 0 : timeoutsIn(load.timeline);
   return load.rows.map((row) => ({
-    ...lineOfRow(row),
+    ...toMeasurement(row),
     ...ofLoad(load, load.timeline?.outages ?? []),
     // The rate of a load with phases describes none of them.
     wholeRow: load.timeline === undefined ? row : undefined,

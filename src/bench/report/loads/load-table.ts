@@ -6,10 +6,10 @@
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
 import { hasLost, lostIn } from '../../analysis/loads.ts';
 import { withBound } from '../../analysis/metrics/bound.ts';
-import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
+import { REPORTED_METRICS, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { isThinPercentile } from '../../analysis/rows/row-reliability.ts';
-import type { LossCount, Outage, QuorumResult, RowFigures } from '../../analysis/schemas/result-schema.ts';
+import type { LossCount, Outage, Row, RowValues } from '../../analysis/schemas/result-schema.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
 import { figureCell } from '../figure-text.ts';
 import { BOUND_NOTE, durationText, figure, latencyCell, short, tenths } from '../format.ts';
@@ -28,9 +28,9 @@ type LinesTest = (lines: readonly LoadLine[]) => boolean;
 interface OptionalColumn extends Column {
   readonly isShown?: LinesTest;
   /** It also appears if this figure is notable. */
-  readonly figure?: FigureName;
+  readonly figure?: ReportedMetricName;
   /** It always appears if the headline names one of these figures. */
-  readonly neededBy?: readonly FigureName[];
+  readonly neededBy?: readonly ReportedMetricName[];
   /** True if only the table of all phases has it. */
   readonly isDetail?: true;
 }
@@ -143,7 +143,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     neededBy: ['stale'],
     ...HARM,
     isShown: inAnyLine((line) => line.readsAtFollowers),
-    value: (line) => figureCell(FIGURES.stale, line),
+    value: (line) => figureCell(REPORTED_METRICS.stale, line),
   },
   {
     heading: 'max lag',
@@ -152,13 +152,13 @@ const COLUMNS: readonly OptionalColumn[] = [
     figure: 'lag',
     neededBy: ['lag'],
     isShown: inAnyLine(({ lag, phase }) => lag && phase !== null),
-    value: (line) => figureCell(FIGURES.lag, line),
+    value: (line) => figureCell(REPORTED_METRICS.lag, line),
   },
   { heading: 'lag of', isDetail: true, isShown: inAnyLine(({ lag }) => lag?.max_ms), value: ({ lag }) => (lag?.max_ms ? lag.node : null) },
 ];
 
 /** @param named the figures whose values the headline gives */
-export function loadTable(loads: readonly LabelledLoad[], named: readonly FigureName[]): TitledTable {
+export function loadTable(loads: readonly LabelledLoad[], named: readonly ReportedMetricName[]): TitledTable {
   const lines = loadLines(loads);
   const values = shownColumns(lines, named).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
@@ -180,12 +180,12 @@ export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
 }
 
 /** Returns the figures that get their optional columns in the table of one sweep. That of the quorum has the same columns in every run. */
-export function notableNames(loads: readonly LabelledLoad[]): FigureName[] {
+export function notableNames(loads: readonly LabelledLoad[]): ReportedMetricName[] {
   return isQuorumSweep(loads) ? [] : notableFigures(loadLines(loads)).map(({ name }) => name);
 }
 
 /** The columns of the `named` figures stay even in a narrow terminal, so that a reader finds each value of the headline. */
-function shownColumns(lines: readonly LoadLine[], named: readonly FigureName[] = []): OptionalColumn[] {
+function shownColumns(lines: readonly LoadLine[], named: readonly ReportedMetricName[] = []): OptionalColumn[] {
   const notable = notableFigures(lines).map(({ name }) => name);
   return COLUMNS.flatMap((column): OptionalColumn[] => {
     if (column.neededBy?.some((name) => named.includes(name))) return [{ ...column, priority: 'essential' }];
@@ -195,7 +195,7 @@ function shownColumns(lines: readonly LoadLine[], named: readonly FigureName[] =
 }
 
 /** The count of a whole load stands in its last line. */
-function lossColumn(heading: string, countIn: (row: RowFigures) => LossCount | undefined): OptionalColumn {
+function lossColumn(heading: string, countIn: (row: RowValues) => LossCount | undefined): OptionalColumn {
   const hasLoss = ({ load }: LoadLine): boolean => Boolean(countIn(load.lastRow)?.lost);
   return {
     heading,
@@ -207,9 +207,9 @@ function lossColumn(heading: string, countIn: (row: RowFigures) => LossCount | u
 }
 
 /** The heading has the unit. */
-function rateCell(name: FigureName): Column['value'] {
+function rateCell(name: ReportedMetricName): Column['value'] {
   return (line) => {
-    const rate = FIGURES[name].read(line);
+    const rate = REPORTED_METRICS[name].read(line);
     return rate === null ? null : figure(rate.value);
   };
 }
@@ -260,7 +260,7 @@ function actionNotes(lines: readonly LoadLine[]): string[] {
 /** `markNotes` explains the timeouts of a load with phases. */
 function rowNotes(loads: readonly LabelledLoad[]): string[] {
   const withPhases = new Set(loads.flatMap(({ timeline }) => timeline?.load ?? []));
-  const revised = (row: QuorumResult): QuorumResult => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
+  const revised = (row: Row): Row => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
   return loadNotes(sweepsOf(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })));
 }
 

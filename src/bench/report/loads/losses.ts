@@ -1,7 +1,7 @@
 /** Words the account of a scenario's acknowledged writes. */
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { lostIn } from '../../analysis/loads.ts';
-import type { LossCount, RowFigures, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { lostText } from '../format.ts';
 import { type LabelledLoad, whereOf } from './labels.ts';
 
@@ -21,7 +21,7 @@ export function describeLosses({ lost_writes: account }: RunResult): string | nu
 /** Returns the same as a sentence, then which loads have lost writes themselves, and what rows have destroyed of earlier rows. */
 export function lossSentences(result: RunResult, loads: readonly LabelledLoad[]): string[] {
   const total = describeLosses(result);
-  const placed = (countIn: (row: RowFigures) => LossCount | undefined): string[] =>
+  const placed = (countIn: (row: RowValues) => LossCount | undefined): string[] =>
     loads.flatMap((load) => {
       const losses = countIn(load.lastRow);
       return losses?.lost ? lostText(losses) + whereOf(load) : [];
@@ -49,7 +49,7 @@ export function explainUnknownLosses(loads: readonly LabelledLoad[]): string[] {
 }
 
 /** Returns the writes of a load that it lost itself or that later steps lost; undefined if they were not counted. */
-export function lostInAllSteps(lastRow: RowFigures): LossCount | undefined {
+export function lostInAllSteps(lastRow: RowValues): LossCount | undefined {
   if (lastRow.lost_writes === undefined) return lostIn(lastRow);
   const { own, later } = lastRow.lost_writes;
   return { lost: own.lost + later.lost, is_exact: own.is_exact && later.is_exact };

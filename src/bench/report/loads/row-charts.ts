@@ -2,7 +2,7 @@
 
 import { capitalised, list } from '../../../lib/text.ts';
 import { hasLost } from '../../analysis/loads.ts';
-import { FIGURES, type Figure, type FigureName } from '../../analysis/metrics/figures.ts';
+import { REPORTED_METRICS, type ReportedMetric, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import { fromZeroWithFigures } from '../charts/axes.ts';
@@ -19,10 +19,10 @@ import { chooseMetrics } from '../headline/named-metrics.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
+import { curvesPanel } from './curves-panel.ts';
 import { notableFigures } from './differing-figures.ts';
 import { areSteady, type Experiment, groupComparableLoads, isQuorumSweep } from './experiments.ts';
 import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';
-import { linesPanel } from './lines-panel.ts';
 import { loadLines } from './load-lines.ts';
 import { lostInAllSteps } from './losses.ts';
 
@@ -40,9 +40,9 @@ const MAX_PANELS = 3;
 const UNRELIABLE_SIGN = `${CAVEAT_MARK} not reliable`;
 
 /** The lost writes of a load, including those that later steps lost. Only its last row has them. */
-const LOST_IN_ALL_STEPS: Figure = {
-  ...FIGURES.lost,
-  read: (line) => FIGURES.lost.read({ ...line, lost: line.wholeRow && lostInAllSteps(line.wholeRow) }),
+const LOST_IN_ALL_STEPS: ReportedMetric = {
+  ...REPORTED_METRICS.lost,
+  read: (line) => REPORTED_METRICS.lost.read({ ...line, lost: line.wholeRow && lostInAllSteps(line.wholeRow) }),
 };
 
 /**
@@ -53,10 +53,10 @@ export function changesChart(result: RunResult, focus: Experiment, all: readonly
   if (!hasChangesChart(focus.loads)) return null;
   // The chart of single loads has all of them, even those that the headline does not compare because another step lies between.
   const loads = groupComparableLoads(all).find((group) => group.some((load) => focus.loads.includes(load))) ?? focus.loads;
-  const figures = chooseMetrics(focus).map(({ name }) => FIGURES[name]);
+  const figures = chooseMetrics(focus).map(({ name }) => REPORTED_METRICS[name]);
   const hasLoss = loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost);
   if (hasLoss) figures.unshift(LOST_IN_ALL_STEPS);
-  if (figures.every((figure) => figure === FIGURES.latency)) return latencyChart(result, loads);
+  if (figures.every((figure) => figure === REPORTED_METRICS.latency)) return latencyChart(result, loads);
   return chartOfFigures(loads, figures.slice(0, MAX_PANELS));
 }
 
@@ -67,8 +67,8 @@ export function changesChart(result: RunResult, focus: Experiment, all: readonly
 export function changesFiles(result: RunResult, all: readonly LabelledLoad[]): Chart[] {
   const groups = groupComparableLoads(all).filter(hasChangesChart);
   return groups.flatMap((loads) => {
-    const notable = notableFigures(loadLines(loads)).map(({ name }) => FIGURES[name]);
-    const figures = notable.length === 0 ? [FIGURES.latency] : notable.slice(0, MAX_PANELS);
+    const notable = notableFigures(loadLines(loads)).map(({ name }) => REPORTED_METRICS[name]);
+    const figures = notable.length === 0 ? [REPORTED_METRICS.latency] : notable.slice(0, MAX_PANELS);
     return [chartOfFigures(loads, figures), latencyChart(result, loads)];
   });
 }
@@ -87,7 +87,7 @@ function latencyChart(result: RunResult, loads: readonly LabelledLoad[]): Chart 
   return findDrawnSweep(loads) === undefined ? meansChart(loads) : figureChart(result, loads, 'latency');
 }
 
-function chartOfFigures(loads: readonly LabelledLoad[], figures: readonly Figure[]): Chart {
+function chartOfFigures(loads: readonly LabelledLoad[], figures: readonly ReportedMetric[]): Chart {
   const sweep = findDrawnSweep(loads);
   const panels = figures.map((figure) => changesPanel(loads, figure));
   const name = `changes-by-${sweep === undefined ? 'load' : slug(sweep.sweep.parameter)}`;
@@ -99,10 +99,10 @@ function chartOfFigures(loads: readonly LabelledLoad[], figures: readonly Figure
   return chartOfPanels(name, `${nouns} by ${variable}`, panels, height);
 }
 
-function changesPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
+function changesPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Panel {
   const sweep = findDrawnSweep(loads);
   if (sweep === undefined) return loadsPanel(loads, figure);
-  if (sweepsOf(loads).length > 1) return linesPanel(loads, figure);
+  if (sweepsOf(loads).length > 1) return curvesPanel(loads, figure);
   return figurePanel({ sweeps: [sweep], runs: [], caption: sweepCaption(sweep) }, figure);
 }
 
@@ -130,13 +130,13 @@ function situationsChart(loads: readonly LabelledLoad[]): Chart[] {
   const ofQuorums = loads.filter(({ sweep }) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
   const sweeps = sweepsOf(ofQuorums);
   if (sweeps.length < 2) return [];
-  const figure = sweeps.some(hasSuccessor) ? FIGURES.outage : FIGURES.latency;
-  return [chart('situations', linesPanel(ofQuorums, figure))];
+  const figure = sweeps.some(hasSuccessor) ? REPORTED_METRICS.outage : REPORTED_METRICS.latency;
+  return [chart('situations', curvesPanel(ofQuorums, figure))];
 }
 
 /** Latency and throughput always get their files, because a script cannot know whether a run will have an outage or a loss. */
-function figuresOf(loads: readonly LabelledLoad[]): FigureName[] {
-  const figures: FigureName[] = ['latency', 'throughput'];
+function figuresOf(loads: readonly LabelledLoad[]): ReportedMetricName[] {
+  const figures: ReportedMetricName[] = ['latency', 'throughput'];
   if (loads.some(({ timeline }) => timeline !== undefined)) figures.push('outage');
   if (loads.some(hasLost)) figures.push('lost');
   return figures;
@@ -148,21 +148,21 @@ function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
   return [...Map.groupBy(withSiblings, ({ sweep }) => sweep.sweep.parameter).values()];
 }
 
-function figureChart(result: RunResult, loads: readonly LabelledLoad[], name: FigureName): Chart {
+function figureChart(result: RunResult, loads: readonly LabelledLoad[], name: ReportedMetricName): Chart {
   const [first, other] = sweepsOf(loads) as [BenchResult, BenchResult?];
   const parameter = slug(first.sweep.parameter);
-  if (other !== undefined) return chart(`${name}-by-${parameter}`, linesPanel(loads, FIGURES[name]));
+  if (other !== undefined) return chart(`${name}-by-${parameter}`, curvesPanel(loads, REPORTED_METRICS[name]));
   const prefix = chartPrefix(result, first);
   if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyPanel(factsOf(first)));
-  return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(factsOf(first), FIGURES[name]));
+  return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(factsOf(first), REPORTED_METRICS[name]));
 }
 
 function meansChart(loads: readonly LabelledLoad[]): Chart {
-  return chart('latency-by-load', loadsPanel(loads, FIGURES.latency), BAR_HEIGHT * loads.length);
+  return chart('latency-by-load', loadsPanel(loads, REPORTED_METRICS.latency), BAR_HEIGHT * loads.length);
 }
 
 /** Has a horizontal bar for each load. */
-function loadsPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
+function loadsPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Panel {
   const { title, axis } = figure;
   const bars = loads.map((load, place) => ({
     place,
@@ -193,9 +193,9 @@ function loadsPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
   };
 }
 
-function barText({ row }: LabelledLoad, figure: Figure): string {
+function barText({ row }: LabelledLoad, figure: ReportedMetric): string {
   const point = pointOf(row, figure);
-  const isLatency = figure === FIGURES.latency;
+  const isLatency = figure === REPORTED_METRICS.latency;
   const failures = isLatency && row.fails > 0 ? `, ${row.fails} failed` : '';
   if (point === null) return (isLatency ? 'no write succeeded' : 'not measured') + failures;
   const note = noteOf(row, figure);

@@ -2,7 +2,7 @@
 
 import { list } from '../../../lib/text.ts';
 import { type Conditions, describeConditions, differingConditions } from '../../analysis/conditions.ts';
-import { NO_REQUESTS } from '../../analysis/metrics/line.ts';
+import { NO_REQUESTS } from '../../analysis/metrics/measurement.ts';
 import { injectedFaults, networkConditions } from '../../analysis/rows/row-conditions.ts';
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { clusterNote, conditionColumn } from '../captions.ts';
@@ -13,7 +13,7 @@ import { figure } from '../format.ts';
 import { staleTable } from '../tables/run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 import { chartNote, labelOf, whereOf } from './labels.ts';
-import type { Measurement } from './measurement.ts';
+import type { PlacedMeasurement } from './placed-measurement.ts';
 
 interface StaleRow {
   readonly reads: StaleReads;
@@ -38,17 +38,17 @@ function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
 }
 
 /** Returns the measurements of each step. A row has one for its writes, and one for its reads at each time. */
-export function staleMeasurements(result: RunResult): Measurement[][] {
+export function staleMeasurements(result: RunResult): PlacedMeasurement[][] {
   const byStep = Map.groupBy(rowsOf(result), ({ reads }) => reads.step);
   return [...byStep.values()].map((rows) => rows.flatMap((row) => measureRow(row, rows.length === 1)));
 }
 
 /** The only row of a step is compared at all its times. Several rows are compared with each other, at their earliest time. */
-function measureRow({ reads: row, swept }: StaleRow, isOnlyRow: boolean): Measurement[] {
+function measureRow({ reads: row, swept }: StaleRow, isOnlyRow: boolean): PlacedMeasurement[] {
   const { step, writes = 0, failed = 0, points } = row;
   const place = { step, swept: isOnlyRow ? {} : swept, events: null, afterMs: null };
   const inOrder = points.toSorted((a, b) => a.after_ms - b.after_ms);
-  const ofReads = inOrder.map(({ reads, reads_failed: failedReads = 0, stale, after_ms: afterMs }, index): Measurement => {
+  const ofReads = inOrder.map(({ reads, reads_failed: failedReads = 0, stale, after_ms: afterMs }, index): PlacedMeasurement => {
     const counts = { reads: reads + failedReads, reads_failed: failedReads, reads_stale: index === 0 || isOnlyRow ? stale : undefined };
     return { ...NO_REQUESTS, ...counts, readsAtFollowers: true, place: { ...place, afterMs } };
   });

@@ -2,12 +2,12 @@
 
 import type { Run } from '../../analysis/loads.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
-import type { QuorumResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { openFindings } from '../../analysis/verdict/decide.ts';
 import { WHOLE_RUN } from '../../analysis/verdict/finding.ts';
 import { explainGot } from '../../analysis/verdict/run-verdict.ts';
 import { checkingStepOf } from '../../analysis/verdict/step-checks.ts';
-import type { Line } from '../document.ts';
+import type { TonedLine } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
 import { missedExpectations } from '../kinds/kind.ts';
 import { expectLine, verdictLine } from '../verdict.ts';
@@ -23,7 +23,7 @@ export function failureSentences(result: Run): readonly string[] {
 }
 
 /** Returns null if the headline has the error that ended a step. */
-export function scenarioVerdict(result: RunResult): Line | null {
+export function scenarioVerdict(result: RunResult): TonedLine | null {
   const { verdict, steps, findings } = result;
   // An older version checked less, so its success is not repeated.
   if (verdict === 'ok' && findings === undefined) return null;
@@ -53,7 +53,7 @@ export function lossAdvice(result: RunResult): string[] {
  */
 export function withoutFailureCaveats(result: RunResult): RunResult {
   const timelines = new Map(result.timelines?.map((timeline) => [timeline.load, timeline]));
-  const revised = (row: QuorumResult): QuorumResult => {
+  const revised = (row: Row): Row => {
     const timeline = timelines.get(row.load.name);
     const isKept = timeline === undefined || omitsTimeouts({ timed_out: timeoutsIn(timeline), writes: row.requests });
     return isKept ? row : withoutFailureCaveat(row);

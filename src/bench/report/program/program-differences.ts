@@ -3,7 +3,7 @@
  * (testbeds/program/cause-experiment.ts). Otherwise the possible causes are listed.
  */
 import { capitalised, visible } from '../../../lib/text.ts';
-import type { LabResult, QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import type { LabResult, Row } from '../../analysis/schemas/result-schema.ts';
 import { ms } from '../format.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 
@@ -14,7 +14,7 @@ type Findings = Pick<LabResult, 'differences' | 'experiments'>;
 interface Loads {
   readonly followers: number;
   /** None if the latency was not measured. */
-  readonly rows: readonly QuorumResult[];
+  readonly rows: readonly Row[];
 }
 
 /** Returns nothing if no follower stayed different. */

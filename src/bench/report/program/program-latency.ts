@@ -10,7 +10,7 @@ import {
   MIN_ROWS,
 } from '../../analysis/programs/infer-fan-out.ts';
 import { farFromModel, type LabCurve, MIN_WRITES } from '../../analysis/programs/program-curve.ts';
-import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import type { Row } from '../../analysis/schemas/result-schema.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
 import { ms, msRange, quorums } from '../format.ts';
 
@@ -36,7 +36,7 @@ export function leaderThatFits({ fanOut, delays }: LabCurve): string | null {
 }
 
 /** Says how long a write takes. `rows` have a mean, and there is at least one. */
-export function latencySentence(rows: readonly QuorumResult[], curve: LabCurve): string {
+export function latencySentence(rows: readonly Row[], curve: LabCurve): string {
   const sorted = rows.toSorted((a, b) => a.quorum - b.quorum);
   const means = sorted.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
   const way = curve.fanOut?.way;
@@ -135,7 +135,7 @@ function possibleCauses(curve: LabCurve): string[] {
   ];
 }
 
-function distanceText({ delays }: LabCurve, rows: readonly QuorumResult[], side: 'more' | 'less', causes: readonly string[]): string {
+function distanceText({ delays }: LabCurve, rows: readonly Row[], side: 'more' | 'less', causes: readonly string[]): string {
   const distances = rows.map(({ quorum, avg_latency_ms: meanMs }) => Math.abs((meanMs ?? 0) - expectedKth(delays, quorum)));
   const distance = `at ${quorumsOf(rows)}, a write takes ${msRange(distances)} ${side} than the delays predict`;
   return `${capitalised(distance)}. Possible causes: ${causes.join('; ')}.`;
@@ -148,6 +148,6 @@ function whyNoWay({ delays, rows }: LabCurve): string {
   return `${unknown}: that needs reliable means of ${MIN_ROWS} quorums, with at least ${MIN_WRITES} writes each.`;
 }
 
-function quorumsOf(rows: readonly QuorumResult[]): string {
+function quorumsOf(rows: readonly Row[]): string {
   return quorums(rows.map(({ quorum }) => quorum));
 }

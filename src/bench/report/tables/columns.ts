@@ -4,9 +4,9 @@ import { percent } from '../../../lib/units.ts';
 import { greatestLag } from '../../analysis/followers/lag.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import { withBound } from '../../analysis/metrics/bound.ts';
-import { FIGURES, type FigureName } from '../../analysis/metrics/figures.ts';
-import { lineOfRow } from '../../analysis/metrics/line.ts';
-import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../../analysis/rows/row-figures.ts';
+import { toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { REPORTED_METRICS, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
+import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
 import type { LossCount, QuorumTradeoffs, ReadResult } from '../../analysis/schemas/result-schema.ts';
 import { figureCell, staleShare } from '../figure-text.ts';
 import { lagWithNode, latencyCell, signed } from '../format.ts';
@@ -35,9 +35,9 @@ export interface TableFacts {
   /** True if no other table of the first screen has the reads. */
   readonly showsReads?: boolean;
   /** The figures that differ between the rows, or whose equal values are a result. */
-  readonly notable?: readonly FigureName[];
+  readonly notable?: readonly ReportedMetricName[];
   /** The figures whose values the headline gives. */
-  readonly named?: readonly FigureName[];
+  readonly named?: readonly ReportedMetricName[];
   /** True if a fault began, or the leader changed, during a load. */
   readonly isDisturbed: boolean;
 }
@@ -46,7 +46,7 @@ interface Column extends ColumnDefinition<TableLine> {
   readonly tables: readonly TableId[];
   readonly isShown?: (facts: TableFacts) => boolean;
   /** It always appears, even in a narrow terminal, if the headline names one of these figures. */
-  readonly neededBy?: readonly FigureName[];
+  readonly neededBy?: readonly ReportedMetricName[];
 }
 
 const COUNT = { isNumber: true } as const;
@@ -178,7 +178,7 @@ const COLUMNS: readonly Column[] = [
     priority: 'high',
     neededBy: ['lag'],
     isShown: showsLag,
-    value: of((row) => figureCell(FIGURES.lag, lineOfRow(row))),
+    value: of((row) => figureCell(REPORTED_METRICS.lag, toMeasurement(row))),
   },
   {
     heading: 'increase',
@@ -326,7 +326,7 @@ function showsLag(facts: TableFacts): boolean {
   return hasReads(mayHaveStaleReads)(facts) || isNotable('lag')(facts);
 }
 
-function isNotable(name: FigureName): (facts: TableFacts) => boolean {
+function isNotable(name: ReportedMetricName): (facts: TableFacts) => boolean {
   return ({ notable = [] }) => notable.includes(name);
 }
 

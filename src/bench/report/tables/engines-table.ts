@@ -2,7 +2,7 @@
 
 import { driveCacheCaveat } from '../../../databases/traits.ts';
 import { capitalised } from '../../../lib/text.ts';
-import { mayHaveStaleReads } from '../../analysis/rows/row-figures.ts';
+import { mayHaveStaleReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';

@@ -1,18 +1,18 @@
 /** The notes for the figures that analysis/rows/figure-limits.ts and analysis/followers/away-followers.ts have marked. */
 import { list } from '../../../lib/text.ts';
 import type { PeakLag } from '../../analysis/followers/lag.ts';
-import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import type { Row } from '../../analysis/schemas/result-schema.ts';
 import { lagText } from '../format.ts';
 
 const MAX_LISTED = 3;
 
-export function rampDownNotes(rows: readonly QuorumResult[]): string[] {
+export function rampDownNotes(rows: readonly Row[]): string[] {
   const marked = rows.filter((row) => row.is_ramp_down);
   if (marked.length === 0) return [];
   return [`writes/s is too low${where(marked, rows)}: the load mostly waited for its last responses, so make more writes.`];
 }
 
-export function correlationNotes(rows: readonly QuorumResult[]): string[] {
+export function correlationNotes(rows: readonly Row[]): string[] {
   const marked = rows.filter((row) => row.batch_ci95_ms !== undefined);
   if (marked.length === 0) return [];
   return [`The mean has no interval${where(marked, rows)}: slow writes followed each other, so repeat the run.`];
@@ -27,7 +27,7 @@ export function awayNotes(peaks: readonly (PeakLag | undefined)[]): string[] {
   });
 }
 
-function where(marked: readonly QuorumResult[], rows: readonly QuorumResult[]): string {
+function where(marked: readonly Row[], rows: readonly Row[]): string {
   if (marked.length === rows.length) return '';
   return marked.length > MAX_LISTED ? ` in ${marked.length} of ${rows.length} rows` : ` at ${list(marked.map(({ row }) => row))}`;
 }

@@ -7,9 +7,9 @@
 
 import { traitsOf } from '../../../databases/traits.ts';
 import { differingConditions } from '../../analysis/conditions.ts';
-import { FIGURES } from '../../analysis/metrics/figures.ts';
-import { lineOfRow } from '../../analysis/metrics/line.ts';
-import type { BenchResult, Mark, QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import { toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { REPORTED_METRICS } from '../../analysis/metrics/reported-metrics.ts';
+import type { BenchResult, Mark, Row } from '../../analysis/schemas/result-schema.ts';
 import { conditionColumn, titleWithWorkload } from '../captions.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
@@ -79,7 +79,7 @@ function buildLatencyTable(
 export function detailsTable(sweep: BenchResult): Table {
   const comparesSeparateLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
   const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
-  if (sweep.results.some((row) => FIGURES.lag.read(lineOfRow(row))?.bound)) notes.push(BOUND_NOTE);
+  if (sweep.results.some((row) => REPORTED_METRICS.lag.read(toMeasurement(row))?.bound)) notes.push(BOUND_NOTE);
   const facts = tableFacts([sweep], {});
   const columns = [...labelColumns(sweep), ...columnsOf('details', facts)];
   return tableOf(columns, facts.lines, [...notes, ...correlationNotes(sweep.results), ...smallSampleNote(sweep.results)]);
@@ -91,7 +91,7 @@ function tableFacts(
 ): TableFacts {
   const hasKnownRules = sweeps.every(({ cluster }) => traitsOf(cluster.store).hasKnownRules);
   const disturbances = marks.filter(({ kind, until_ms: until }) => until !== null || kind === 'promote' || kind === 'takeover');
-  const isDisturbed = ({ gap, began_ms: began, ended_ms: ended }: QuorumResult): boolean =>
+  const isDisturbed = ({ gap, began_ms: began, ended_ms: ended }: Row): boolean =>
     gap != null && disturbances.some(({ at_ms: at }) => began <= at && at <= ended);
   return {
     lines: sweeps.flatMap(withTradeoffs),
@@ -131,7 +131,7 @@ function withoutMs(column: ColumnDefinition<TableLine>): ColumnDefinition<TableL
 }
 
 /** A table keeps this note as long as one of its cells is marked. */
-function smallSampleNote(rows: readonly QuorumResult[]): string[] {
+function smallSampleNote(rows: readonly Row[]): string[] {
   const isThin = rows.some(({ thin, successes }) => thin.length > 0 && successes > 0);
   return isThin ? [THIN_NOTE] : [];
 }

@@ -3,7 +3,7 @@ import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../../cluster/model/replica-diff.ts';
 import { count } from '../../../lib/text.ts';
 import { isDisturbed, type Load, type Run } from '../../analysis/loads.ts';
-import { followersOf } from '../../analysis/rows/row-figures.ts';
+import { followersOf } from '../../analysis/rows/row-values.ts';
 import { ms } from '../format.ts';
 import { raceOf } from '../race.ts';
 import type { ColumnDefinition, Table } from './table.ts';

@@ -8,7 +8,7 @@ import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
 import { list } from '../../../lib/text.ts';
 import { type Load, type Run, withLoads } from '../../analysis/loads.ts';
-import { followersOf, isCompared } from '../../analysis/rows/row-figures.ts';
+import { followersOf, isCompared } from '../../analysis/rows/row-values.ts';
 import type { ParityColumn, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { faultsAt } from '../../analysis/timeline.ts';
 import { ms } from '../format.ts';

@@ -2,8 +2,8 @@
 import { greatestLag } from '../../analysis/followers/lag.ts';
 import { foundFewValues } from '../../analysis/followers/staleness.ts';
 import { isDisturbed } from '../../analysis/loads.ts';
-import { followersOf, hasOnlyReads } from '../../analysis/rows/row-figures.ts';
-import type { QuorumResult, RunResult, Workload } from '../../analysis/schemas/result-schema.ts';
+import { followersOf, hasOnlyReads } from '../../analysis/rows/row-values.ts';
+import type { Row, RunResult, Workload } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER, type OlderValues } from '../../analysis/schemas/sweep-schema.ts';
 import { explainCaveats } from '../explain/load.ts';
 import { factsOf } from '../sweep-analysis.ts';
@@ -12,7 +12,7 @@ import { factsOf } from '../sweep-analysis.ts';
 const MIN_DURATION_PER_LAG = 4;
 
 interface ReadingRow {
-  readonly row: QuorumResult;
+  readonly row: Row;
   readonly workload: Workload;
   /** Writes the name of a setting as the user types it. */
   readonly option: (name: string) => string;
@@ -69,12 +69,12 @@ function ownWritesNote({ row, workload, option }: ReadingRow): string | null {
   return `Each client reads right after its own write, which raises the stale share: set ${option('rate')}.`;
 }
 
-function readsCanMissWrites(row: QuorumResult, workload: Workload): boolean {
+function readsCanMissWrites(row: Row, workload: Workload): boolean {
   return workload.read_from !== AT_LEADER && row.successes > 0 && row.quorum < followersOf(row);
 }
 
 /** A steady load of reads alone is in no table of writes, which would explain its mark. */
 function caveatsWithoutWrites(sweeps: RunResult['sweeps']): string[] {
-  const isSteadyReading = (row: QuorumResult): boolean => hasOnlyReads(row) && !isDisturbed(row.load);
+  const isSteadyReading = (row: Row): boolean => hasOnlyReads(row) && !isDisturbed(row.load);
   return explainCaveats(sweeps.map((sweep) => factsOf({ ...sweep, results: sweep.results.filter(isSteadyReading) })));
 }

@@ -2,9 +2,9 @@
 
 import { lagBound, type PeakLag } from '../../analysis/followers/lag.ts';
 import { staleBound } from '../../analysis/followers/staleness.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-figures.ts';
 import { isThinPercentile, LATENCY_PERCENTILES } from '../../analysis/rows/row-reliability.ts';
-import type { BenchResult, QuorumResult, ReadResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
+import type { BenchResult, ReadResult, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import { staleShare } from '../figure-text.ts';
 import { BOUND_NOTE, lagText, latencyCell } from '../format.ts';
@@ -12,14 +12,14 @@ import { sweptHeading } from '../sweep.ts';
 import { readNotes } from './read-notes.ts';
 import { type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
-interface Line extends ReadResult {
-  readonly row: QuorumResult;
+interface ReadsLine extends ReadResult {
+  readonly row: Row;
   readonly node: string;
   /** Undefined for the leader. */
   readonly lag: PeakLag | undefined;
 }
 
-type Column = ColumnDefinition<Line>;
+type Column = ColumnDefinition<ReadsLine>;
 
 const STALE_NOTE = 'A read is stale if a newer write of its key was acknowledged before it was sent.';
 const MACHINE_NOTE = 'All nodes share one machine, so reads per second do not show how reads scale.';
@@ -59,7 +59,7 @@ export function readsTable(result: RunResult): TitledTable | null {
   return { title: 'Reads by node, with their latency in ms', table: tableOf([labelColumn(sweeps), ...COLUMNS, ...measured], lines, notes) };
 }
 
-function linesOf(row: QuorumResult): Line[] {
+function linesOf(row: Row): ReadsLine[] {
   if (row.reads === null) return [];
   const byNode = row.reads_by_node ?? [{ ...row.reads, node: AT_LEADER }];
   return byNode.map((reads) => ({ ...reads, row, lag: row.lag?.find(({ node }) => node === reads.node) }));
@@ -72,7 +72,7 @@ function labelColumn([first, other]: readonly BenchResult[]): Column {
 
 function percentileColumn(member: keyof typeof LATENCY_PERCENTILES): Column {
   const rank = LATENCY_PERCENTILES[member];
-  const isThin = ({ successes }: Line): boolean => isThinPercentile(rank, successes);
+  const isThin = ({ successes }: ReadsLine): boolean => isThinPercentile(rank, successes);
   return { heading: `p${rank}`, isNumber: true, isThin, value: (line) => latencyCell(line[member]) };
 }
 

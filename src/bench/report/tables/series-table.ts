@@ -3,7 +3,7 @@
 import { list } from '../../../lib/text.ts';
 import { percent } from '../../../lib/units.ts';
 import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
-import { halfInterval, hasOnlyReads } from '../../analysis/rows/row-figures.ts';
+import { halfInterval, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { RunResult } from '../../analysis/schemas/result-schema.ts';
 import { titleWithWorkload } from '../captions.ts';
 import { estimatedQuorums } from '../existing-database.ts';

@@ -15,7 +15,7 @@ import { restart } from '../../../cluster/lifecycle/restart.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { loadState } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
-import { awakeNow } from '../../../io/standstill.ts';
+import { awakeNow } from '../../../io/suspension.ts';
 import { until } from '../../../io/wait.ts';
 import { delaysOf } from '../../../lib/delay-plan.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';

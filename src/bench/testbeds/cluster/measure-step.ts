@@ -2,7 +2,7 @@ import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import { parityFromTrace } from '../../analysis/followers/trace-parity.ts';
 import { withQuorumsInForce } from '../../analysis/quorums/quorum-in-force.ts';
-import type { RowFigures } from '../../analysis/schemas/result-schema.ts';
+import type { RowValues } from '../../analysis/schemas/result-schema.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import type { Filling } from '../../plan/warm-up.ts';
@@ -51,7 +51,7 @@ export async function applySettings(context: StepContext, { set }: MeasureStep):
  * Returns the figures of the whole load, or null if the run was interrupted before any write was acknowledged. The raw data are
  * stored even if a later phase fails.
  */
-export async function measureRow(context: StepContext, step: MeasureStep, past: RowPast): Promise<RowFigures | null> {
+export async function measureRow(context: StepContext, step: MeasureStep, past: RowPast): Promise<RowValues | null> {
   const settings = await withObservedFaults(context, await readSettingsWhenConnected(context));
   const observer = new LagObserver(context);
   const watching = new AbortController();

@@ -11,7 +11,7 @@ import type { ControlledCluster } from '../../../cluster/admin/controlled-cluste
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import type { ActionResult } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction, TRAITS } from '../../../cluster/model/action.ts';
-import { stillMsBetween } from '../../../io/standstill.ts';
+import { stillMsBetween } from '../../../io/suspension.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { formatMs } from '../../../lib/units.ts';

@@ -5,7 +5,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Version } from '../../analysis/writes/entry.ts';
-import type { Reading, WriteLedger } from '../../analysis/writes/ledger.ts';
+import type { LeaderSnapshot, WriteLedger } from '../../analysis/writes/ledger.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 
@@ -23,7 +23,7 @@ export interface AuditedRun extends PlanRun {
 }
 
 /** Returns null if the leader did not send all its rows. */
-export async function readLeader({ cluster, nowMs }: AuditedRun, ledger: WriteLedger, isFinal: boolean): Promise<Reading | null> {
+export async function readLeader({ cluster, nowMs }: AuditedRun, ledger: WriteLedger, isFinal: boolean): Promise<LeaderSnapshot | null> {
   const rows = new Map<string, { version: Version; isDeleted: boolean }>();
   try {
     const { batches, epoch } = await cluster.client.openDump(cluster.leader.url);

@@ -13,7 +13,7 @@ import { latencyOf, measured, type Sample } from '../../../store/client/sample.t
 import { type LagSample, lagInPart } from '../../analysis/followers/lag.ts';
 import type { RowEvidence } from '../../analysis/metrics/row-metric.ts';
 import { summarizeRow, withFloors } from '../../analysis/rows/summarize-row.ts';
-import type { RowFigures } from '../../analysis/schemas/result-schema.ts';
+import type { RowValues } from '../../analysis/schemas/result-schema.ts';
 import { cutLoad, shifted } from '../../analysis/timeline.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
 import type { RowMeasurements } from '../../execute/recorder.ts';
@@ -54,7 +54,7 @@ interface Segment extends ChangedSettings, Pick<Observations, 'samples' | 'trace
 }
 
 /** Returns the figures of the whole load, and its raw data by row. */
-export function recordRow(context: StepContext, step: MeasureStep, observed: Observations): { row: RowFigures; data: StepData[] } {
+export function recordRow(context: StepContext, step: MeasureStep, observed: Observations): { row: RowValues; data: StepData[] } {
   const { settings, load, after, parity, trace, lag } = observed;
   const traceFacts = { trace, followersUp: [...settings.up.keys()], isSteady: step.during.length === 0 && after.changes.length === 0 };
   const samples = withFloors(observed.samples, traceFacts);

@@ -12,8 +12,8 @@ import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { LackedKey, TraceParity } from '../../analysis/followers/trace-parity.ts';
-import { isCompared } from '../../analysis/rows/row-figures.ts';
-import type { Mark, QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import { isCompared } from '../../analysis/rows/row-values.ts';
+import type { Mark, Row } from '../../analysis/schemas/result-schema.ts';
 import { downNodes, faultsAt } from '../../analysis/timeline.ts';
 import type { StepContext } from './step-context.ts';
 import type { TimedLoad } from './timed-load.ts';
@@ -43,7 +43,7 @@ export interface RowParity {
   readonly totals: ParityTotals;
   readonly settleMs: Ms | null;
   readonly reachableSettleMs: Ms | undefined;
-  readonly method: NonNullable<QuorumResult['parity_method']>;
+  readonly method: NonNullable<Row['parity_method']>;
 }
 
 /** Returns how long to wait at most for the replicas to become equal. */

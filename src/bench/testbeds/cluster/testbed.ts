@@ -9,7 +9,7 @@ import { assert } from '../../../lib/assert.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
-import type { Audit } from '../../analysis/writes/account.ts';
+import type { Audit } from '../../analysis/writes/loss-total.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { Condition } from '../../plan/condition.ts';
 import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';

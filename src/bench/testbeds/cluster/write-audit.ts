@@ -15,13 +15,13 @@ import type { Sample } from '../../../store/client/sample.ts';
 import type { AcknowledgedWrite } from '../../analysis/followers/staleness.ts';
 import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
 import { termsIn } from '../../analysis/metrics/threshold.ts';
-import type { Contradiction, Mark, RowFigures } from '../../analysis/schemas/result-schema.ts';
+import type { Contradiction, Mark, RowValues } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { type Doubt, uncheckedFinding, wholeStep } from '../../analysis/verdict/finding.ts';
-import { type Audit, LOAD_DOUBTS } from '../../analysis/writes/account.ts';
 import { type Entry, StepTally, type Write } from '../../analysis/writes/entry.ts';
-import { type Reading, WriteLedger } from '../../analysis/writes/ledger.ts';
+import { type LeaderSnapshot, WriteLedger } from '../../analysis/writes/ledger.ts';
 import type { LossProof } from '../../analysis/writes/loss-proof.ts';
+import { type Audit, LOAD_DOUBTS } from '../../analysis/writes/loss-total.ts';
 import { earlierWrites, readableWrites } from '../../analysis/writes/readable-writes.ts';
 import { type DataStep, type ExperimentPlan, isScenario, type MeasureStep, type Step } from '../../plan/plan.ts';
 import { type AuditedRun, electsLeader, findLeader, hasFinalLeader, leaderTimeoutMs, readLeader } from './read-leader.ts';
@@ -46,7 +46,7 @@ interface EndedLoad {
 
 export interface AuditedLoad {
   /** Empty if they were not counted. */
-  readonly losses: Pick<RowFigures, 'lost' | 'lost_unprotected'>;
+  readonly losses: Pick<RowValues, 'lost' | 'lost_unprotected'>;
   /** What its reads should see, on the clock of the load. */
   readonly writes: readonly AcknowledgedWrite[];
 }
@@ -225,7 +225,7 @@ export class WriteAudit {
   }
 
   /** @param acceptsAny true if a reading that is not final is better than none */
-  async #read(context: AuditedRun, acceptsAny: boolean): Promise<Reading | null> {
+  async #read(context: AuditedRun, acceptsAny: boolean): Promise<LeaderSnapshot | null> {
     const ledger = this.#ledger;
     // Even without a change, a final reading saves the next one from judging the same writes again.
     const maySettle = ledger.needsReading || (acceptsAny && keepsAccount(context));

@@ -9,7 +9,7 @@ import type { Ms } from '../../../lib/units.ts';
 import { latencyOf } from '../../../store/client/sample.ts';
 import { ackLags, type ObservedWrite, waitFor } from '../../analysis/quorums/forecast-from-lag.ts';
 import { NO_PERCENTILES } from '../../analysis/rows/row-reliability.ts';
-import type { RowFigures } from '../../analysis/schemas/result-schema.ts';
+import type { RowValues } from '../../analysis/schemas/result-schema.ts';
 import { mean } from '../../stats/statistics.ts';
 
 export interface Observation {
@@ -64,7 +64,7 @@ export function estimate({ database, writes: all, isConcurrent }: Observation, {
 }
 
 /** Returns the row with its numbers of requests, and without any figure that follows from their times (`isUntimed`). */
-export function withoutTimes({ batch_ci95_ms: _interval, is_ramp_down: _isRampDown, ...row }: RowFigures): RowFigures {
+export function withoutTimes({ batch_ci95_ms: _interval, is_ramp_down: _isRampDown, ...row }: RowValues): RowValues {
   return {
     ...row,
     ...NO_PERCENTILES,

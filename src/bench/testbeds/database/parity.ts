@@ -11,14 +11,14 @@ import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { type ExistingReplica, type Lags, WRITE_MS } from '../../../databases/existing.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { type ObservedWrite, storedAndAckedAt, waitFor } from '../../analysis/quorums/forecast-from-lag.ts';
-import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import type { Row } from '../../analysis/schemas/result-schema.ts';
 
 export interface DatabaseParity {
   readonly atLastAck: readonly ParityRow[];
   readonly settled: readonly ParityRow[];
   readonly totals: ParityTotals;
   readonly settleMs: Ms | null;
-  readonly method: QuorumResult['parity_method'];
+  readonly method: Row['parity_method'];
 }
 
 /** Returns the parity after single writes, from the time that each replica took for the last one. */

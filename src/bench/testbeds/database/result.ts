@@ -9,7 +9,7 @@ import { percentile } from '../../../lib/quantile.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, type Sample } from '../../../store/client/sample.ts';
 import { heldAt } from '../../analysis/quorums/forecast-from-lag.ts';
-import type { DatabaseResult, QuorumResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { DatabaseResult, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { LAB_LOAD } from '../../plan/load.ts';
 import { keyOf } from '../../plan/mix.ts';
 import { lockWait } from '../../stats/row-locks.ts';
@@ -54,7 +54,7 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Ob
   const database = databaseResult(plan, observed);
   const candidates = storing ?? database.replicas.map(({ id }) => id);
   const spares = candidates.filter((id) => !review.stopped.some((each) => each.id === id) && !review.notStoring?.includes(id)).length;
-  const revised = (row: QuorumResult): QuorumResult => ({
+  const revised = (row: Row): Row => ({
     ...(rows.get(row.quorum)?.ms === null ? withoutTimes(row) : row),
     value: row.value,
     load: row.load,

@@ -7,7 +7,7 @@ import { latencyOf, measured, type Sample } from '../../../store/client/sample.t
 import { ackLags, forecast, type ObservedWrite, traceFromLag, waitFor } from '../../analysis/quorums/forecast-from-lag.ts';
 import { reliabilityOf } from '../../analysis/rows/caveats.ts';
 import { summarizeRow } from '../../analysis/rows/summarize-row.ts';
-import type { RowFigures } from '../../analysis/schemas/result-schema.ts';
+import type { RowValues } from '../../analysis/schemas/result-schema.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import { mean, summarise } from '../../stats/statistics.ts';
 import type { LoadOutcome } from '../../workload/load-generator.ts';
@@ -59,7 +59,7 @@ export function withUnappliedAtTimeout(stored: Lags, atLevel: Lags): Lags {
   return new Map([...stored].map(([id, ms]) => [id, atLevel.get(id) ?? (ms === null ? null : WRITE_MS)]));
 }
 
-export function summarize(step: DatabaseStep, { samples, trace, parity, load }: RowData, circumstances: Circumstances): RowFigures {
+export function summarize(step: DatabaseStep, { samples, trace, parity, load }: RowData, circumstances: Circumstances): RowValues {
   const { database, observed, beganMs, longestStallMs, othersBusy } = circumstances;
   const row = summarizeRow({
     ...load,

@@ -6,7 +6,7 @@
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import type { SettingLatency } from '../../../databases/advice/topology.ts';
 import { type ExternalDatabase, type Lags, type Review, requireWritable } from '../../../databases/existing.ts';
-import { measureStalls } from '../../../io/standstill.ts';
+import { measureStalls } from '../../../io/suspension.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { LoadClient } from '../../../store/client/load-client.ts';

@@ -4,7 +4,7 @@
  */
 import type { ParityReason, ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { namedKeys } from '../../../cluster/model/replica-diff.ts';
-import { Api, type Reading } from '../../../labs/api/client.ts';
+import { Api, type LabRead } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LabNode } from '../../../labs/servers.ts';
 import type { LabResult } from '../../analysis/schemas/result-schema.ts';
@@ -38,14 +38,14 @@ export async function compareFollowers(
   const byKey = Map.groupBy(writes, ({ key }) => key);
   const keys = [...byKey.keys()];
   const [ofLeader = [], ...ofFollowers] = await Promise.all([servers.leader, ...servers.followers].map((node) => readAll(api, node, keys)));
-  const leaderRow = rowOf(servers.leader, ofLeader, [], isSettled);
+  const leaderRow = toParityRow(servers.leader, ofLeader, [], isSettled);
   if (leaderRow.compared_by === null) return { rows: [leaderRow], differences: [], example: null };
   const found = servers.followers.map((node, index) => {
     const readings = ofFollowers[index] ?? [];
     const differences = keys.flatMap((key, place) =>
-      differenceAt(byKey.get(key) ?? [], ofLeader[place] as Reading, readings[place] as Reading),
+      differenceAt(byKey.get(key) ?? [], ofLeader[place] as LabRead, readings[place] as LabRead),
     );
-    return { node, row: rowOf(node, readings, differences, isSettled), differences };
+    return { node, row: toParityRow(node, readings, differences, isSettled), differences };
   });
   const differences = found
     .filter(({ row }) => row.compared_by !== null)
@@ -55,13 +55,13 @@ export async function compareFollowers(
   return { rows: found.map(({ row }) => row), differences, example };
 }
 
-async function readAll(api: Api, node: LabNode, keys: readonly string[]): Promise<Reading[]> {
-  const readings: Reading[] = [];
+async function readAll(api: Api, node: LabNode, keys: readonly string[]): Promise<LabRead[]> {
+  const readings: LabRead[] = [];
   for (const key of keys) readings.push(await api.read(node, key));
   return readings;
 }
 
-function differenceAt(writes: readonly LabWrite[], ofLeader: Reading, ofFollower: Reading): Difference[] {
+function differenceAt(writes: readonly LabWrite[], ofLeader: LabRead, ofFollower: LabRead): Difference[] {
   const values = [textOf(ofLeader), textOf(ofFollower)] as const;
   const [atLeader, atFollower] = values;
   if (atLeader === atFollower) return [];
@@ -77,14 +77,14 @@ function kindOf(writes: readonly LabWrite[], atLeader: string | null, atFollower
 }
 
 /** Some servers keep values as text, whatever type they were written with. */
-export function textOf({ value }: Reading): string | null {
+export function textOf({ value }: LabRead): string | null {
   if (value === undefined || value === null) return null;
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
 const REASONS = { missing: 'lost-update', stale: 'lost-update', extra: 'phantom', corrupt: 'corruption' } as const;
 
-function rowOf(node: LabNode, readings: readonly Reading[], differences: readonly Difference[], isSettled: boolean): ParityRow {
+function toParityRow(node: LabNode, readings: readonly LabRead[], differences: readonly Difference[], isSettled: boolean): ParityRow {
   const counted = (kind: Difference['kind']) => differences.filter((each) => each.kind === kind).length;
   const reasons = differences.map(({ key, leader, replica, kind }) => {
     const reason = isSettled || kind === 'corrupt' ? REASONS[kind] : ('lag' as const);

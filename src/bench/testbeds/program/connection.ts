@@ -2,7 +2,7 @@
  * The connection of a load to the leader of the user's own program. Each request opens a new connection, because small servers close
  * idle ones without notice, and answer late on those that are used again.
  */
-import { Api, type Reading, type Reply } from '../../../labs/api/client.ts';
+import { Api, type LabRead, type Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 
@@ -33,7 +33,7 @@ export class LabConnection implements LoadClient {
   }
 
   async get(key: string): Promise<LoadResponse> {
-    const isRead = ({ outcome }: Reading) => outcome === 'value' || outcome === 'absent';
+    const isRead = ({ outcome }: LabRead) => outcome === 'value' || outcome === 'absent';
     return this.#answer(this.#api.read(this.#leader, this.#nameOf(key)), isRead);
   }
 
@@ -41,7 +41,7 @@ export class LabConnection implements LoadClient {
     this.#ending.abort();
   }
 
-  async #answer<T extends Reply | Reading>(asked: Promise<T>, isSuccess: (answer: T) => boolean): Promise<LoadResponse> {
+  async #answer<T extends Reply | LabRead>(asked: Promise<T>, isSuccess: (answer: T) => boolean): Promise<LoadResponse> {
     const startMs = performance.now();
     const unknown = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
     try {

@@ -1,11 +1,11 @@
 /** Compares the followers of the user's own program with its leader after a load, until they are in sync or stop changing. */
 
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
-import { stillMsBetween } from '../../../io/standstill.ts';
+import { stillMsBetween } from '../../../io/suspension.ts';
 import { pollFor } from '../../../io/wait.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { QuorumResult } from '../../analysis/schemas/result-schema.ts';
+import type { Row } from '../../analysis/schemas/result-schema.ts';
 import { type ComparedReplicas, compareFollowers } from './compare-replicas.ts';
 import type { LabWrite } from './writes.ts';
 
@@ -23,7 +23,7 @@ export interface SettledReplicas extends Pick<ComparedReplicas, 'differences' | 
   /** Time from the last acknowledgement to the end of the first reading that found all followers in sync; null if none did. */
   readonly settleMs: Ms | null;
   /** When the replicas were read; null if they were not. */
-  readonly method: NonNullable<QuorumResult['parity_method']> | null;
+  readonly method: NonNullable<Row['parity_method']> | null;
 }
 
 const NOT_COMPARED: SettledReplicas = { atLastAck: [], settled: [], settleMs: null, method: null, differences: [], example: null };
@@ -35,8 +35,8 @@ export async function settle(
   signal: AbortSignal,
 ): Promise<SettledReplicas> {
   const lastAckMs = lastAckOf(writes);
-  const readings: Reading[] = [];
-  const read = async (isSettled: boolean): Promise<Reading> => {
+  const readings: TimedComparison[] = [];
+  const read = async (isSettled: boolean): Promise<TimedComparison> => {
     const replicas = await compareFollowers(lab, writes, isSettled, signal);
     const afterMs = performance.now() - lastAckMs - stillMsBetween(lastAckMs);
     const state = JSON.stringify([replicas.differences, replicas.rows.map(({ compared_by: by }) => by)]);
@@ -46,10 +46,10 @@ export async function settle(
     readings[Math.min(1, readings.length)] = reading;
     return reading;
   };
-  const isStill = ({ afterMs, sinceMs }: Reading): boolean => afterMs - sinceMs > QUIET_MS + 2 * lab.longestDelayMs;
+  const isStill = ({ afterMs, sinceMs }: TimedComparison): boolean => afterMs - sinceMs > QUIET_MS + 2 * lab.longestDelayMs;
   const pollOptions = { withinMs: SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
   try {
-    const isOver = (reading: Reading): boolean => areInSync(reading) || isStill(reading);
+    const isOver = (reading: TimedComparison): boolean => areInSync(reading) || isStill(reading);
     const found = await pollFor(() => read(false), isOver, pollOptions);
     // A follower that still changes is late, and not wrong.
     if (!areInSync(found) && isStill(found)) await read(true);
@@ -70,7 +70,7 @@ export async function settle(
 }
 
 /** Its times count from the last acknowledgement. */
-interface Reading extends ComparedReplicas {
+interface TimedComparison extends ComparedReplicas {
   readonly afterMs: Ms;
   /** Equal for readings that found the same. */
   readonly state: string;

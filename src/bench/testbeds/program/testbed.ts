@@ -1,7 +1,7 @@
 /** Carries out the steps of a plan on the user's own program: sets each quorum, sends the load, and compares the replicas. */
 
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
-import { repeatAfterStandstill } from '../../../io/standstill.ts';
+import { repeatAfterSuspension } from '../../../io/suspension.ts';
 import { sleep } from '../../../io/wait.ts';
 import { describeMapping } from '../../../labs/api/recognise-api.ts';
 import type { Lab } from '../../../labs/lab.ts';
@@ -13,7 +13,7 @@ import { judgedByCurve } from '../../analysis/programs/program-curve.ts';
 import { judgedByEffect } from '../../analysis/quorums/requested-quorum.ts';
 import { reliabilityOf } from '../../analysis/rows/caveats.ts';
 import { summarizeRow } from '../../analysis/rows/summarize-row.ts';
-import type { BenchResult, LabResult, RowFigures, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, LabResult, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import type { MeasureStep, Step } from '../../plan/plan.ts';
@@ -114,11 +114,11 @@ export class LabTestbed implements Testbed {
     try {
       if (this.#singleWrites === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= MIN_ROWS) {
         progress({ phase: 'acting', text: 'making single writes' });
-        this.#singleWrites = await repeatAfterStandstill(() => writeSingly(this.#lab, quorum, signal));
+        this.#singleWrites = await repeatAfterSuspension(() => writeSingly(this.#lab, quorum, signal));
       }
       if (this.#differences.at(-1)?.row === step && this.#needsExperiment(quorum)) {
         progress({ phase: 'acting', text: 'looking for the cause of the differences' });
-        this.#experiments.push(await repeatAfterStandstill(() => findCause(this.#lab, quorum, signal)));
+        this.#experiments.push(await repeatAfterSuspension(() => findCause(this.#lab, quorum, signal)));
       }
     } catch (error) {
       if (!signal.aborted) throw error;
@@ -134,7 +134,7 @@ export class LabTestbed implements Testbed {
     return second === undefined && (first.quorum === followers || (quorum === followers && foundMissing(first)));
   }
 
-  async #measure(step: MeasureStep, run: PlanRun): Promise<RowFigures | null> {
+  async #measure(step: MeasureStep, run: PlanRun): Promise<RowValues | null> {
     const { quorum } = step;
     const others = await measureBackgroundLoad(run.signal);
     const beganMs = run.nowMs();
@@ -171,7 +171,7 @@ export class LabTestbed implements Testbed {
       othersBusy: others,
     });
     const latencies = acknowledged.map(latencyOf);
-    const row: RowFigures = { ...summary, ...(method === null ? {} : { parity_method: method }) };
+    const row: RowValues = { ...summary, ...(method === null ? {} : { parity_method: method }) };
     const endedWithoutLeader = replicas.atLastAck.some(({ node }) => node === facts.leader);
     run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies, ...replicas, comparedAtMs, endedWithoutLeader });
     await run.keep({ row: step.step, samples: outcome.samples });
@@ -179,7 +179,7 @@ export class LabTestbed implements Testbed {
   }
 
   /** Records that the program does not take this quorum. */
-  #recordQuorumRejected(step: MeasureStep, run: PlanRun, why: string): RowFigures {
+  #recordQuorumRejected(step: MeasureStep, run: PlanRun, why: string): RowValues {
     const facts = this.#clusterFacts();
     const { followers } = this.#lab.servers;
     const summary = summarizeRow({
@@ -192,7 +192,7 @@ export class LabTestbed implements Testbed {
       followersUp: followers.map(({ name }) => name),
       parityAtLastAck: parityTotals([]),
     });
-    const row: RowFigures = { ...summary, ...reliabilityOf([]), not_set: why };
+    const row: RowValues = { ...summary, ...reliabilityOf([]), not_set: why };
     const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
     run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies: [], atLastAck: [], settled: [], comparedAtMs });
     return row;

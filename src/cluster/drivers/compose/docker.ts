@@ -12,7 +12,7 @@ import { basename, isAbsolute } from 'node:path';
 import { execa } from 'execa';
 import { findInPath } from '../../../io/find-in-path.ts';
 import { host } from '../../../io/host/host.ts';
-import { afterAwake } from '../../../io/standstill.ts';
+import { afterAwake } from '../../../io/suspension.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { containerProgram } from './program.ts';
 

@@ -29,7 +29,7 @@ const CHECKOUT = [
   'src/io/host',
   'src/io/log.ts',
   'src/io/read-text.ts',
-  'src/io/standstill.ts',
+  'src/io/suspension.ts',
   'src/lib',
   'src/store/node',
 ];

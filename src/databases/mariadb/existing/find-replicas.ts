@@ -88,7 +88,7 @@ export async function findReplicas(primary: Primary, named: readonly Place[] | n
   const known = [`${primary.serverId}`, ...distinct.map(({ serverId }) => serverId)];
   const unvisited = [...(listed ?? []), ...distinct.flatMap(({ followers }) => followers)]
     .filter((row) => !known.includes(`${row['server_id']}`))
-    .map((row) => placeOf(row, primary).map(nameOf)[0] ?? `the server with the id ${row['server_id']}`);
+    .map((row) => candidatePlaces(row, primary).map(nameOf)[0] ?? `the server with the id ${row['server_id']}`);
   const unlisted = listed === null && named === null ? ['the replicas'] : [];
   return {
     unchecked: [...new Set([...missed.map(({ name }) => name), ...unvisited, ...unlisted])],
@@ -111,7 +111,7 @@ async function followersOf(
 }
 
 /** Returns none for a replica without `report_host`. */
-function placeOf(row: SqlReplicaStatus, { login }: Primary): Place[] {
+function candidatePlaces(row: SqlReplicaStatus, { login }: Primary): Place[] {
   const host = `${row['host'] ?? ''}`;
   // Loopback means the machine of the primary, and any program may have that port on this one.
   return host === '' ? [] : [{ host: LOOPBACK.test(host) ? login.primary.host : host, port: Number(row['port']) }];
@@ -127,7 +127,7 @@ function placesOf(
     const remark = `this user may not list the replicas, so only quorum 0 is measured: name them with ${NAME_THEM}, or run \`${grant}\``;
     return { places: [], remarks: [remark] };
   }
-  const places = listed.flatMap((row) => placeOf(row, primary));
+  const places = listed.flatMap((row) => candidatePlaces(row, primary));
   const hidden = `not measured: replicas without report_host, because the primary does not know their addresses: name all with ${NAME_THEM}`;
   return { places, remarks: places.length < listed.length ? [hidden] : [] };
 }

@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { accountOf, lossesByStep, withDoubts } from '../../../../src/bench/analysis/writes/account.ts';
+import { lossesByStep, totalLosses, withDoubts } from '../../../../src/bench/analysis/writes/loss-total.ts';
 import { versionOf } from '../../../../src/cluster/model/key-verdict.ts';
 import type { StoreName } from '../../../../src/store/api/store.ts';
 import { Story } from './story.ts';
 
 function totalsOf({ audit }: Story): number[] {
-  const { acknowledged, lost } = accountOf(audit, []);
+  const { acknowledged, lost } = totalLosses(audit, []);
   const unknown = audit.steps.reduce((sum, step) => sum + step.own.unknown + step.later.unknown + step.ofEarlierRows.unknown, 0);
   return [acknowledged, lost, unknown];
 }
@@ -133,7 +133,7 @@ describe('the snapshots of promotions', () => {
 test('the faults of a loss are those from its write to the change of the leader', () => {
   const faultsOf = (text: string): readonly string[] => {
     const { audit, marks } = new Story('sqlite', text);
-    return accountOf(audit, marks).after;
+    return totalLosses(audit, marks).after;
   };
   expect(faultsOf('restart, partition 99, put a 1.1, force, read 2, promote, read 3')).toEqual(['partition', 'force']);
   expect(faultsOf('partition 5, put a 1.1, force, read 2')).toEqual(['force']);
@@ -213,7 +213,7 @@ test.each([
 
 test('a proven loss in one row keeps the doubt about another row, and its remedy', () => {
   const { audit } = new Story('redis', 'row x, put a 1.1, force, put a 2.2, read 2 a=2.2, row y, put b 2.3, force, read 3 a=2.2');
-  expect(accountOf(audit, [])).toMatchObject({ lost: 1, is_exact: false });
+  expect(totalLosses(audit, [])).toMatchObject({ lost: 1, is_exact: false });
   expect(withDoubts([], audit).map(({ text }) => text)).toEqual([expect.stringMatching(/any of 1 write .*: use more `keys`$/)]);
 });
 

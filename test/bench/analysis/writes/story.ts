@@ -2,10 +2,10 @@
 
 import type { AcknowledgedWrite } from '../../../../src/bench/analysis/followers/staleness.ts';
 import type { Mark } from '../../../../src/bench/analysis/schemas/result-schema.ts';
-import type { Audit } from '../../../../src/bench/analysis/writes/account.ts';
 import { type Entry, StepTally, type Write } from '../../../../src/bench/analysis/writes/entry.ts';
 import { WriteLedger } from '../../../../src/bench/analysis/writes/ledger.ts';
 import type { LossProof } from '../../../../src/bench/analysis/writes/loss-proof.ts';
+import type { Audit } from '../../../../src/bench/analysis/writes/loss-total.ts';
 import { type EarlierWrites, earlierWrites, readableWrites } from '../../../../src/bench/analysis/writes/readable-writes.ts';
 import { versionOf } from '../../../../src/cluster/model/key-verdict.ts';
 import { traitsOf } from '../../../../src/databases/traits.ts';

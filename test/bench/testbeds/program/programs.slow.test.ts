@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { QuorumResult } from '../../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row } from '../../../../src/bench/analysis/schemas/result-schema.ts';
 import { runHere } from '../../../cli/here.ts';
 import { finished, Home } from '../../../cli/kvctl.ts';
 import { until } from '../../../cluster/sandbox.ts';
@@ -41,7 +41,7 @@ test('a directory is measured at each quorum that it takes, its replicas are com
     delay: '0-20',
     api: 'POST /write and GET /read?key={key}',
   });
-  const [refused, measured] = results as [QuorumResult, QuorumResult];
+  const [refused, measured] = results as [Row, Row];
   expect(refused).toMatchObject({ requests: 0, avg_latency_ms: null, not_set: expect.stringContaining('WRITE_QUORUM must be a majority') });
   expect(measured).toMatchObject({ requests: 30, successes: 30, model_ms: 10, may_be_away: 1 });
   expect(measured.not_set).toBeUndefined();

@@ -3,7 +3,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { QuorumResult } from '../../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row } from '../../../../src/bench/analysis/schemas/result-schema.ts';
 import { cliFixture } from '../../../cli/fixture.ts';
 import { runHere } from '../../../cli/here.ts';
 import { Home } from '../../../cli/kvctl.ts';
@@ -55,7 +55,7 @@ test.for([
   const servers = ['--leader', leader.url, '--follower', follower.url, '--quorum-cmd', `echo {quorum} > '${file}'`];
   const options = [...'--quorums 0,1 --writes 20 --concurrency 1 -o json --out'.split(' '), join(home.path, 'run')];
   const { stdout, exitCode } = await runHere(home, ['bench', ...servers, ...options]);
-  const isMarked = ({ caveats }: QuorumResult) => caveats.some(({ code }) => code === 'quorum_unconfirmed');
+  const isMarked = ({ caveats }: Row) => caveats.some(({ code }) => code === 'quorum_unconfirmed');
   expect(JSON.parse(stdout).results.filter(isMarked)).toHaveLength(marked);
   const summary = readFileSync(join(home.path, 'run', 'summary.md'), 'utf8');
   expect(summary).toContain('kvctl requested quorums 0 and 1');

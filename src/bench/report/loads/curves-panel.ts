@@ -1,7 +1,7 @@
 /** Draws one figure of several sweeps of the same parameter, with a line for each sweep. */
 
-import type { Figure } from '../../analysis/metrics/figures.ts';
-import { hasOnlyFailures } from '../../analysis/rows/row-figures.ts';
+import type { ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
+import { hasOnlyFailures } from '../../analysis/rows/row-values.ts';
 import { fromZero } from '../charts/axes.ts';
 import { type ChartSpec, COLOR, lineColor, type Panel } from '../charts/chart.ts';
 import { formatOf, noteLegend, pointOf } from '../charts/figures.ts';
@@ -15,11 +15,11 @@ import { chartNote, type LabelledLoad, labelOf } from './labels.ts';
 /** Longest label of a line, in characters. */
 const MAX_LABEL = 32;
 
-interface Line extends Series {
+interface Curve extends Series {
   readonly rows: readonly SweptRow[];
 }
 
-export function linesPanel(loads: readonly LabelledLoad[], figure: Figure): Panel {
+export function curvesPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Panel {
   const { sweep: result } = loads[0] as LabelledLoad;
   const series = linesOf(loads, figure);
   const rows = axisRows(series);
@@ -53,7 +53,7 @@ export function linesPanel(loads: readonly LabelledLoad[], figure: Figure): Pane
   };
 }
 
-function linesOf(loads: readonly LabelledLoad[], figure: Figure): Line[] {
+function linesOf(loads: readonly LabelledLoad[], figure: ReportedMetric): Curve[] {
   const steps = new Map(loads.map(({ sweep, step }) => [sweep, step]));
   // The sweeps share an axis, which has numbers only if all their values are numbers.
   const isNumeric = [...steps.keys()].flatMap(rowsInAxisOrder).every(({ x }) => typeof x === 'number');
@@ -67,21 +67,21 @@ function linesOf(loads: readonly LabelledLoad[], figure: Figure): Line[] {
 }
 
 /** Returns one row for each position on the horizontal axis, from left to right. */
-function axisRows(series: readonly Line[]): SweptRow[] {
+function axisRows(series: readonly Curve[]): SweptRow[] {
   const all = series.flatMap(({ rows }) => rows);
   const distinct = [...new Map(all.map((row) => [row.x, row])).values()];
   return all.every(({ x }) => typeof x === 'number') ? distinct.sort((a, b) => Number(a.x) - Number(b.x)) : distinct;
 }
 
 /** A name stands at the right edge, where it crosses no line, at the height of its line's last point. */
-function nameOf(line: Line, edge: SweptRow, figure: Figure): (Line & Point)[] {
+function nameOf(line: Curve, edge: SweptRow, figure: ReportedMetric): (Curve & Point)[] {
   const end = line.points.at(-1);
   if (end === undefined) return [];
   const where = end.x === edge.x ? '' : ` at ${end.x}`;
   return [{ ...line, x: edge.x, ms: end.ms, label: `${line.label}: ${pointText(end, formatOf(figure))}${where}` }];
 }
 
-function describeLine({ label, points, rows }: Line, figure: Figure): string {
+function describeLine({ label, points, rows }: Curve, figure: ReportedMetric): string {
   const values = points.map((point) => {
     const bound = point.isOpen ? 'at least ' : '';
     const caveat = point.mark ? ' (not reliable)' : '';
@@ -96,7 +96,7 @@ function hasFailures({ fails }: SweptRow): boolean {
 }
 
 /** Marks the rows in which writes failed. Crosses at the same position are stacked on the axis. */
-function crosses(series: readonly Line[]): ChartSpec[] {
+function crosses(series: readonly Curve[]): ChartSpec[] {
   const failed = series.flatMap(({ rows, color }) => rows.filter(hasFailures).map(({ x }) => ({ x, ms: 0, color })));
   const stacks = [...Map.groupBy(failed, ({ x }) => x).values()];
   const values = stacks.flatMap((stack) => stack.map((cross, level) => ({ ...cross, dy: -4 - 15 * level })));

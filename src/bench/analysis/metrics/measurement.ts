@@ -7,12 +7,12 @@ import type { Conditions } from '../conditions.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { lostIn } from '../loads.ts';
 import { withBatchInterval } from '../rows/figure-limits.ts';
-import type { LossCount, Phase, RowFigures } from '../schemas/result-schema.ts';
+import type { LossCount, Phase, RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
 
 type Counts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 
-export interface Line extends Counts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag'>> {
+export interface Measurement extends Counts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag'>> {
   readonly isMeanUnreliable?: boolean;
   /** The longest time without an acknowledged write, or the one that had not ended. */
   readonly outage?: { readonly ms: number; readonly is_over: boolean } | null | undefined;
@@ -20,7 +20,7 @@ export interface Line extends Counts, Partial<Pick<Phase, 'quorum' | 'mean_ms' |
   readonly isInLoadWithOutage?: boolean;
   readonly lost?: LossCount | undefined;
   /** For the figures that only a whole row has, such as its rate. */
-  readonly wholeRow?: RowFigures | undefined;
+  readonly wholeRow?: RowValues | undefined;
   /** Those with which its load began. */
   readonly conditions?: Conditions;
   /** True if its reads went to followers, so that fresh reads are a result, too. */
@@ -28,8 +28,8 @@ export interface Line extends Counts, Partial<Pick<Phase, 'quorum' | 'mean_ms' |
 }
 
 /** The value of a figure in one line. */
-export interface Reading<Of extends Line = Line> {
-  readonly line: Of;
+export interface MetricValue<Of extends Measurement = Measurement> {
+  readonly measurement: Of;
   readonly value: number;
   /** Null if the value is exact. */
   readonly bound: Bound | null;
@@ -38,9 +38,9 @@ export interface Reading<Of extends Line = Line> {
   readonly isUnreliable?: boolean | undefined;
 }
 
-export const NO_REQUESTS: Line = { writes: 0, failed: 0, reads: 0, reads_failed: 0 };
+export const NO_REQUESTS: Measurement = { writes: 0, failed: 0, reads: 0, reads_failed: 0 };
 
-export function lineOfRow(row: RowFigures): Line & Required<Pick<Phase, 'quorum' | 'mean_ms'>> {
+export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase, 'quorum' | 'mean_ms'>> {
   return {
     quorum: row.quorum,
     writes: row.requests,
@@ -56,6 +56,6 @@ export function lineOfRow(row: RowFigures): Line & Required<Pick<Phase, 'quorum'
   };
 }
 
-export function readCounts(reads: RowFigures['reads']): Omit<Counts, 'writes' | 'failed'> {
+export function readCounts(reads: RowValues['reads']): Omit<Counts, 'writes' | 'failed'> {
   return { reads: reads?.requests ?? 0, reads_failed: reads?.fails ?? 0, reads_stale: reads?.stale, reads_unjudged: reads?.unjudged };
 }

@@ -1,7 +1,7 @@
 /** A line of a table that the headline can name: its values, and its place in the run. */
 
 import type { Conditions } from '../../analysis/conditions.ts';
-import type { Line } from '../../analysis/metrics/line.ts';
+import type { Measurement } from '../../analysis/metrics/measurement.ts';
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 
 export interface Place {
@@ -18,7 +18,7 @@ export interface Place {
   readonly afterMs: number | null;
 }
 
-export interface Measurement extends Line {
+export interface PlacedMeasurement extends Measurement {
   readonly place: Place;
   /** The event that alone distinguishes it from the previous phase or load; absent if there is none, or if several things changed. */
   readonly event?: string | undefined;

@@ -1,39 +1,39 @@
 /** Figures that follow from the stored members of a row. */
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { toleratedOutages } from '../../../lib/majority.ts';
-import type { QuorumResult, RowFigures } from '../schemas/result-schema.ts';
+import type { Row, RowValues } from '../schemas/result-schema.ts';
 import { AT_LEADER } from '../schemas/sweep-schema.ts';
 
 /** Returns the distance from the mean to the upper end of its 95 % interval, in ms, because the lower end may be cut at zero. */
-export function halfInterval({ ci95_ms: interval, avg_latency_ms: mean }: Pick<RowFigures, 'ci95_ms' | 'avg_latency_ms'>): number | null {
+export function halfInterval({ ci95_ms: interval, avg_latency_ms: mean }: Pick<RowValues, 'ci95_ms' | 'avg_latency_ms'>): number | null {
   return interval === null || mean === null ? null : interval[1] - mean;
 }
 
 /** Returns true for a row of an existing database whose writes succeeded, and whose times are left out. */
-export function isUntimed(row: RowFigures): boolean {
+export function isUntimed(row: RowValues): boolean {
   return row.successes > 0 && row.avg_latency_ms === null;
 }
 
-export function hasOnlyReads({ requests, reads }: RowFigures): boolean {
+export function hasOnlyReads({ requests, reads }: RowValues): boolean {
   return requests === 0 && reads !== null;
 }
 
 /** Returns true if Ctrl-C ended the load of this row early, so that its slowest writes may be missing. */
-export function isFragment({ caveats }: Pick<RowFigures, 'caveats'>): boolean {
+export function isFragment({ caveats }: Pick<RowValues, 'caveats'>): boolean {
   return caveats.some(({ code }) => code === 'interrupted');
 }
 
-export function hasOnlyFailures({ requests, successes }: RowFigures): boolean {
+export function hasOnlyFailures({ requests, successes }: RowValues): boolean {
   return requests > 0 && successes === 0;
 }
 
 /** Returns the writes per second; null if they are not known. The member of the row is always a number. */
-export function throughputIn(row: RowFigures): number | null {
+export function throughputIn(row: RowValues): number | null {
   return isUntimed(row) ? null : row.writes_per_s;
 }
 
 /** Returns the successful writes and reads per second; null if they are not known. */
-export function requestsPerSecond(row: RowFigures): number | null {
+export function requestsPerSecond(row: RowValues): number | null {
   if (isUntimed(row)) return null;
   const requests = row.successes + (row.reads?.successes ?? 0);
   if (row.successes > 0) return (row.writes_per_s * requests) / row.successes;
@@ -41,7 +41,7 @@ export function requestsPerSecond(row: RowFigures): number | null {
 }
 
 /** Returns how many more followers can fail without stopping writes. */
-export function toleratedOutagesIn(row: Pick<RowFigures, 'quorum' | 'parity_at_last_ack' | 'cut_off' | 'may_be_away'>): number {
+export function toleratedOutagesIn(row: Pick<RowValues, 'quorum' | 'parity_at_last_ack' | 'cut_off' | 'may_be_away'>): number {
   return row.may_be_away ?? toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0));
 }
 
@@ -56,6 +56,6 @@ export function isCompared({ status }: ParityRow): boolean {
 }
 
 /** Returns false for a row without judged reads, and for fresh reads at the leader, which are no result. */
-export function mayHaveStaleReads({ reads, conditions }: Pick<QuorumResult, 'reads' | 'conditions'>): boolean {
+export function mayHaveStaleReads({ reads, conditions }: Pick<Row, 'reads' | 'conditions'>): boolean {
   return reads?.stale !== undefined && (reads.stale > 0 || conditions.read_from !== AT_LEADER);
 }

@@ -1,10 +1,10 @@
 /**
- * Detects when this process has stood still, as during a sleep of the machine or after Ctrl-Z. The monotonic clock goes on meanwhile, so
+ * Detects when this process was suspended, as during a sleep of the machine or after Ctrl-Z. The monotonic clock goes on meanwhile, so
  * every timeout would expire, and another program would get the blame.
  *
- * A timer looks at the clock ten times a second. A *stall* is the time by which it is late. A *standstill* is a long stall in which the
+ * A timer looks at the clock ten times a second. A *stall* is the time by which it is late. A *suspension* is a long stall in which the
  * process neither worked nor waited for a processor, so a busy machine causes none. Only Linux reports that wait: elsewhere, a wait of
- * more than a second counts as a standstill. On every system, so does a synchronous wait of that length for a child process.
+ * more than a second counts as a suspension. On every system, so does a synchronous wait of that length for a child process.
  *
  * Only commands start the watch. For a node, a pause is a fault that is injected on purpose, and its time counts.
  */
@@ -18,21 +18,21 @@ interface Look {
 }
 
 /** Its times are those of `performance.now()`. */
-interface Standstill {
+interface Suspension {
   readonly fromMs: Ms;
   readonly toMs: Ms;
 }
 
 const LOOK_MS: Ms = 100;
-const MIN_STANDSTILL_MS: Ms = 1_000;
+const MIN_SUSPENSION_MS: Ms = 1_000;
 
 /** Null until the watch is started. */
 let lastLook: Look | null = null;
-const standstills: Standstill[] = [];
+const suspensions: Suspension[] = [];
 const stallMeters = new Set<{ longestMs: Ms }>();
 
 /** Starts the watch, unless it runs. It does not keep the process alive. */
-export function watchStandstills(): void {
+export function watchSuspensions(): void {
   if (lastLook !== null) return;
   look();
   setInterval(look, LOOK_MS).unref();
@@ -46,29 +46,29 @@ function look(): void {
   const stallMs = now.uptimeMs - before.uptimeMs - LOOK_MS;
   for (const meter of stallMeters) meter.longestMs = Math.max(meter.longestMs, stallMs);
   const stillMs = stallMs - (now.busyMs - before.busyMs);
-  if (stillMs <= MIN_STANDSTILL_MS) return;
+  if (stillMs <= MIN_SUSPENSION_MS) return;
   const toMs = performance.now();
-  standstills.push({ fromMs: toMs - stillMs, toMs });
+  suspensions.push({ fromMs: toMs - stillMs, toMs });
 }
 
 function uptimeMs(): Ms {
   return 1000 * process.uptime();
 }
 
-/** Returns how long the process has stood still between two times of `performance.now()`. */
+/** Returns how long the process was suspended between two times of `performance.now()`. */
 export function stillMsBetween(fromMs: Ms, toMs: Ms = performance.now()): Ms {
-  // After a standstill, other timers may fire before that of the watch.
-  if (lastLook !== null && uptimeMs() - lastLook.uptimeMs > MIN_STANDSTILL_MS) look();
-  return standstills.reduce((sum, still) => sum + Math.max(0, Math.min(toMs, still.toMs) - Math.max(fromMs, still.fromMs)), 0);
+  // After a suspension, other timers may fire before that of the watch.
+  if (lastLook !== null && uptimeMs() - lastLook.uptimeMs > MIN_SUSPENSION_MS) look();
+  return suspensions.reduce((sum, still) => sum + Math.max(0, Math.min(toMs, still.toMs) - Math.max(fromMs, still.fromMs)), 0);
 }
 
-/** Returns `performance.now()` without the standstills so far. Deadlines use this clock. */
+/** Returns `performance.now()` without the suspensions so far. Deadlines use this clock. */
 export function awakeNow(): Ms {
   const nowMs = performance.now();
   return nowMs - stillMsBetween(0, nowMs);
 }
 
-/** Like `setTimeout`, but a standstill does not count. Returns the function that cancels the timer. */
+/** Like `setTimeout`, but a suspension does not count. Returns the function that cancels the timer. */
 export function afterAwake(ms: Ms, run: () => void, { keepsAlive = true } = {}): () => void {
   let timer: NodeJS.Timeout;
   const wait = (waitMs: Ms): void => {
@@ -86,8 +86,8 @@ export function afterAwake(ms: Ms, run: () => void, { keepsAlive = true } = {}):
   return () => clearTimeout(timer);
 }
 
-/** Does the work again if the process has stood still during it. Returns or throws what the last attempt does. */
-export async function repeatAfterStandstill<T>(work: () => Promise<T>): Promise<T> {
+/** Does the work again if the process was suspended during it. Returns or throws what the last attempt does. */
+export async function repeatAfterSuspension<T>(work: () => Promise<T>): Promise<T> {
   const fromMs = performance.now();
   const first = work();
   await Promise.allSettled([first]);
@@ -96,7 +96,7 @@ export async function repeatAfterStandstill<T>(work: () => Promise<T>): Promise<
 
 /** Returns a function that ends the measurement, and returns the longest stall. A stall distorts a latency, whatever its cause. */
 export function measureStalls(): () => Ms {
-  watchStandstills();
+  watchSuspensions();
   look();
   const meter = { longestMs: 0 };
   stallMeters.add(meter);

@@ -7,16 +7,16 @@ import type { Trials } from '../../stats/confidence-intervals.ts';
 import { greatestLag, lagBound } from '../followers/lag.ts';
 import { staleBound } from '../followers/staleness.ts';
 import { totalOf } from '../loads.ts';
-import { requestsPerSecond, throughputIn } from '../rows/row-figures.ts';
+import { requestsPerSecond, throughputIn } from '../rows/row-values.ts';
 import type { Bound } from './bound.ts';
-import { type Line, lineOfRow, type Reading } from './line.ts';
+import { type Measurement, type MetricValue, toMeasurement } from './measurement.ts';
 import { isClosedLoop, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency, isHigherShare } from './noise.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
 
-type Lines = readonly Line[];
-type Value = Omit<Reading, 'line'> | null;
+type Lines = readonly Measurement[];
+type Value = Omit<MetricValue, 'measurement'> | null;
 
-export interface Figure extends RowMetric {
+export interface ReportedMetric extends RowMetric {
   readonly unit: 'count' | 'share' | 'ms' | 'writes/s' | 'requests/s';
   /** Its name in a list, in a sentence, above a chart, and at the axis. */
   readonly noun: string;
@@ -30,9 +30,9 @@ export interface Figure extends RowMetric {
   /** True if any value above 0 harms the clients. */
   readonly isHarm?: true;
   /** Returns null if the line did not measure it. */
-  readonly read: (line: Line) => Value;
+  readonly read: (line: Measurement) => Value;
   /** Gets a higher and a lower value, and the number of standard errors that count as chance. It ignores their bounds. */
-  readonly isBeyondNoise: (high: Reading, low: Reading, z: number) => boolean;
+  readonly isBeyondNoise: (high: MetricValue, low: MetricValue, z: number) => boolean;
   /** Returns true if it would only mirror another figure or a setting. */
   readonly isMirror?: (lines: Lines) => boolean;
   /** Returns true if the set-up asks about it, so that equal values are a result, too. */
@@ -80,7 +80,7 @@ const ENTRIES = {
     source: 'counts',
     ...FAILURES,
     ...HARMFUL_SHARE,
-    value: (evidence) => failedWrites(lineOfRow(evidence.row))?.value ?? null,
+    value: (evidence) => failedWrites(toMeasurement(evidence.row))?.value ?? null,
     noun: 'failed writes',
     subject: 'the share of failed writes',
     title: 'Failed writes',
@@ -113,7 +113,7 @@ const ENTRIES = {
     source: 'commits',
     ...READ_FAILURES,
     ...HARMFUL_SHARE,
-    value: (evidence) => failedReads(lineOfRow(evidence.row))?.value ?? 0,
+    value: (evidence) => failedReads(toMeasurement(evidence.row))?.value ?? 0,
     noun: 'failed reads',
     subject: 'the share of failed reads',
     title: 'Failed reads',
@@ -127,8 +127,8 @@ const ENTRIES = {
     meaning: 'fraction of the successful reads that were stale',
     ...STALE_READS,
     ...HARMFUL_SHARE,
-    value: (evidence) => staleReads(lineOfRow(evidence.row))?.value ?? null,
-    bound: (evidence) => staleReads(lineOfRow(evidence.row))?.bound ?? null,
+    value: (evidence) => staleReads(toMeasurement(evidence.row))?.value ?? null,
+    bound: (evidence) => staleReads(toMeasurement(evidence.row))?.bound ?? null,
     noun: 'stale reads',
     subject: 'the share of stale reads',
     title: 'Stale reads',
@@ -222,17 +222,17 @@ const ENTRIES = {
     isBeyondNoise: isHigherReadLatency,
     isAsked: (lines) => areOnlyReads(lines) || varies(lines, 'read_share') || varies(lines, 'read_from'),
   },
-} satisfies Record<string, Figure>;
+} satisfies Record<string, ReportedMetric>;
 
-export type FigureName = keyof typeof ENTRIES;
-export const FIGURES: Readonly<Record<FigureName, Figure>> = ENTRIES;
-export const FIGURE_NAMES = Object.keys(ENTRIES) as readonly FigureName[];
+export type ReportedMetricName = keyof typeof ENTRIES;
+export const REPORTED_METRICS: Readonly<Record<ReportedMetricName, ReportedMetric>> = ENTRIES;
+export const REPORTED_METRIC_NAMES = Object.keys(ENTRIES) as readonly ReportedMetricName[];
 
 /** Returns the readings of the lines that have one, in their order. */
-export function readingsOf<Of extends Line>({ read }: Figure, lines: readonly Of[]): Reading<Of>[] {
+export function readMetricValues<Of extends Measurement>({ read }: ReportedMetric, lines: readonly Of[]): MetricValue<Of>[] {
   return lines.flatMap((line) => {
     const value = read(line);
-    return value === null ? [] : { ...value, line };
+    return value === null ? [] : { ...value, measurement: line };
   });
 }
 
@@ -244,16 +244,16 @@ function shareOf(hits: number, trials: number): Value {
   return trials === 0 ? null : { value: hits / trials, bound: null, counts: { hits, trials } };
 }
 
-function failedWrites({ failed, writes }: Line): Value {
+function failedWrites({ failed, writes }: Measurement): Value {
   return shareOf(failed, writes);
 }
 
-function failedReads({ reads_failed: failed, reads }: Line): Value {
+function failedReads({ reads_failed: failed, reads }: Measurement): Value {
   return shareOf(failed, reads);
 }
 
 /** Of the successful reads. Each read that could not be judged may be stale, too. */
-function staleReads({ reads, reads_failed: failed, reads_stale: stale, reads_unjudged: unjudged = 0 }: Line): Value {
+function staleReads({ reads, reads_failed: failed, reads_stale: stale, reads_unjudged: unjudged = 0 }: Measurement): Value {
   const successes = reads - failed;
   const share = stale === undefined ? null : shareOf(stale, successes);
   const bound = staleBound(unjudged);
@@ -266,7 +266,7 @@ function idealRate({ row, offeredRate }: RowEvidence): number | null {
   return row.floor_ms ? (row.writes_per_s * (row.avg_latency_ms ?? 0)) / row.floor_ms : null;
 }
 
-function hasLongLag({ lag, mean_ms: meanMs }: Line): boolean {
+function hasLongLag({ lag, mean_ms: meanMs }: Measurement): boolean {
   return meanMs != null && (lag?.max_ms ?? 0) >= Math.max(LONG_LAG_MS, LONG_LAG_RATIO * meanMs);
 }
 

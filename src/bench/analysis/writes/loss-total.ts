@@ -1,7 +1,7 @@
 /** Turns the tallies of the steps into what a result says about its writes: the account, the part of each load, and the doubts. */
 import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
-import type { Contradiction, LoadLosses, LossAccount, Mark } from '../schemas/result-schema.ts';
+import type { Contradiction, LoadLosses, LossTotal, Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
 import { type Doubt, type Finding, runFinding } from '../verdict/finding.ts';
 import type { StepTally } from './entry.ts';
@@ -34,7 +34,7 @@ const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended with
 const LASTING_FAULTS = Object.entries(TRAITS).flatMap(([kind, { endedBy }]) => (endedBy.length > 0 ? [kind] : []));
 const FAULTS = [...LASTING_FAULTS, 'restart', 'promote', 'takeover'];
 
-export function accountOf(audit: Audit, marks: readonly Mark[]): LossAccount {
+export function totalLosses(audit: Audit, marks: readonly Mark[]): LossTotal {
   const { steps, isDisturbed, lossPeriods, takeovers } = audit;
   const precedesLoss = (mark: Mark): boolean =>
     lossPeriods.some(({ fromMs, toMs }) => (mark.until_ms ?? mark.at_ms) >= fromMs && beginningOf(mark) <= toMs);
