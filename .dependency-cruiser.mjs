@@ -7,7 +7,7 @@
 //   'store/api'        one part of a module, or one file
 // A part with a row of its own follows only that row, and may also import from its own module only what the row names.
 //
-// The README.md of each module adds two rules: which of its files other modules may import, and the order of its directories.
+// `INTERFACES` limits which files of a module the other modules may import. The README.md of a module gives the order of its directories.
 import { readFileSync } from 'node:fs';
 
 /** @type {Record<string, string[]>} */
@@ -85,6 +85,160 @@ const TABLE = {
   pages: ['cli', 'bench', 'cluster', 'databases/traits.ts', 'store', 'io', 'lib'],
 };
 
+/** The empty prefix, with which every path begins. */
+const EVERY_FILE = [''];
+
+/**
+ * For each module, the files and directories that other modules may import.
+ * @type {Record<string, string[]>}
+ */
+const INTERFACES = {
+  lib: EVERY_FILE,
+  io: EVERY_FILE,
+  history: ['event.ts', 'judge.ts', 'judgement.ts', 'local-reads.ts', 'read.ts', 'source.ts'],
+  store: [
+    'api/',
+    'client/',
+    'core/contact-meter.ts',
+    'core/drive.ts',
+    'core/durability.ts',
+    'core/leader.ts',
+    'core/message.ts',
+    'core/network.ts',
+    'core/progress.ts',
+    'core/quorum.ts',
+    'core/record.ts',
+    'core/replica.ts',
+    'core/version.ts',
+    'handshake/proof.ts',
+    'node/api-app.ts',
+    'node/api-server.ts',
+    'node/auth.ts',
+    'node/body.ts',
+    'node/metrics.ts',
+    'node/operation-routes.ts',
+    'node/response.ts',
+    'node/routes/link-change.ts',
+    'node/routes/write.ts',
+    'node/store/',
+  ],
+  databases: [
+    'address.ts',
+    'application.ts',
+    'databases.ts',
+    'engine.ts',
+    'exec.ts',
+    'existing.ts',
+    'data-settings.ts',
+    'external-replicas.ts',
+    'full.ts',
+    'programs.ts',
+    'replaced-data.ts',
+    'server.ts',
+    'traits.ts',
+    'advice/',
+    'etcd/engine.ts',
+    'gateway/owners.ts',
+    'gateway/records.ts',
+    'gateway/term.ts',
+  ],
+  cluster: [
+    'doctor.ts',
+    'model/',
+    'spec/',
+    'state/cluster-state.ts',
+    'state/observe.ts',
+    'state/paths.ts',
+    'state/state-file.ts',
+    'drivers/select-driver.ts',
+    'drivers/ports.ts',
+    'drivers/log-lines.ts',
+    'drivers/log-order.ts',
+    'drivers/driver.ts',
+    'drivers/compose/logs.ts',
+    'drivers/compose/user-project.ts',
+    'drivers/compose/list-containers.ts',
+    'drivers/compose/docker.ts',
+    'drivers/compose/submission-projects.ts',
+    'inspect/',
+    'parity/check-parity.ts',
+    'parity/first-reading.ts',
+    'parity/log-parity.ts',
+    'simulation/',
+    'admin/application.ts',
+    'admin/application-usage.ts',
+    'admin/other-addresses.ts',
+    'admin/at-leader.ts',
+    'admin/backup-store.ts',
+    'admin/change-settings.ts',
+    'admin/end-hold.ts',
+    'admin/controlled-cluster.ts',
+    'admin/promotion-checks.ts',
+    'admin/settings-backup.ts',
+    'admin/settings-lease.ts',
+    'lifecycle/',
+    'faults/control.ts',
+    'faults/injector.ts',
+    'faults/partitions.ts',
+    'faults/process-faults.ts',
+  ],
+  labs: [
+    'control.ts',
+    'grading-error.ts',
+    'lab.ts',
+    'polling-intervals.ts',
+    'servers.ts',
+    'source-files.ts',
+    'api/',
+    'compose/services.ts',
+    'compose/settings.ts',
+    'submission/discover-api.ts',
+    'submission/draft.ts',
+    'submission/file-settings.ts',
+    'submission/findings.ts',
+    'submission/leader-settings.ts',
+    'submission/plan.ts',
+    'submission/source-settings.ts',
+    'submission/submission.ts',
+  ],
+  bench: [
+    'run-experiment.ts',
+    'stats/',
+    'analysis/',
+    'plan/command-plans.ts',
+    'plan/connection-limit.ts',
+    'plan/load.ts',
+    'plan/mix.ts',
+    'plan/plan.ts',
+    'plan/request-limit.ts',
+    'plan/warm-up.ts',
+    'scenario/files.ts',
+    'scenario/loader.ts',
+    'scenario/plan-scenario.ts',
+    'checker/judge-thread.ts',
+    'execute/execute-plan.ts',
+    'report/',
+    'run-folder/',
+    'testbeds/cluster/open-cluster.ts',
+    'testbeds/cluster/testbed.ts',
+    'testbeds/database/plan.ts',
+    'testbeds/database/testbed.ts',
+    'testbeds/program/',
+  ],
+  cli: [
+    'context.ts',
+    'open-page.ts',
+    'select-cluster.ts',
+    'target.ts',
+    'output/output.ts',
+    'options/external-servers.ts',
+    'options/failover.ts',
+    'options/parsers.ts',
+  ],
+  grader: [],
+  pages: [],
+};
+
 /** Pure parts that need no package either: mathematics has no dependencies. */
 const BARE = ['lib', 'store/core'];
 
@@ -140,41 +294,48 @@ function rulesOf(row) {
 }
 
 /**
- * Returns the rules that the README of a module states.
+ * Returns the rule that other modules import only the interface of this module.
+ * @param {string} name
+ * @returns {import('dependency-cruiser').IForbiddenRuleType}
+ */
+function interfaceRule(name) {
+  const importable = INTERFACES[name];
+  if (importable === undefined) throw new Error(`the module ${name} needs an entry in INTERFACES of .dependency-cruiser.mjs`);
+  return {
+    name: `interface-of-${name}`,
+    comment: 'INTERFACES in .dependency-cruiser.mjs lists the files that other modules may import',
+    severity,
+    from: { path: '^src/', pathNot: [pattern(name), '^src/commands[.]ts$'] },
+    // `^$` matches no file. It keeps the list from being empty.
+    to: { path: pattern(name), pathNot: ['^$', ...importable.map((path) => `^src/${name}/${path}`)] },
+  };
+}
+
+/**
+ * Returns the rules for the order of a module's directories, if its README states one.
  * @param {string} name
  * @returns {import('dependency-cruiser').IForbiddenRuleType[]}
  */
-function readmeRules(name) {
+function layerRules(name) {
   const readme = `src/${name}/README.md`;
   const text = readFileSync(new URL(readme, import.meta.url), 'utf8');
-  /** @param {string} part */
-  const patternsIn = (part) => [...part.matchAll(/`([^`]+)`/g)].map(([, path]) => `^src/${name}/${path}`);
-  const [, exported] = /^Other modules may import (.+)$/m.exec(text) ?? [];
-  if (exported === undefined) throw new Error(`${readme} needs a line that begins with "Other modules may import"`);
-  const interfaceRule = {
-    name: `interface-of-${name}`,
-    comment: `${readme} lists the files that other modules may import`,
-    severity,
-    from: { path: '^src/', pathNot: [pattern(name), '^src/commands[.]ts$'] },
-    to: { path: pattern(name), pathNot: exported === 'every file.' ? [pattern(name)] : ['^$', ...patternsIn(exported)] },
-  };
-  const isLayered = text.includes('Each directory imports values only from those above it.');
-  const layers = isLayered ? patternsIn((text.match(/^\| `[^`]+\/`/gm) ?? []).join('\n')) : [];
-  const layerRules = layers.slice(0, -1).map((layer, index) => ({
+  if (!text.includes('Each directory imports values only from those above it.')) return [];
+  const layers = [...text.matchAll(/^\| `([^`]+\/)`/gm)].map(([, directory]) => `^src/${name}/${directory}`);
+  return layers.slice(0, -1).map((layer, index) => ({
     name: `order-of-${name}`,
     comment: `A directory imports values only from those above it in ${readme}`,
     severity,
     from: { path: layer },
     to: { path: layers.slice(index + 1), dependencyTypesNot: TYPE_ONLY },
   }));
-  return [interfaceRule, ...layerRules];
 }
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 export default {
   forbidden: [
     ...Object.keys(TABLE).flatMap(rulesOf),
-    ...modules.flatMap(readmeRules),
+    ...modules.map(interfaceRule),
+    ...modules.flatMap(layerRules),
     {
       name: 'a-module-without-a-row',
       comment: 'Every directory of src/ needs a row in the table of .dependency-cruiser.mjs',
