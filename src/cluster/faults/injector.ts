@@ -7,7 +7,6 @@ import { traitsOf } from '../../databases/traits.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { majorityOf } from '../../lib/majority.ts';
 import type { Advice } from '../../lib/next-step.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -18,7 +17,7 @@ import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
 import { type LeaderTracker, PROMOTION_TIMEOUT_MS } from '../admin/leader-tracker.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import { withRefinedSteps } from '../inspect/advice.ts';
+import { mayElectLeader, withRefinedSteps } from '../inspect/advice.ts';
 import { notRunningError } from '../inspect/liveness.ts';
 import { DEFAULT_WAIT_MS } from '../lifecycle/options.ts';
 import { restart } from '../lifecycle/restart.ts';
@@ -322,7 +321,7 @@ export class FaultInjector {
       // The promotion was rejected before it changed anything.
       if (error.code === 'not_lossless') return { refusal: error };
       // No node can become the leader, so there is none to wait for.
-      if (traitsOf(store).successor !== 'any' && this.responsive(nodes).length < majorityOf(nodes.length)) return { refusal: error };
+      if (traitsOf(store).successor !== 'any' && !(await mayElectLeader(loadState(this.#cluster.name)))) return { refusal: error };
       // The outcome is unknown. Nodes that have promised the new epoch reject the old leader, so the cluster needs a new one.
       const epoch = await this.#leadership.ensureLeader();
       await this.#settings.sendToLeader();

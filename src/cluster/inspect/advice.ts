@@ -189,6 +189,12 @@ export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next
   return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, status)));
 }
 
+/** Returns false if the present faults keep every node from being elected without force. An unreachable node may still vote. */
+export async function mayElectLeader(cluster: Cluster): Promise<boolean> {
+  const seen = await seenCluster(cluster, await clusterStatus(cluster, { isBrief: true }), { skipsDryRuns: true });
+  return seen.nodes.some(({ condition }) => condition === 'unreachable') || canElect({ ...seen, leader: null });
+}
+
 /** Returns the steps that make all nodes available. */
 export function recoveryOf(cluster: Cluster, status: ClusterStatus): Recovery[] {
   return bringBack(conditionsOf(cluster, status).filter((node) => !isAvailable(node)));

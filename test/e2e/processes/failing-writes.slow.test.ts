@@ -185,7 +185,9 @@ async function promoteInScenario(cluster: object, faults: readonly object[], pro
   const steps = [{ put: { key: 'key', value: 1 } }, ...faults, { promote }];
   writeFileSync(join(home.path, 'same.json'), JSON.stringify({ name: 'same', cluster, steps }));
   const [port, out] = [await freePorts(NODES.length), join(home.path, 'run')];
-  await succeed(home, 'run', join(home.path, 'same.json'), '--port', `${port}`, '--initial-warmup', '0', '--no-report', '--out', out);
+  const options = ['--port', `${port}`, '--initial-warmup', '0', '--no-report', '--out', out];
+  const { exitCode, marked } = await runHere(home, ['run', join(home.path, 'same.json'), ...options]);
+  expect(exitCode, `${JSON.stringify(steps)}\n${marked}`).toBe(0);
   return JSON.parse(readFileSync(join(out, 'summary.json'), 'utf8')).steps.at(-1).detail;
 }
 
@@ -240,4 +242,21 @@ test('without a leader, status and the dashboard show a partition, and its end',
   await succeed(home, 'heal');
   expect(await succeed(home, 'status')).not.toContain('cut off');
   expect(await readHeadline()).not.toMatch(/only 2 of 5 nodes are available/);
+});
+
+test('bench names the followers that are down, and the command that starts them, once', async () => {
+  await up();
+  await succeed(home, 'kill', 'n3', 'n4');
+  const { marked } = await runHere(home, ['bench', '--quorums', '3-4', '--writes', '5', '--initial-warmup', '0']);
+  expect(marked).toContain('so writes will miss quorums 3 and 4: start n3, n4 again with `kvctl restart n3,n4`\n');
+  expect(marked).toContain('\nWrites failed with quorum_not_met: 2 of 4 followers were unreachable.\n');
+  expectEachCommandOnce(marked, []);
+});
+
+test('up and bench name a delay that exceeds the quorum timeout', async () => {
+  const cause = 'a delay of 2000 ms exceeds the quorum timeout of 200 ms';
+  const options = ['--followers', '1', '--delay', '2000', '--set', 'QUORUM_TIMEOUT_MS=200', '--port', `${await freePorts(2)}`];
+  expect((await runHere(home, ['up', ...options])).stderr).toContain(`writes will fail: ${cause} (QUORUM_TIMEOUT_MS)`);
+  const { stdout } = await runHere(home, ['bench', '--writes', '2', '--initial-warmup', '0']);
+  expect(stdout).toContain(`Writes failed with quorum_not_met: ${cause}. Raise QUORUM_TIMEOUT_MS`);
 });
