@@ -27,10 +27,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, dirname, join, relative, sep } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { PROGRAMS } from '../bin/programs.mjs';
+import { licencesOf } from './licences.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
@@ -56,7 +57,14 @@ const MEDIA_TYPES = join(root, 'node_modules', 'mime-db');
 const ALIASES = existsSync(MEDIA_TYPES) ? { 'mime-db': MEDIA_TYPES } : {};
 
 /** Decide about a build, besides the sources. npm writes the last one whenever it changes a package. */
-const RECIPE = ['package.json', 'tsconfig.json', 'scripts/build.mjs', 'bin/programs.mjs', 'node_modules/.package-lock.json'];
+const RECIPE = [
+  'package.json',
+  'tsconfig.json',
+  'scripts/build.mjs',
+  'scripts/licences.mjs',
+  'bin/programs.mjs',
+  'node_modules/.package-lock.json',
+];
 
 /** Keeps a build that was replaced out of the package. */
 const REPLACED = '.npmignore';
@@ -241,24 +249,6 @@ function publish(name, inputs) {
     if (changedMs < Date.now() - KEPT_MS) rmSync(path, { recursive: true, force: true });
     else if (existsSync(path)) writeFileSync(join(path, REPLACED), '*\n');
   }
-}
-
-/**
- * Returns the licences of the packages to which the files belong. Each demands that its text goes with its code.
- * @param {readonly string[]} files
- */
-function licencesOf(files) {
-  const directories = new Set(
-    files.map((file) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(file.replaceAll(sep, '/'))?.[0] ?? ''),
-  );
-  directories.delete('');
-  const texts = [...directories].sort().map((directory) => {
-    const { name, version, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
-    const names = readdirSync(directory).filter((file) => /^(?:licen[cs]e|copying|notice)/i.test(file));
-    const text = names.map((file) => readFileSync(join(directory, file), 'utf8').trim()).join('\n\n');
-    return `${name} ${version} (${license})\n\n${text}`;
-  });
-  return `${texts.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`;
 }
 
 const [target] = process.argv.slice(2);

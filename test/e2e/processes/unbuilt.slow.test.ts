@@ -8,7 +8,7 @@ import { Home, NODE } from '../../cli/kvctl.ts';
 
 test('the build in a clone without packages fails with one line that names the next command', () => {
   using clone = new Home();
-  for (const part of ['bin', 'scripts/build.mjs', 'package.json'])
+  for (const part of ['bin', 'scripts/build.mjs', 'scripts/licences.mjs', 'package.json'])
     cpSync(join(packageRoot, part), join(clone.path, part), { recursive: true });
   mkdirSync(join(clone.path, 'src', 'cli'), { recursive: true });
   const { status, stderr } = spawnSync(NODE, ['scripts/build.mjs'], { cwd: clone.path, encoding: 'utf8' });

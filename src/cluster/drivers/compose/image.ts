@@ -16,7 +16,7 @@ import { IMAGE } from './compose-file.ts';
 import { docker } from './docker.ts';
 
 /** What the image of a checkout is made of, and that of an installed package, which has no sources of a node. */
-const PARTS = ['Dockerfile', 'package.json', 'docker', 'bin/programs.mjs', 'scripts/build.mjs'];
+const PARTS = ['Dockerfile', 'package.json', 'docker', 'bin/programs.mjs', 'scripts/build.mjs', 'scripts/licences.mjs'];
 const CHECKOUT = [
   'package-lock.json',
   'src/store/api',
