@@ -40,6 +40,16 @@ const require = createRequire(import.meta.url);
 /** It loads most commands and packages on demand. */
 const COMMAND_LINE = 'cli/main';
 
+/**
+ * Node takes longer to load many small files than one large file, so the code that runs most often is kept in two chunks. Each has
+ * the modules that match, and all that they import. A single chunk would double the time of `kvctl --help`.
+ * @type {import('rolldown').CodeSplittingGroup[]}
+ */
+const CHUNK_GROUPS = [
+  { name: 'start', tags: ['$initial'] },
+  { name: 'requests', test: /[\\/]src[\\/]cli[\\/](?:commands[\\/](?:get|put)|output[\\/]output)\.ts$/ },
+];
+
 /** A node, and the thread in which it writes. */
 const NODE = ['node/main', 'node/store/sqlite-worker'];
 
@@ -189,7 +199,7 @@ async function bundle(directory, program) {
     dir: directory,
     entryFileNames: '[name].js',
     chunkFileNames: '[name]-[hash].js',
-    codeSplitting: program === COMMAND_LINE,
+    codeSplitting: program === COMMAND_LINE && { groups: CHUNK_GROUPS },
     // Node says nothing of old functions that packages call, but takes a package in a program for the program.
     banner: ({ isEntry }) => (isEntry ? 'process.noDeprecation = true;' : ''),
     // With any other character, the text of a program takes twice the memory.

@@ -16,7 +16,7 @@ import { BIN, cpuMs, kvctl } from './command.ts';
 const ROUNDS = 5;
 const TURNS = 15;
 const GOALS = { up: 2000, help: 200 };
-const QUICK = { put: ['put', 'greeting', 'hello'], get: ['get', 'greeting'], status: ['status'], parity: ['parity'] };
+const QUICK = { '--help': ['--help'], put: ['put', 'greeting', 'hello'], get: ['get', 'greeting'], status: ['status'], parity: ['parity'] };
 
 const home = await mkdtemp(join(tmpdir(), 'kvctl-start-'));
 const environment = { KVCTL_HOME: home };
