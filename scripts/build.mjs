@@ -26,7 +26,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -180,6 +180,7 @@ async function bundle(directory, program) {
     resolve: { alias: ALIASES },
     preserveEntrySignatures: 'allow-extension',
     plugins: [
+      program === COMMAND_LINE && lazyBuiltins(),
       {
         name: 'list-files',
         buildEnd() {
@@ -209,6 +210,25 @@ async function bundle(directory, program) {
   });
   await made.close();
   return files;
+}
+
+/**
+ * An `import` of a module of Node reads all its members, and some members load more code when they are read: `WebSocket` of
+ * `node:http` loads Node's own copy of undici. This plugin resolves such imports to a CommonJS module, whose members are read only
+ * when they are used.
+ * @returns {import('rolldown').Plugin}
+ */
+function lazyBuiltins() {
+  const prefix = '\0builtin:';
+  return {
+    name: 'lazy-builtins',
+    resolveId(specifier, _importer, { kind }) {
+      // The bundler's own helpers import `node:module` before any CommonJS module can run.
+      const isReplaced = kind === 'import-statement' && isBuiltin(specifier) && specifier !== 'node:module';
+      return isReplaced ? `${prefix}${specifier}` : null;
+    },
+    load: (id) => (id.startsWith(prefix) ? `module.exports = process.getBuiltinModule('${id.slice(prefix.length)}');` : null),
+  };
 }
 
 /** @param {string} program */

@@ -56,18 +56,19 @@ export async function sendRequest(origin: string, request: HttpRequest): Promise
   const { method, headers, body, agent, timeout, signal } = request;
   const stream = client.stream(origin, {
     method,
-    headers,
+    headers: body === undefined ? headers : { ...headers, 'content-length': `${Buffer.byteLength(body)}` },
     agent,
     signal,
-    ...(body === undefined ? {} : { body, allowGetBody: true }),
+    allowGetBody: body !== undefined,
     request: (url, options) => open(url, options, request),
   });
   // The reader of the body receives the error, too. Without this handler, an error before that would end the process.
   stream.on('error', () => undefined);
   let stopTimer = startTimer(stream, timeout);
   for (const event of ['end', 'error', 'close']) stream.once(event, () => stopTimer());
-  // Otherwise got waits for a body.
-  if (body === undefined && method !== 'GET') stream.end();
+  // The body is written to the stream, because got's option `body` loads Node's own copy of undici to test for `FormData`.
+  // got ends a GET without a body by itself.
+  if (body !== undefined || method !== 'GET') stream.end(body);
   const [response] = (await once(stream, 'response').catch(throwCause)) as [PlainResponse];
   async function* chunks(): AsyncGenerator<Uint8Array> {
     try {
