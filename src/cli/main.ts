@@ -43,19 +43,23 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     const repetitions = watchRepeatedLists(chosen);
     if (args.find((arg) => arg === '-h' || arg === '--help') === '-h') shortenHelp(chosen);
     chosen.action(async () => {
-      context = await createContext(program, entry, interrupts);
-      for (const warning of repetitions) context.out.warn(warning);
+      const ready = await createContext(program, entry, interrupts);
+      context = ready;
+      for (const warning of repetitions) ready.out.warn(warning);
       if (entry.feature !== undefined) requireFeature(entry.feature, chosen.name());
       interrupts.isGraceful = entry.cleansUp ?? false;
       if (entry.cleansUp) keepModules(import.meta.dirname);
+      // Each command declares its own options and arguments, which commander has parsed.
       const options = commandOptions(program, chosen) as never;
-      const attempt = async () => (await run(context as Context, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
-      exitCode = await attempt().catch(async (error: unknown) => {
+      const attempt = async () => (await run(ready, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
+      try {
+        exitCode = await attempt();
+      } catch (error) {
         if (!(error instanceof KvctlError)) throw error;
-        if (error.code === 'port_taken') throw await (await import('./taken-port.ts')).explainTakenPort(error);
-        if (error.code !== 'no_cluster' && !error.detail.is_stopped) return afterUpgrade(error, context as Context, attempt);
-        throw await (await import('./no-cluster.ts')).explainNoCluster(error, context as Context, chosen, entry.isLocal ?? false);
-      });
+        const explained = await explainError(error, ready, chosen, entry);
+        if (explained !== null) throw explained;
+        exitCode = await afterUpgrade(error, ready, attempt);
+      }
     });
   });
 
@@ -65,18 +69,33 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     else await program.parseAsync(withHelp(args), { from: 'user' });
   } catch (thrown) {
     const failure = describeFailure(thrown, command, context?.remote != null, context?.signal.aborted);
-    if (failure.error !== null) {
-      if (context === undefined) printText(process.stderr, `kvctl: ${failure.error.message}\n`);
-      else context.out.failure(failure.error);
-      const afterError = commands[command.name()]?.afterError;
-      if (afterError !== undefined) printText(process.stderr, `${afterError}\n`);
-      if (process.env['KVCTL_DEBUG']) process.stderr.write(sanitize(`${stackOf(failure.error)}\n`));
-    }
+    if (failure.error !== null) printFailure(failure.error, context, commands[command.name()]);
     exitCode = failure.exitCode;
   }
   setInvocation();
   if (exitCode === EXIT.violation && commands[command.name()]?.keepsViolation) return exitCode;
   return interrupts.isInterrupted ? EXIT.interrupted : exitCode;
+}
+
+/** Returns a more helpful error for a port that is taken, or a cluster that does not run; null for any other error. */
+async function explainError(error: KvctlError, context: Context, command: Command, entry: CommandEntry): Promise<KvctlError | null> {
+  if (error.code === 'port_taken') {
+    const { explainTakenPort } = await import('./taken-port.ts');
+    return explainTakenPort(error);
+  }
+  if (error.code === 'no_cluster' || error.detail.is_stopped) {
+    const { explainNoCluster } = await import('./no-cluster.ts');
+    return explainNoCluster(error, context, command, entry.isLocal ?? false);
+  }
+  return null;
+}
+
+/** @param context undefined if the command failed before it began to run */
+function printFailure(error: KvctlError, context: Context | undefined, entry: CommandEntry | undefined): void {
+  if (context === undefined) printText(process.stderr, `kvctl: ${error.message}\n`);
+  else context.out.failure(error);
+  if (entry?.afterError !== undefined) printText(process.stderr, `${entry.afterError}\n`);
+  if (process.env['KVCTL_DEBUG']) process.stderr.write(sanitize(`${stackOf(error)}\n`));
 }
 
 /** `kvctl put flag -V` would print the version and succeed without a write. */

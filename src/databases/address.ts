@@ -57,15 +57,11 @@ export function parseAddress(text: string): Result<Address> {
   const [typedHost = '', name = '', secret = '', database = ''] = parts;
   const host = typedHost === NO_HOST ? '' : typedHost;
   const { options: known, ignored, hasLonePassword } = DESCRIPTORS[engine].url;
+  // In `redis://secret@host`, the only word before the @ is the password.
   const [user, password] = hasLonePassword && secret === '' ? ['', name] : [name, secret];
   if (host.includes(',')) return fail(ONE_HOST);
   if ([...url.searchParams.keys()].some((option) => !known.includes(option) && !ignored.includes(option)))
     return fail(`expected ${known.length === 0 ? 'nothing' : `only ${known.join(', ')}`} after the ? of the URL`);
-  const shown = new URL(url);
-  shown.password = '';
-  // This also escapes the colons and commas of the other parameters.
-  if (shown.searchParams.has('password')) shown.searchParams.delete('password');
-  if (user === '') shown.username = '';
   const given = (part: string) => (part === '' ? null : part);
   return ok({
     engine,
@@ -76,8 +72,18 @@ export function parseAddress(text: string): Result<Address> {
     password: given(password),
     database: given(database),
     options: new Map(url.searchParams),
-    shown: shown.href.replace(`@${NO_HOST}`, '@'),
+    shown: shownUrl(url, user !== ''),
   });
+}
+
+/** Returns the URL as messages and reports may show it. Without a user, the URL's name may be a password, and is removed too. */
+function shownUrl(url: URL, hasUser: boolean): string {
+  const shown = new URL(url);
+  shown.password = '';
+  // This also escapes the colons and commas of the other parameters.
+  if (shown.searchParams.has('password')) shown.searchParams.delete('password');
+  if (!hasUser) shown.username = '';
+  return shown.href.replace(`@${NO_HOST}`, '@');
 }
 
 /** Returns an address without its password, and nothing of a text that is not an address. */

@@ -35,7 +35,9 @@ export class LagWatch {
     const lags = new Map<string, Ms>();
     const gone = new Set<string>();
     const isAwaited = (id: string) => !lags.has(id) && !gone.has(id) && (this.#missed.get(id) ?? 0) < MAX_MISSED;
-    let [nowMs, askedMs] = [0, 0];
+    // The times at which the last poll began and ended, counted from `beganMs`.
+    let askedMs = 0;
+    let nowMs = 0;
     do {
       if (nowMs > 0) await sleep(POLL_MS, signal);
       const absentAtMs = askedMs;
@@ -48,10 +50,13 @@ export class LagWatch {
         if (arrival === 'gone') gone.add(id);
         if (arrival === 'gone' || arrival === 'not yet' || lags.has(id)) continue;
         // A reported time at which the write was still absent belongs to a later write. This one arrived between two polls.
-        lags.set(id, arrival === 'there' || arrival < absentAtMs ? (previousPollMs + nowMs) / 2 : arrival);
+        const hasReportedTime = arrival !== 'there' && arrival >= absentAtMs;
+        lags.set(id, hasReportedTime ? arrival : (previousPollMs + nowMs) / 2);
       }
     } while (lags.size < count && ids.some(isAwaited) && nowMs < WRITE_MS && !signal.aborted);
-    if (lags.size < count || count === ids.length) {
+    // If the wait ended because enough replicas had the write, the others have not missed it.
+    const hasAwaitedAll = lags.size < count || count === ids.length;
+    if (hasAwaitedAll) {
       for (const id of ids) this.#missed.set(id, lags.has(id) ? 0 : (this.#missed.get(id) ?? 0) + 1);
     }
     return new Map(ids.map((id) => [id, lags.get(id) ?? null]));

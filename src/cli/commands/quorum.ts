@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { changeQuorum } from '../../cluster/admin/change-settings.ts';
-import { describeUnusedQuorumVariable, failoverMsOf, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { type Cluster, describeUnusedQuorumVariable, failoverMsOf, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { failoverWarning } from '../../cluster/model/failover-warning.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
@@ -51,36 +51,39 @@ After \`kvctl up --set DIALECT=lab-2\`, this request needs no token, as in that 
 export async function run(context: Context, options: QuorumOptions, k: number | undefined): Promise<void> {
   const target = await targetNodeOf(context);
   const { cluster, client, node } = target;
-  const request = k === undefined ? client.quorum(node.url) : changeQuorum({ ...target, signal: context.signal }, k, options.force);
+  const isChange = k !== undefined;
+  const request = isChange ? changeQuorum({ ...target, signal: context.signal }, k, options.force) : client.quorum(node.url);
   const { write_quorum, previous } = await request.catch((error: unknown) => {
     throw withClusterOfQuorum(error, cluster, k);
   });
   const followers = cluster.nodes.length - 1;
-  const promotionAt = (quorum: number): Promotion => promotionOf(quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
-  const useless = k === undefined || failoverMsOf(cluster) === 0 ? null : failoverWarning(write_quorum, followers);
-  if (useless !== null) context.out.warn(useless);
-  noteRunningBenchmark(context, target.cluster);
-  const unusedVariable = k === undefined ? describeUnusedQuorumVariable(cluster, write_quorum) : null;
-  if (unusedVariable !== null) context.out.note(unusedVariable);
-  if (k === undefined) await warnOfKilledRun(context, cluster);
+  if (isChange) warnAfterChange(context, cluster, write_quorum);
+  else await warnWhenShown(context, cluster, write_quorum);
+
   const status = await client.status(node.url).catch((error: unknown) => {
     // A change has succeeded even if the leader no longer responds.
-    if (k === undefined) throw error;
-    return null;
+    if (isChange) return null;
+    throw error;
   });
-  for (const warning of status === null ? [] : driftWarnings(status, optionOf(cluster))) context.out.warn(warning);
+  if (status !== null) for (const warning of driftWarnings(status, optionOf(cluster))) context.out.warn(warning);
+
+  // A database may wait for fewer followers than its quorum, as after a timeout of MariaDB's semi-synchronous replication.
   const effective = status?.effective_quorum ?? write_quorum;
-  const change = k === undefined ? `quorum ${write_quorum}` : describeChange(previous, k);
-  const heading = effective === write_quorum ? change : `${change}, but ${effective} is in force`;
-  const hasExternalReplica = effective < write_quorum && !status?.is_unreplicated;
+  const isUnreplicated = status?.is_unreplicated === true;
+  const setting = isChange ? describeChange(previous, k) : `quorum ${write_quorum}`;
+  const heading = effective === write_quorum ? setting : `${setting}, but ${effective} is in force`;
+  const hasExternalReplica = effective < write_quorum && !isUnreplicated;
   const meaning = hasExternalReplica
     ? `kvctl's writes still wait for ${write_quorum} of ${followers} followers, but an application's may reach only ${effective}`
     : meaningOf(effective, followers);
   const lines = [`${context.out.paint('bold', heading)}: ${meaning}`];
   const caveat = quorumCaveat(storeOf(cluster), effective);
   if (caveat !== null) lines.push(caveat);
+
+  const promotionAt = (quorum: number): Promotion => promotionOf(quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
+  // After a raise from 1 to 3, a promotion must still protect the writes of quorum 1, until all followers have them.
   const kMin = status === null ? Math.min(previous, write_quorum) : (earlierQuorum(status) ?? effective);
-  if (k === undefined) {
+  if (!isChange) {
     const usual = sentenceOf(promotionAt(effective), followers);
     const present = sentenceOf(promotionAt(kMin), followers);
     lines.push(present === usual ? usual : `${present} until all followers have the writes of quorum ${kMin}`);
@@ -98,7 +101,21 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
     },
   });
   // If a database commits without copies, the result and the warnings have said so.
-  if (k !== undefined && !(status?.is_unreplicated && effective !== write_quorum)) await noteFailingWrites(context, cluster);
+  const commitsWithoutCopies = isUnreplicated && effective !== write_quorum;
+  if (isChange && !commitsWithoutCopies) await noteFailingWrites(context, cluster);
+}
+
+function warnAfterChange(context: Context, cluster: Cluster, quorum: number): void {
+  const warning = failoverMsOf(cluster) === 0 ? null : failoverWarning(quorum, cluster.nodes.length - 1);
+  if (warning !== null) context.out.warn(warning);
+  noteRunningBenchmark(context, cluster);
+}
+
+async function warnWhenShown(context: Context, cluster: Cluster, quorum: number): Promise<void> {
+  noteRunningBenchmark(context, cluster);
+  const unusedVariable = describeUnusedQuorumVariable(cluster, quorum);
+  if (unusedVariable !== null) context.out.note(unusedVariable);
+  await warnOfKilledRun(context, cluster);
 }
 
 /** A lower quorum counts until every follower has its writes. Returns null if they have, which the leader records only later. */

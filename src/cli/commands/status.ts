@@ -307,49 +307,68 @@ function waitingReasons({ target, nodes }: ClusterStatus, diagnosis: DiagnosisTe
 function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: StatusView): string[] {
   const { commands } = view;
   const { target, host, nodes } = status;
-  /** Leaves out nodes that have a line with their reason, except failed ones with undamaged data, which a restart repairs. */
-  const nodesInState = (condition: string): string[] => {
-    const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (condition === 'failed' && damage === undefined);
-    return nodes.filter((row) => stateText(row, view) === condition && needsCommand(row)).map(({ node }) => node);
-  };
-  const needsCopy = (id: string): boolean => nodes.some((row) => row.node === id && row.needs_copy);
-  const waiting = waitingReasons(status, diagnosis, commands);
-  const { cuts, is_held: isHeld } = view.settings;
-  const healing = hasRemedy(diagnosis) ? '' : `; ${suggest('heal')} restores these links`;
-  if (cuts.length > 0) waiting.push(`cut: ${cuts.join(', ')}${healing}`);
-  if (isHeld) waiting.push(`held: the followers apply writes only during POST /catch-up; ${suggest('heal --hold')} ends the hold`);
-  const connecting = view.isStarting ? '' : nodesInState('connecting').join(',');
-  const logs = target === 'remote' ? `the log of ${connecting}` : suggest(`logs ${connecting}`);
-  if (connecting !== '') waiting.push(`connecting: if that lasts, see ${suggest('network')} and ${logs}`);
+  const waiting = [...waitingReasons(status, diagnosis, commands), ...networkRemarks(status, diagnosis, view)];
   if (target === 'remote') {
-    const down = bringBack(
-      nodes.flatMap(({ node: id, state }) =>
-        state === 'stopped' || state === 'paused' ? { id, condition: state, needsCopy: needsCopy(id) } : [],
-      ),
-    );
-    return [...waiting, ...(diagnosis === null ? down.map((step) => formatPlans([[step]], commands)) : []), ...unreachedLines(status)];
+    const repairs = diagnosis === null ? remoteRepairs(nodes, commands) : [];
+    return [...waiting, ...repairs, ...unreachedLines(status)];
   }
-  const elsewhere = nodesInState('elsewhere').join(',');
-  const isOnOtherEngine = elsewhere !== '' && target === 'compose' && host === thisMachine().host;
-  if (isOnOtherEngine) return [`elsewhere: the cluster ${ON_OTHER_ENGINE}`];
-  if (elsewhere !== '')
+  const elsewhere = nodesNeedingCommand(nodes, 'elsewhere', view).join(',');
+  if (elsewhere !== '') {
+    const isOnOtherEngine = target === 'compose' && host === thisMachine().host;
+    if (isOnOtherEngine) return [`elsewhere: the cluster ${ON_OTHER_ENGINE}`];
     return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, ${suggest('restart')} goes on here`];
+  }
   if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, `stopped: ${suggest('up')} starts it again`];
   if (hasRemedy(diagnosis)) return waiting;
-  const commandByState = {
-    down: 'restart',
-    failed: 'restart',
-    paused: 'resume',
-    unreachable: 'logs',
-  };
-  const repairs = Object.entries(commandByState).flatMap(([state, command]) =>
-    nodesInState(state).map((id) => ({ id, state, command: command === 'resume' && needsCopy(id) ? 'restart' : command })),
+  return [...waiting, ...localRepairs(nodes, view)];
+}
+
+/** Leaves out nodes that have a line with their reason, except failed ones with undamaged data, which a restart repairs. */
+function nodesNeedingCommand(nodes: readonly NodeRow[], state: string, view: StatusView): string[] {
+  const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (state === 'failed' && damage === undefined);
+  return nodes.filter((row) => stateText(row, view) === state && needsCommand(row)).map(({ node }) => node);
+}
+
+/** Returns the lines about cut links, a hold, and followers that are still connecting. */
+function networkRemarks({ target, nodes }: ClusterStatus, diagnosis: DiagnosisText | null, view: StatusView): string[] {
+  const lines: string[] = [];
+  const { cuts, is_held: isHeld } = view.settings;
+  const healing = hasRemedy(diagnosis) ? '' : `; ${suggest('heal')} restores these links`;
+  if (cuts.length > 0) lines.push(`cut: ${cuts.join(', ')}${healing}`);
+  if (isHeld) lines.push(`held: the followers apply writes only during POST /catch-up; ${suggest('heal --hold')} ends the hold`);
+  const connecting = nodesNeedingCommand(nodes, 'connecting', view).join(',');
+  if (connecting !== '' && !view.isStarting) {
+    const logs = target === 'remote' ? `the log of ${connecting}` : suggest(`logs ${connecting}`);
+    lines.push(`connecting: if that lasts, see ${suggest('network')} and ${logs}`);
+  }
+  return lines;
+}
+
+/** Returns the commands that bring back the stopped and paused nodes of a cluster that kvctl did not start. */
+function remoteRepairs(nodes: readonly NodeRow[], commands: CommandsFor): string[] {
+  const away = nodes.flatMap(({ node: id, state, needs_copy: needsCopy }) =>
+    state === 'stopped' || state === 'paused' ? { id, condition: state, needsCopy: Boolean(needsCopy) } : [],
   );
-  const repairLines = [...Map.groupBy(repairs, ({ command }) => command)].map(([command, same]) => {
-    const states = new Set(same.map(({ state }) => state));
-    return `${list([...states], 'or')}: ${suggest(`${command} ${same.map(({ id }) => id).join(',')}`)}`;
+  return bringBack(away).map((step) => formatPlans([[step]], commands));
+}
+
+/** Returns one line for each command that repairs some nodes, as in "down or failed: `kvctl restart n2,n3`". */
+function localRepairs(nodes: readonly NodeRow[], view: StatusView): string[] {
+  const commandByState = { down: 'restart', failed: 'restart', paused: 'resume', unreachable: 'logs' };
+  const needsCopy = (id: string): boolean => nodes.some((row) => row.node === id && row.needs_copy);
+  const repairs: { id: string; state: string; command: string }[] = [];
+  for (const [state, usualCommand] of Object.entries(commandByState)) {
+    for (const id of nodesNeedingCommand(nodes, state, view)) {
+      // Only a restart gives a replica a new copy of the primary's data.
+      const command = usualCommand === 'resume' && needsCopy(id) ? 'restart' : usualCommand;
+      repairs.push({ id, state, command });
+    }
+  }
+  return [...Map.groupBy(repairs, ({ command }) => command)].map(([command, group]) => {
+    const states = new Set(group.map(({ state }) => state));
+    const ids = group.map(({ id }) => id);
+    return `${list([...states], 'or')}: ${suggest(`${command} ${ids.join(',')}`)}`;
   });
-  return [...waiting, ...repairLines];
 }
 
 /** Returns the lines about the nodes of a remote cluster that kvctl cannot reach, which are not necessarily down. */

@@ -35,8 +35,11 @@ export function evaluate({ topology, successor, latency }: EvaluationInput, sett
   const quorum = awaitedCount(setting);
   const members = membersOf(setting, topology);
   const connected = quorum === 0 ? replicas.filter(isConnected) : members.filter(isConnected);
-  const canAcknowledge = ({ condition, is_silent: isSilent }: TopologyReplica): boolean =>
-    !isSilent && (quorum === 0 || setting.level !== 'remote_apply' || condition === 'streaming');
+  const waitsForApply = quorum > 0 && setting.level === 'remote_apply';
+  const canAcknowledge = ({ condition, is_silent: isSilent }: TopologyReplica): boolean => {
+    if (isSilent) return false;
+    return !waitsForApply || condition === 'streaming';
+  };
   const acknowledging = connected.filter(canAcknowledge);
   // An ordered list passes over a replica only if it is not connected, so one that never acknowledges blocks all after it.
   const blocker = setting.is_ordered ? connected.findIndex((replica) => !canAcknowledge(replica)) : -1;
@@ -47,14 +50,18 @@ export function evaluate({ topology, successor, latency }: EvaluationInput, sett
   const needsMajority = successor !== 'any';
   const keepsWrites = !cost.times_out && (primary.is_persistent || setting.enables_persistence === true);
 
-  /** Returns how many of the replicas that acknowledge a write can be promoted and are not lost, at least. */
+  /**
+   * Returns how many promotable replicas have an acknowledged write in the worst case. With a quorum of 2, of which one acknowledgement
+   * may come from a replica that is lost or cannot be promoted, that is 1.
+   */
   const promotableCopies = (isLost: (replica: TopologyReplica) => boolean): number => {
-    const useless = members.filter((replica) =>
-      isConnected(replica) && !canAcknowledge(replica) ? false : isLost(replica) || !isPromotable(replica),
-    );
-    return keepsWrites ? Math.max(0, quorum - useless.length) : 0;
+    if (!keepsWrites) return 0;
+    // A replica that is disconnected now may connect, and acknowledge, later.
+    const mayAcknowledge = members.filter((replica) => !isConnected(replica) || canAcknowledge(replica));
+    const useless = mayAcknowledge.filter((replica) => isLost(replica) || !isPromotable(replica));
+    return Math.max(0, quorum - useless.length);
   };
-  const outcomeOf = (zone: string): Evaluation['zones'][number]['outcome'] => {
+  const outcomeWithout = (zone: string): Evaluation['zones'][number]['outcome'] => {
     // A replica without a zone may be in any.
     const isInside = (replica: TopologyReplica): boolean => (replica.zone ?? zone) === zone;
     if (zone !== primary.zone) return usable.filter((replica) => !isInside(replica)).length >= needed ? 'writes go on' : 'writes stop';
@@ -75,7 +82,7 @@ export function evaluate({ topology, successor, latency }: EvaluationInput, sett
       replicas.length,
       needsMajority,
     ),
-    zones: zones.map((name) => ({ name, outcome: outcomeOf(name) })),
+    zones: zones.map((name) => ({ name, outcome: outcomeWithout(name) })),
   };
 }
 

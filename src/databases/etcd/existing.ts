@@ -90,12 +90,7 @@ export class EtcdDatabase implements ExternalDatabase {
       const leader = members.find(({ ID }) => ID === status.leader);
       if (leader === undefined && status.hidesLeader !== true)
         throw new KvctlError('not_ready', `${address.shown} has no leader now, so it takes no writes`);
-      if (hasSpaceAlarm(status))
-        throw new KvctlError(
-          'not_ready',
-          `${address.shown} takes no writes, because its space quota is used up: ${spaceRecoveryHint(status)}`,
-        );
-      if (status.errors?.length) throw new KvctlError('not_ready', `${address.shown} reports a problem: ${status.errors.join('; ')}`);
+      requireHealthy(status, address);
       const metrics = await server.metrics();
       const quota = Number(status.dbSizeQuota ?? 0) || metrics.get('etcd_server_quota_backend_bytes') || DEFAULT_QUOTA_BYTES;
       // A negative quota turns the limit off.
@@ -116,16 +111,7 @@ export class EtcdDatabase implements ExternalDatabase {
         })),
         hidesReplicas: false,
         settings: { members: `${voters.length}: a write waits for a majority of them` },
-        limits: [
-          away.length > 0 && `fewer members may fail now, because this one does not reach ${away.map(nameOf).join(', ')}`,
-          leader === undefined && 'this user may not see which member leads; any other adds a round trip to each write',
-          leader !== undefined &&
-            leader !== self &&
-            `the member at ${address.shown} is not the leader, which adds a round trip to each write: ` +
-              `${leader.clientURLs?.join(', ') ?? nameOf(leader)} is`,
-          voters.length % 2 === 0 && `${voters.length} members survive no more failures than ${voters.length - 1}: add or remove one`,
-          learners.length > 0 && `not counted, because learners do not vote: ${learners.map(nameOf).join(', ')}`,
-        ].filter((line) => line !== false),
+        limits: describeLimits({ address, leader, self, voters, learners, unreachable: away }),
         makes: `keys that begin with ${NAME}/, which are removed afterwards. etcd keeps their history until its next compaction`,
         outage: null,
         waitsFor: null,
@@ -210,6 +196,40 @@ export class EtcdDatabase implements ExternalDatabase {
     await this.#client.close();
     return failures;
   }
+}
+
+/** Throws `not_ready` if the member reports an alarm or an error. */
+function requireHealthy(status: MemberStatus, { shown }: Address): void {
+  if (hasSpaceAlarm(status))
+    throw new KvctlError('not_ready', `${shown} takes no writes, because its space quota is used up: ${spaceRecoveryHint(status)}`);
+  if (status.errors?.length) throw new KvctlError('not_ready', `${shown} reports a problem: ${status.errors.join('; ')}`);
+}
+
+/** The members as the member at `address`, which is `self`, sees them. */
+interface MemberRoles {
+  readonly address: Address;
+  /** Undefined if the user may not see which member leads. */
+  readonly leader: Member | undefined;
+  readonly self: Member | undefined;
+  readonly voters: readonly Member[];
+  readonly learners: readonly Member[];
+  readonly unreachable: readonly Member[];
+}
+
+/** Returns what the user should know before relying on a measurement of this cluster. */
+function describeLimits({ address, leader, self, voters, learners, unreachable }: MemberRoles): string[] {
+  const limits: string[] = [];
+  if (unreachable.length > 0)
+    limits.push(`fewer members may fail now, because this one does not reach ${unreachable.map(nameOf).join(', ')}`);
+  if (leader === undefined) limits.push('this user may not see which member leads; any other adds a round trip to each write');
+  else if (leader !== self) {
+    const leaderUrls = leader.clientURLs?.join(', ') ?? nameOf(leader);
+    limits.push(`the member at ${address.shown} is not the leader, which adds a round trip to each write: ${leaderUrls} is`);
+  }
+  if (voters.length % 2 === 0)
+    limits.push(`${voters.length} members survive no more failures than ${voters.length - 1}: add or remove one`);
+  if (learners.length > 0) limits.push(`not counted, because learners do not vote: ${learners.map(nameOf).join(', ')}`);
+  return limits;
 }
 
 /** PERMISSION_DENIED, and INVALID_ARGUMENT for a request without a user: etcd 3.6.0 to 3.6.11 returns the status only to root. */

@@ -365,7 +365,10 @@ export class MariadbEngine implements Engine {
     this.#connections.close();
   }
 
-  /** A replica keeps its link port when the source changes, because the link leads to the present one. */
+  /**
+   * Makes the node a replica that streams from the source, unless it is one. A replica keeps its link port when the source changes,
+   * because the link leads to the present source.
+   */
   async #maintain(node: number, { primary, source }: Roles, { throwIfSuperseded, onDiscard, onEmpty }: MaintenanceHooks): Promise<void> {
     if (node === primary || node === source) return;
     const before = await this.#roleOf(node);
@@ -385,15 +388,19 @@ export class MariadbEngine implements Engine {
       if (!isReadOnly) await this.#stepDown(node, server);
       const port = this.#options.linkPorts[node] as number;
       const isConfigured = link?.port === port;
-      if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return;
+      const isReplicating = isConfigured && link.state !== 'stopped' && link.state !== 'rejected';
+      if (isReplicating) return;
       if (hasDiverged && !canRefill) return;
-      // Starting both threads again discards what it has not applied.
-      if (hasDiverged || hasReplayFailed || this.#replaced.isCopyRequired(node)) {
-        refusals.whyNotKept = await this.#replaced.keep(node).then(
-          () => null,
-          ({ message }: Error) => message,
-        );
-        if (refusals.whyNotKept !== null) return;
+      // Starting both threads again discards what the replica has not applied. So its data are copied first, and stay if that fails.
+      const mayDiscardWrites = hasDiverged || hasReplayFailed || this.#replaced.isCopyRequired(node);
+      if (mayDiscardWrites) {
+        try {
+          await this.#replaced.keep(node);
+          refusals.whyNotKept = null;
+        } catch (error) {
+          refusals.whyNotKept = (error as Error).message;
+          return;
+        }
         onDiscard();
       }
       if (hasDiverged) await discardData(server);

@@ -6,7 +6,7 @@ import { wordsOf } from '../../labs/api/exchange.ts';
 import { count, list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, failed, pass, unknown } from '../harness/check.ts';
 import { diagnosedKind } from '../harness/measure-timing.ts';
-import { type IndeterminateKey, isSameReading, type Outage } from '../harness/run-outage.ts';
+import { type Attempt, type IndeterminateKey, isSameReading, type Outage } from '../harness/run-outage.ts';
 import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import { whyQuorumUntestable } from './quorum.ts';
 
@@ -66,52 +66,63 @@ export const DELETES_AWAY: Check = {
   run: async (context) => judgeDeletesAway(await context.outage()),
 };
 
+/** Writes must fail while too few followers are up, and succeed while enough of them are. */
 function judgeEnforced({ errorMessage, withQuorum, withoutQuorum }: Outage, subject: SystemUnderTest): CheckFinding {
   const followers = subject.followers.length;
-  const falseAcks = (withoutQuorum?.replies ?? []).filter(({ outcome }) => outcome === 'success');
-  if (withoutQuorum !== null && falseAcks.length > 0) {
-    const [first, ...later] = withoutQuorum.replies;
-    const onlyLater = first?.outcome !== 'success';
-    const order = onlyLater
-      ? ` The first write was sent alone, and failed. The other ${later.length} were then sent at the same time.`
-      : '';
-    return failed(
-      onlyLater ? 'shared state' : 'counted errors',
-      `${withoutQuorum.alive} of ${count(followers, 'follower')} ${withoutQuorum.alive === 1 ? 'was' : 'were'} up and the quorum was ${withoutQuorum.quorum ?? 'at least 1'}, ` +
-        `and ${falseAcks.length} of ${count(withoutQuorum.replies.length, 'write')} ${falseAcks.length === 1 ? 'was' : 'were'} acknowledged: ${falseAcks[0]?.status} ` +
-        `(${wordsOf(falseAcks[0] as Reply)}).${order}`,
-      withoutQuorum.replies,
-    );
-  }
-  const refused = (withQuorum?.replies ?? []).filter(({ outcome }) => outcome !== 'success');
-  if (withQuorum !== null && refused.length > 0) {
-    return failed(
-      'first error',
-      `${withQuorum.alive} of ${followers} followers were up, which is enough for quorum ${withQuorum.quorum}, ` +
-        `and ${refused.length} of ${count(withQuorum.replies.length, 'write')} ${refused.length === 1 ? 'was' : 'were'} not acknowledged.`,
-      refused,
-    );
-  }
+  const falseAcks = withoutQuorum === null ? null : findFalseAcks(withoutQuorum, followers);
+  if (falseAcks !== null) return falseAcks;
+  const refusals = withQuorum === null ? null : findNeedlessRefusals(withQuorum, followers);
+  if (refusals !== null) return refusals;
   if (errorMessage !== null) return unknown(`Not tested: ${errorMessage}.`);
   if (withoutQuorum === null) return unknown('Not tested: at a write quorum of 0 every write succeeds.');
-  const timedOut = withoutQuorum.replies.filter(({ outcome }) => outcome === 'unanswered');
-  if (timedOut.length > 0) {
+  if (withoutQuorum.replies.some(({ outcome }) => outcome === 'unanswered')) {
     return unknown(
       'No write succeeded without its quorum, but some got no response before the timeout. Check again with a longer --timeout.',
     );
   }
-  const whileMet =
-    withQuorum === null
-      ? ''
-      : `, and all ${withQuorum.replies.length} writes succeeded while ` +
-        (withQuorum.alive === withQuorum.quorum
-          ? 'exactly as many followers were up as the quorum asks for'
-          : `${withQuorum.alive} followers were up`);
-  const atQuorum = withoutQuorum.quorum === null ? '' : ` at quorum ${withoutQuorum.quorum}`;
-  return pass(
-    `${withoutQuorum.replies.length} writes${atQuorum} with ` +
-      `${withoutQuorum.alive} ${withoutQuorum.alive === 1 ? 'follower' : 'followers'} up were all refused${whileMet}.`,
+  const { replies, quorum, alive } = withoutQuorum;
+  const atQuorum = quorum === null ? '' : ` at quorum ${quorum}`;
+  const successes = withQuorum === null ? '' : `, and ${describeSuccesses(withQuorum)}`;
+  return pass(`${replies.length} writes${atQuorum} with ${count(alive, 'follower')} up were all refused${successes}.`);
+}
+
+/** Returns a failure if a write was acknowledged although too few followers were up; otherwise null. */
+function findFalseAcks({ replies, quorum, alive }: Attempt, followers: number): CheckFinding | null {
+  const acks = replies.filter(({ outcome }) => outcome === 'success');
+  const [example] = acks;
+  if (example === undefined) return null;
+  const hasFirstFailed = example !== replies[0];
+  const order = hasFirstFailed
+    ? ` The first write was sent alone, and failed. The other ${replies.length - 1} were then sent at the same time.`
+    : '';
+  return failed(
+    hasFirstFailed ? 'shared state' : 'counted errors',
+    `${alive} of ${count(followers, 'follower')} ${wasOrWere(alive)} up and the quorum was ${quorum ?? 'at least 1'}, ` +
+      `and ${acks.length} of ${count(replies.length, 'write')} ${wasOrWere(acks.length)} acknowledged: ${example.status} ` +
+      `(${wordsOf(example)}).${order}`,
+    replies,
   );
+}
+
+/** Returns a failure if a write was not acknowledged although enough followers were up; otherwise null. */
+function findNeedlessRefusals({ replies, quorum, alive }: Attempt, followers: number): CheckFinding | null {
+  const refused = replies.filter(({ outcome }) => outcome !== 'success');
+  if (refused.length === 0) return null;
+  return failed(
+    'first error',
+    `${alive} of ${followers} followers were up, which is enough for quorum ${quorum}, ` +
+      `and ${refused.length} of ${count(replies.length, 'write')} ${wasOrWere(refused.length)} not acknowledged.`,
+    refused,
+  );
+}
+
+function describeSuccesses({ replies, quorum, alive }: Attempt): string {
+  const situation = alive === quorum ? 'exactly as many followers were up as the quorum asks for' : `${alive} followers were up`;
+  return `all ${replies.length} writes succeeded while ${situation}`;
+}
+
+function wasOrWere(number: number): string {
+  return number === 1 ? 'was' : 'were';
 }
 
 function judgeFailedWrites({ errorMessage, indeterminate, withoutQuorum, stopped }: Outage): CheckFinding {

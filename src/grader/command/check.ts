@@ -83,11 +83,7 @@ export async function run(context: Context, options: CheckOptions, directories: 
     out.result(showList(out));
     return EXIT.ok;
   }
-  // `kvctl check */` also matches the directory to which an earlier run wrote its pages.
-  const pageDirectories = directories.length > 1 ? directories.filter((root) => holdsPages(root, options.pages ?? DEFAULT_PAGES)) : [];
-  for (const root of pageDirectories) out.note(`not graded: ${visible(root)} has the pages of an earlier run`);
-  const roots = directories.filter((root) => !pageDirectories.includes(root));
-  if (directories.length > 0 && roots.length === 0) throw usage('expected directories with submissions, got only pages');
+  const roots = withoutPageDirectories(context, directories, options);
   if (remote === null) refuseServerOptions(options);
   else if (roots.length > 0) throw usage(`expected --leader URL or directories, got both: ${roots.join(' ')}`);
   const servers = remote === null ? null : { name: remote.url, addresses: new Map(), ...runningServers(options, remote) };
@@ -105,6 +101,19 @@ export async function run(context: Context, options: CheckOptions, directories: 
   const pageWarning = pages?.write(report.name, gradePage(report)) ?? null;
   if (pageWarning !== null) out.warn(pageWarning);
   return exitCodeOf([report], options.strict);
+}
+
+/** A wildcard of the shell also matches the directory to which an earlier run wrote its pages. Throws `usage` if no other directory remains. */
+function withoutPageDirectories({ out }: Context, directories: readonly string[], options: CheckOptions): readonly string[] {
+  if (directories.length <= 1) return directories;
+  const submissions: string[] = [];
+  for (const directory of directories) {
+    if (holdsPages(directory, options.pages ?? DEFAULT_PAGES))
+      out.note(`not graded: ${visible(directory)} has the pages of an earlier run`);
+    else submissions.push(directory);
+  }
+  if (submissions.length === 0) throw usage('expected directories with submissions, got only pages');
+  return submissions;
 }
 
 /** Grades a submission, also if it has not changed, and compares it with the last time. If that fails, its page says why. */

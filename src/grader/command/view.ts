@@ -68,21 +68,27 @@ export function showAll(out: Output, graded: readonly Graded[]): CommandResult {
       ),
     json: { submissions: graded.map(({ name, report, errorMessage, blame }) => report ?? { name, trouble: errorMessage, fault: blame }) },
     isForSpreadsheets: true,
-    rows: graded.map(({ name, report, errorMessage, blame }) => ({
-      submission: name,
-      task_passed: report?.task.passed ?? null,
-      task_failed: report?.task.failed ?? null,
-      beyond_passed: report?.beyond.passed ?? null,
-      beyond_failed: report?.beyond.failed ?? null,
-      begin_with: report?.begin_with ?? null,
-      trouble: errorMessage === null ? null : oneLine(errorMessage),
-      fault: blame,
-      ...Object.fromEntries((report?.checks ?? []).map(({ id, verdict }) => [id, verdict])),
-      task_unknown: report?.task.unknown ?? null,
-      beyond_unknown: report?.beyond.unknown ?? null,
-      fixed: report?.changes?.fixed.join(' ') ?? null,
-      broken: report?.changes?.broken.join(' ') ?? null,
-    })),
+    rows: graded.map(toCsvRow),
+  };
+}
+
+/** A submission that could not be graded has no report, and so empty cells. */
+function toCsvRow({ name, report, errorMessage, blame }: Graded): Record<string, string | number | null> {
+  const verdicts = Object.fromEntries((report?.checks ?? []).map(({ id, verdict }) => [id, verdict]));
+  return {
+    submission: name,
+    task_passed: report?.task.passed ?? null,
+    task_failed: report?.task.failed ?? null,
+    beyond_passed: report?.beyond.passed ?? null,
+    beyond_failed: report?.beyond.failed ?? null,
+    begin_with: report?.begin_with ?? null,
+    trouble: errorMessage === null ? null : oneLine(errorMessage),
+    fault: blame,
+    ...verdicts,
+    task_unknown: report?.task.unknown ?? null,
+    beyond_unknown: report?.beyond.unknown ?? null,
+    fixed: report?.changes?.fixed.join(' ') ?? null,
+    broken: report?.changes?.broken.join(' ') ?? null,
   };
 }
 

@@ -47,45 +47,57 @@ const ARRIVAL_MS = 3_000;
 /** How long a follower whose read endpoint is doubtful may take to show a write, in ms: several times the longest delay of kvctl. */
 const SHOWN_MS = 5_000;
 
-/** Also sets `subject.pace`. */
+/** Also sets `subject.pace`, which says how often and how long the checks read the followers. */
 export async function probeServers(subject: SystemUnderTest): Promise<ProbeResult> {
-  const { followers, api } = subject;
-  const found = await Promise.all(followers.map((peer) => subject.waitForLiveness(peer, true, CONNECT_MS)));
-  const silent = followers.filter((_, index) => found[index] === false);
-  const answering = followers.filter((_, index) => found[index] === true);
+  const { followers } = subject;
+  const isAlive = await Promise.all(followers.map((peer) => subject.waitForLiveness(peer, true, CONNECT_MS)));
+  const silent = followers.filter((_, index) => isAlive[index] === false);
+  const answering = followers.filter((_, index) => isAlive[index] === true);
   await subject.useQuorum(1);
-  const unreliable = await seeminglyUnreadable(subject, answering);
+  // The reads of these followers look wrong. A follower counts as unreadable only if it also fails to show a write.
+  const suspects = await seeminglyUnreadable(subject, answering);
   const probe = { silent, unreadable: [], refused: null, lost: [], safeQuorum: 1, writes: [] };
-  // The first requests are slow, because programs and connections are cold.
-  const plain = await writePlain(subject, answering);
-  if (plain !== null) return { ...probe, refused: plain, unreadable: unreliable.filter(({ peer }) => !plain.arrivedAt.includes(peer)) };
-  const unreadable = subject.target.asksLeader === true ? followers.map(askingLeader) : await showNothing(subject, unreliable);
+
+  // These writes are not timed, because programs and connections are still cold.
+  const refused = await tryPlainWrites(subject, answering);
+  if (refused !== null) return { ...probe, refused, unreadable: suspects.filter(({ peer }) => !refused.arrivedAt.includes(peer)) };
+  const unreadable = subject.target.asksLeader === true ? followers.map(askingLeader) : await confirmUnreadable(subject, suspects);
   if (silent.length > 0 || unreadable.length > 0 || followers.length === 0) return { ...probe, unreadable };
-  const reads: number[] = [];
-  for (let index = 0; index < READS; index++) {
-    const { sentMs, endMs } = await api.read(subject.peers[index % subject.peers.length] as LabNode, subject.newKey('probe'));
-    reads.push(endMs - sentMs);
-  }
-  reads.sort((a, b) => a - b);
-  const known = {
-    followers: followers.length,
-    quickReadMs: percentile(reads, 25),
-    readMs: percentile(reads, 50),
-    slowReadMs: percentile(reads, 90),
-  };
-  subject.pace = { ...choosePace({ ...known, longestMs: 100, isSerial: true }), watchMs: FIRST_WATCH_MS };
+
+  const writes = await measurePace(subject);
+  const lost = await findLost(subject, writes);
+  return { ...probe, writes, lost, safeQuorum: lost.length === 0 ? 1 : await findLosslessQuorum(subject) };
+}
+
+/**
+ * Times some reads and writes, sets `subject.pace` from their times, and returns the writes. Watching a write needs a pace already, so
+ * the first writes use a preliminary one.
+ */
+async function measurePace(subject: SystemUnderTest): Promise<WatchedWrite[]> {
+  const readTimes = { followers: subject.followers.length, ...(await timeReads(subject)) };
+  subject.pace = { ...choosePace({ ...readTimes, longestMs: 100, isSerial: true }), watchMs: FIRST_WATCH_MS };
   const writes: WatchedWrite[] = [];
   let longestMs = 1;
   for (let index = 0; index < WRITES; index++) {
     const write = await watchWrite(subject);
     writes.push(write);
     longestMs = Math.max(longestMs, ...timesOf(write));
-    // A write that did not reach a follower in time is not waited for again here; findLost waits for all of them together.
+    // If writes miss a follower, the next ones are watched only briefly. `findLost` waits for all of them together.
     if (!isComplete(write)) subject.pace = { ...subject.pace, watchMs: 2 * longestMs + 100 };
   }
-  subject.pace = choosePace({ ...known, longestMs, isSerial: await isSerial(subject, writes) });
-  const lost = await findLost(subject, writes);
-  return { ...probe, writes, lost, safeQuorum: lost.length === 0 ? 1 : await losesNothingAtAll(subject) };
+  subject.pace = choosePace({ ...readTimes, longestMs, isSerial: await isSerial(subject, writes) });
+  return writes;
+}
+
+async function timeReads(subject: SystemUnderTest): Promise<Record<'quickReadMs' | 'readMs' | 'slowReadMs', Ms>> {
+  const { api, peers } = subject;
+  const times: Ms[] = [];
+  for (let index = 0; index < READS; index++) {
+    const { sentMs, endMs } = await api.read(peers[index % peers.length] as LabNode, subject.newKey('probe'));
+    times.push(endMs - sentMs);
+  }
+  times.sort((a, b) => a - b);
+  return { quickReadMs: percentile(times, 25), readMs: percentile(times, 50), slowReadMs: percentile(times, 90) };
 }
 
 function askingLeader(peer: LabNode): Unreadable {
@@ -93,19 +105,19 @@ function askingLeader(peer: LabNode): Unreadable {
 }
 
 /** Writes a value, and returns those followers that do not show it for as long as a write may take. */
-async function showNothing(subject: SystemUnderTest, unreliable: readonly Unreadable[]): Promise<readonly Unreadable[]> {
-  if (unreliable.length === 0) return [];
+async function confirmUnreadable(subject: SystemUnderTest, suspects: readonly Unreadable[]): Promise<readonly Unreadable[]> {
+  if (suspects.length === 0) return [];
   // At this quorum, also leaders that cancel the rest send a write to every follower.
   await subject.useQuorum(subject.followers.length);
   const { written } = await subject.writeAll([subject.newKey('shown')]);
-  const peers = unreliable.map(({ peer }) => peer);
+  const peers = suspects.map(({ peer }) => peer);
   const missing = await subject.pollForMismatches(written, peers, SHOWN_MS);
   await subject.useQuorum(1);
-  return unreliable.filter(({ peer }) => missing.some((item) => item.peer === peer));
+  return suspects.filter(({ peer }) => missing.some((item) => item.peer === peer));
 }
 
 /** Returns the quorum of all followers if plain writes reach every follower there, else null. */
-async function losesNothingAtAll(subject: SystemUnderTest): Promise<number | null> {
+async function findLosslessQuorum(subject: SystemUnderTest): Promise<number | null> {
   const { followers, canSetQuorum, pace } = subject;
   if (!canSetQuorum) return null;
   await subject.useQuorum(followers.length);
@@ -140,7 +152,7 @@ export async function findLost(
 }
 
 /** Sends a few plain writes. Returns null if one of them is answered with success, else what happened to them. */
-async function writePlain(subject: SystemUnderTest, answering: readonly LabNode[]): Promise<RefusedWrites | null> {
+async function tryPlainWrites(subject: SystemUnderTest, answering: readonly LabNode[]): Promise<RefusedWrites | null> {
   const { api, leader } = subject;
   const tried = new Map<string, string>();
   const replies: Reply[] = [];

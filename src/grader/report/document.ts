@@ -110,40 +110,13 @@ const VERDICT_ORDER: readonly CheckVerdict[] = ['fail', 'unknown', 'pass'];
 export function reportOf(results: readonly CheckResult[], { target, originMs }: SystemUnderTest, facts: RunFacts): GradeReport {
   const { name, addresses, environment, lacks = [], settings = [], notGraded = [], compose } = facts;
   const authorUrl = (url: string) => addresses.get(url) ?? url;
-  const rowOf = (exchange: LabExchange): RequestRow => {
+  const toRequestRow = (exchange: LabExchange): RequestRow => {
     const row = requestRow(exchange, originMs);
     const { origin } = new URL(row.url);
     return { ...row, url: authorUrl(origin) + row.url.slice(origin.length) };
   };
-  const failed = results.filter(({ verdict }) => verdict === 'fail').map(({ id }) => id);
-  const rows = results.map((result): CheckRow => {
-    const { id, part, title, about, followsFrom = [], verdict, why, requests, figures } = result;
-    const { isNotApplicable = false, isTimed = false, isPrevented = false, expected, output, outputOf, cause: usualCause, race } = result;
-    return {
-      id,
-      part,
-      title,
-      about,
-      verdict,
-      why,
-      follows_from: verdict === 'fail' ? (followsFrom.find((cause) => failed.includes(cause)) ?? null) : null,
-      ...(usualCause === undefined ? {} : { usual_cause: usualCause }),
-      ...(isNotApplicable ? { applies: false } : {}),
-      ...(isTimed && verdict === 'fail' ? { is_timed: true } : {}),
-      ...(isPrevented && verdict === 'unknown' ? { is_prevented: true } : {}),
-      ...(expected !== undefined && verdict === 'fail' ? { expected } : {}),
-      seconds: inSeconds(result.tookMs),
-      evidence: {
-        requests: requests.map(rowOf),
-        figures,
-        ...(output === undefined ? {} : { output }),
-        ...(outputOf === undefined ? {} : { output_of: outputOf }),
-        ...(race === undefined ? {} : { race: { writes: race.writes, gap_ms: race.gapMs, is_deleted: race.isDeleted } }),
-        ...(result.overlappingWrites === undefined ? {} : { overlapping_writes: result.overlappingWrites }),
-      },
-    };
-  });
-  const checks = rows.toSorted(compareChecks);
+  const failedIds = results.filter(({ verdict }) => verdict === 'fail').map(({ id }) => id);
+  const checks = results.map((result) => toCheckRow(result, failedIds, toRequestRow)).toSorted(compareChecks);
   return {
     name,
     leader: authorUrl(target.leader.url),
@@ -164,6 +137,40 @@ export function reportOf(results: readonly CheckResult[], { target, originMs }: 
     begin_with: checks.find(({ part, verdict }) => part === 'task' && verdict === 'fail')?.id ?? null,
     checks,
     mapping: target.mapping,
+  };
+}
+
+/** The stored results leave out each field that does not apply. */
+function toCheckRow(result: CheckResult, failedIds: readonly string[], toRequestRow: (exchange: LabExchange) => RequestRow): CheckRow {
+  const { id, part, title, about, followsFrom = [], verdict, why, cause, expected } = result;
+  const hasFailed = verdict === 'fail';
+  const failedCause = hasFailed ? followsFrom.find((other) => failedIds.includes(other)) : undefined;
+  return {
+    id,
+    part,
+    title,
+    about,
+    verdict,
+    why,
+    follows_from: failedCause ?? null,
+    ...(cause !== undefined && { usual_cause: cause }),
+    ...(result.isNotApplicable && { applies: false }),
+    ...(result.isTimed && hasFailed && { is_timed: true }),
+    ...(result.isPrevented && verdict === 'unknown' && { is_prevented: true }),
+    ...(expected !== undefined && hasFailed && { expected }),
+    seconds: inSeconds(result.tookMs),
+    evidence: toEvidence(result, result.requests.map(toRequestRow)),
+  };
+}
+
+function toEvidence({ figures, output, outputOf, race, overlappingWrites }: CheckResult, requests: readonly RequestRow[]): Evidence {
+  return {
+    requests,
+    figures,
+    ...(output !== undefined && { output }),
+    ...(outputOf !== undefined && { output_of: outputOf }),
+    ...(race !== undefined && { race: { writes: race.writes, gap_ms: race.gapMs, is_deleted: race.isDeleted } }),
+    ...(overlappingWrites !== undefined && { overlapping_writes: overlappingWrites }),
   };
 }
 

@@ -166,27 +166,39 @@ function* repeatedNames({ leader, followers = [], quorum, delay }: ComposeNames)
 /** Finds placeholders that are missing or in a wrong place, which the schema cannot express. */
 function* misplaced(parsed: MappingParts): Iterable<Mistake> {
   for (const name of Object.keys(NEEDS) as (keyof typeof NEEDS)[]) {
-    const each = parsed[name];
-    if (each === undefined) continue;
-    const given = (['path', 'query', 'body'] as const).flatMap((part) => placeholdersIn(each[part]).map((found) => ({ part, found })));
-    for (const { part, found } of given)
-      if (!IN_REQUESTS.includes(found)) yield [[name, part], `expected {key} or {value}, got {${found}}`];
-    for (const { part, found } of given) if (found === 'value' && name !== 'write') yield [[name, part], 'only a write can send {value}'];
-    for (const found of placeholdersIn(each.headers).filter((found) => IN_REQUESTS.includes(found)))
-      yield [[name, 'headers'], `{${found}} is not replaced in a header: use it in the path, the query or the body`];
-    // A read that returns all keys at once does not need a key in its request.
-    const isKeyed = name !== 'write' && name !== 'remove' && /"\{key\}":|\[[^\]]{0,1000}"\{key\}"/.test(JSON.stringify(each.ok.body));
-    for (const needed of isKeyed ? [] : NEEDS[name])
-      if (!given.some(({ found }) => found === needed))
-        yield [[name], `expected {${needed}} in its path, query or body${hintFor(each.body)}`];
-    for (const segment of each.path.split('/'))
-      if (/[{}]/.test(segment) && !/^\{\w+\}$/.test(segment))
-        yield [[name, 'path'], `expected a placeholder as one whole segment, like /kv/{key}, got ${JSON.stringify(segment)}`];
+    const call = parsed[name];
+    if (call !== undefined) yield* misplacedInRequest(name, call);
   }
   for (const name of ['read', 'followerRead'] as const) {
     const body = parsed[name]?.ok.body;
     if (body !== undefined && !placeholdersIn(body).includes('value'))
       yield [[name, 'ok', 'body'], `expected {value} in it: what was read is told by it alone${hintFor(body)}`];
+  }
+}
+
+function* misplacedInRequest(name: keyof typeof NEEDS, call: NonNullable<MappingParts[keyof typeof NEEDS]>): Iterable<Mistake> {
+  const parts = ['path', 'query', 'body'] as const;
+  const given = parts.flatMap((part) => placeholdersIn(call[part]).map((placeholder) => ({ part, placeholder })));
+  for (const { part, placeholder } of given) {
+    if (!IN_REQUESTS.includes(placeholder)) yield [[name, part], `expected {key} or {value}, got {${placeholder}}`];
+  }
+  for (const { part, placeholder } of given) {
+    if (placeholder === 'value' && name !== 'write') yield [[name, part], 'only a write can send {value}'];
+  }
+  for (const placeholder of placeholdersIn(call.headers)) {
+    if (IN_REQUESTS.includes(placeholder))
+      yield [[name, 'headers'], `{${placeholder}} is not replaced in a header: use it in the path, the query or the body`];
+  }
+  // A read that returns all keys at once, as in `{"{key}": "{value}"}`, does not need a key in its request.
+  const isRead = name !== 'write' && name !== 'remove';
+  const returnsAllKeys = isRead && /"\{key\}":|\[[^\]]{0,1000}"\{key\}"/.test(JSON.stringify(call.ok.body));
+  for (const needed of returnsAllKeys ? [] : NEEDS[name]) {
+    const isGiven = given.some(({ placeholder }) => placeholder === needed);
+    if (!isGiven) yield [[name], `expected {${needed}} in its path, query or body${hintFor(call.body)}`];
+  }
+  for (const segment of call.path.split('/')) {
+    if (/[{}]/.test(segment) && !/^\{\w+\}$/.test(segment))
+      yield [[name, 'path'], `expected a placeholder as one whole segment, like /kv/{key}, got ${JSON.stringify(segment)}`];
   }
 }
 

@@ -104,65 +104,73 @@ export function valueText(key: string, { value }: StoredValue): string {
   return value === null ? `no key ${key}` : `${key} = ${value}`;
 }
 
-function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadline {
-  const { nodes, lastLeader, failoverMs } = cluster;
+function noLeader(facts: FactsOfCluster): PageHeadline {
+  const { cluster } = facts;
+  const { nodes, lastLeader } = cluster;
   const last = nodes.find(({ id }) => id === lastLeader);
   const finding = 'No leader: every write fails.';
   if (last === undefined) return alarm(finding, 'The nodes have just started and are looking for each other.');
   if (isAvailable(last)) return alarm(finding, returnedLeaderText(last.id, nodes));
   const diagnosis = diagnose(cluster);
-  const { available, plans } = diagnosis ?? { available: 0, plans: [] };
   if (diagnosis?.followersAfterFailover !== undefined)
-    return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(recoveryText(plans.flat()))}.`);
+    return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(recoveryText(diagnosis.plans.flat()))}.`);
+  return alarm(finding, adviceWithoutLeader(facts, last, diagnosis ?? { available: 0, plans: [] }));
+}
+
+/** Says what happens next, or what the reader can do, while the last leader is not available. */
+function adviceWithoutLeader(facts: FactsOfCluster, last: ShownNode, { available, plans }: Pick<Diagnosis, 'available' | 'plans'>): string {
+  const { nodes, failoverMs, hasForcedQuorum } = facts.cluster;
   // A promotion may be safe only after the earlier steps of its plan, but a button promotes at once.
   const isSafeNow = nodes.some(({ candidacy }) => candidacy?.kind === 'safe');
   const mayReturn = last.condition === 'paused' || last.condition === 'unreachable';
-  const options = mayReturn && !isSafeNow ? plans.slice(0, 1) : plans;
-  const steps = options.flat();
-  if (steps.some((step) => step.kind === 'wait')) {
-    if (failoverMs === 0) return alarm(finding, `${last.id} is ${last.condition}. The other nodes elect a new leader.`);
-    const seconds = (ms: Ms): string => `${ms / 1000}`;
-    const reason = `${last.id} is ${last.condition}. Automatic failover begins after ${seconds(failoverMs)} to ${seconds(2 * failoverMs)} s.`;
-    return alarm(finding, reason);
-  }
-  if (steps.some((step) => step.kind === 'renew')) return alarm(finding, 'No node has data any more. Create the cluster again.');
-  const [first = []] = options;
+  const offeredPlans = mayReturn && !isSafeNow ? plans.slice(0, 1) : plans;
+  const [firstPlan = []] = offeredPlans;
+  const steps = offeredPlans.flat();
+  const hasStep = (kind: NextStep['kind']): boolean => steps.some((step) => step.kind === kind);
+
+  if (hasStep('wait')) return `${last.id} is ${last.condition}. ${failoverText(failoverMs)}`;
+  if (hasStep('renew')) return 'No node has data any more. Create the cluster again.';
   const promotion = steps.find((step) => step.kind === 'promote');
-  if (promotion !== undefined && first.length > 1 && first.includes(promotion)) return alarm(finding, promotionPlanText(first, promotion));
+  if (promotion !== undefined && firstPlan.length > 1 && firstPlan.includes(promotion)) return promotionPlanText(firstPlan, promotion);
+  const endangered = endangeredWrites(facts);
+  if (endangered.length > 0 && (hasStep('promote') || hasStep('ask'))) return endangeredWritesText(endangered, firstPlan, facts);
+
   const recovery = recoveryText(steps);
-  const endangered = columnsAt(feed, cluster, nowMs).filter(
-    ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isAvailable(node)),
-  );
-  // The sample can lack acks, so a node's own watermark decides.
-  const isCovered = nodes.some((node) => isAvailable(node) && node.lacks === 0);
-  if (endangered.length > 0 && !isCovered && steps.some((step) => step.kind === 'promote' || step.kind === 'ask')) {
-    const several =
-      source === 'simulated' ? `${endangered.length} acknowledged writes` : `acknowledged writes (about ${endangered.length})`;
-    const writes = endangered.length === 1 ? 'acknowledged write' : several;
-    return alarm(
-      finding,
-      `Only ${holdersOf(endangered, cluster)} ${hasOrHave(endangered, cluster)} the last ${writes}. ` +
-        `${capitalised(recoveryText(first))}, or promote another node without ${endangered.length === 1 ? 'it' : 'them'}.`,
-    );
-  }
+  const withAvailable = `With ${available} of ${nodes.length} nodes available`;
   if (promotion !== undefined) {
-    const risk =
-      `With ${available} of ${nodes.length} nodes available, ` +
-      `${isSafeNow && !cluster.hasForcedQuorum ? 'no acknowledged write is lost' : 'acknowledged writes may be lost'}.`;
-    return alarm(finding, `Promote another node${recovery === '' ? '' : `, or ${recovery}`}. ${risk}`);
+    const alternative = recovery === '' ? '' : `, or ${recovery}`;
+    const risk = isSafeNow && !hasForcedQuorum ? 'no acknowledged write is lost' : 'acknowledged writes may be lost';
+    return `Promote another node${alternative}. ${withAvailable}, ${risk}.`;
   }
-  if (available < majorityOf(nodes.length) && !steps.some((step) => step.kind === 'ask')) {
-    return alarm(
-      finding,
-      `${capitalised(recovery)}: only ${available} of ${nodes.length} nodes are available, too few to promote another leader.`,
-    );
-  }
+  if (available < majorityOf(nodes.length) && !hasStep('ask'))
+    return `${capitalised(recovery)}: only ${available} of ${nodes.length} nodes are available, too few to promote another leader.`;
   if (nodes.some(({ candidacy }) => candidacy?.kind === 'unsafe'))
-    return alarm(
-      finding,
-      `${capitalised(recovery)}. With ${available} of ${nodes.length} nodes available, a promotion may lose acknowledged writes.`,
-    );
-  return alarm(finding, `${recovery === '' ? '' : `${capitalised(recovery)}. `}The other nodes are asked whether one of them can lead.`);
+    return `${capitalised(recovery)}. ${withAvailable}, a promotion may lose acknowledged writes.`;
+  const asking = 'The other nodes are asked whether one of them can lead.';
+  return recovery === '' ? asking : `${capitalised(recovery)}. ${asking}`;
+}
+
+function failoverText(failoverMs: Ms): string {
+  if (failoverMs === 0) return 'The other nodes elect a new leader.';
+  return `Automatic failover begins after ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s.`;
+}
+
+/** Returns the acknowledged writes that no available node has. */
+function endangeredWrites({ cluster, feed, nowMs }: FactsOfCluster): Column[] {
+  const { nodes } = cluster;
+  // The sample of the writes can lack acks, so a node's own watermark decides.
+  if (nodes.some((node) => isAvailable(node) && node.lacks === 0)) return [];
+  const isOnAvailableNode = ({ has }: Column): boolean => nodes.some((node, index) => has[index] && isAvailable(node));
+  return columnsAt(feed, cluster, nowMs).filter((write) => write.fate === 'acknowledged' && !isOnAvailableNode(write));
+}
+
+function endangeredWritesText(endangered: readonly Column[], plan: readonly NextStep[], { cluster, source }: FactsOfCluster): string {
+  const isOne = endangered.length === 1;
+  const several = source === 'simulated' ? `${endangered.length} acknowledged writes` : `acknowledged writes (about ${endangered.length})`;
+  return (
+    `Only ${holdersOf(endangered, cluster)} ${hasOrHave(endangered, cluster)} the last ${isOne ? 'acknowledged write' : several}. ` +
+    `${capitalised(recoveryText(plan))}, or promote another node without ${isOne ? 'it' : 'them'}.`
+  );
 }
 
 function promotionPlanText(steps: readonly NextStep[], promotion: Promotion): string {
@@ -332,16 +340,18 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   if (atMs - began.atMs > NEWS_MS || isSuperseded) return null;
   if (lost > 0) return lossHeadline(feed, { ...began, cluster: began.cluster }, lost, source);
   if (diagnose(cluster) !== null || isLeaderCut(cluster)) return null;
-  const isAgain = before.lastLeader === cluster.leader;
-  const hadForcedQuorum = !isAgain && clusters.some((line) => line.cluster?.epoch === before.epoch && line.cluster.hasForcedQuorum);
+  if (before.lastLeader === cluster.leader)
+    return calm(
+      `${cluster.leader} leads again, and ${lossText(cluster, cluster.isForced, source)}.`,
+      `It started a new epoch: ${cluster.epoch}.`,
+    );
+  const hadForcedQuorum = clusters.some((line) => line.cluster?.epoch === before.epoch && line.cluster.hasForcedQuorum);
   const loss = lossText(cluster, cluster.isForced || hadForcedQuorum, source);
   const old = cluster.nodes.find(({ id }) => id === before.lastLeader);
-  const what = old === undefined || isAvailable(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
+  const follows = old === undefined || isAvailable(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
   return calm(
-    `${cluster.leader} leads ${isAgain ? 'again' : 'now'}, and ${loss}.`,
-    isAgain
-      ? `It started a new epoch: ${cluster.epoch}.`
-      : `${before.lastLeader} ${what}, and rolls back the writes that no other node had.`,
+    `${cluster.leader} leads now, and ${loss}.`,
+    `${before.lastLeader} ${follows}, and rolls back the writes that no other node had.`,
   );
 }
 

@@ -36,24 +36,24 @@ function box(shown: ShownWithCluster, node: ShownNode, controls: Controls): VNod
   const name = [el('strong', {}, id), readValue(shown, id) ?? el('span', { class: 'role' }, role)];
   const isCandidate =
     canAct && cluster.leader === null && isAvailable(node) && node.candidacy !== null && node.candidacy.kind !== 'impossible';
-  const kind = `${id === cluster.leader ? ' leader' : ''}${isAvailable(node) ? '' : ' away'}${isOpen ? ' open' : ''}`;
+  const classes = ['node'];
+  if (id === cluster.leader) classes.push('leader');
+  if (!isAvailable(node)) classes.push('away');
+  if (isOpen) classes.push('open');
+  const toggleMenu = () => controls.tell({ kind: 'set', change: { chosen: isOpen ? null : { node: id } } });
+  // The button that promotes a candidate takes the place of its role.
+  const label = isCandidate ? name.slice(0, 1) : name;
+  const heading = canAct
+    ? button({ class: 'name', title: `What can be done to ${id}`, 'aria-expanded': isOpen, onClick: toggleMenu }, ...label)
+    : el('div', { class: 'name' }, ...label);
+  const hasMainButton = canAct && (cluster.hasProcesses || main === 'heal');
   return el(
     'div',
     // With a key, the focus never moves on to the buttons of another node when the order changes.
-    { key: id, class: `node${kind}`, role: 'group', 'aria-label': `${id}, ${role}`, 'data-node': id },
-    canAct
-      ? button(
-          {
-            class: 'name',
-            title: `What can be done to ${id}`,
-            'aria-expanded': isOpen,
-            onClick: () => controls.tell({ kind: 'set', change: { chosen: isOpen ? null : { node: id } } }),
-          },
-          ...(isCandidate ? name.slice(0, 1) : name),
-        )
-      : el('div', { class: 'name' }, ...name),
+    { key: id, class: classes.join(' '), role: 'group', 'aria-label': `${id}, ${role}`, 'data-node': id },
+    heading,
     isCandidate ? act('promote', node, 'candidate', buttons) : null,
-    canAct && (cluster.hasProcesses || main === 'heal') ? act(main, node, main === 'kill' ? 'power' : 'way-out', buttons) : null,
+    hasMainButton ? act(main, node, main === 'kill' ? 'power' : 'way-out', buttons) : null,
     isOpen ? menu(shown, node, buttons) : null,
   );
 }

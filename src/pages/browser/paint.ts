@@ -62,52 +62,62 @@ export function paintLinks(brush: Brush, places: Places, { cluster, state }: Sho
   const leader = nodes[leaderIndex];
   if (leader === undefined) return;
   const hasLeader = cluster.leader !== null;
-  const areClientsLeftOfLeader = clients.right < leader.left;
-  const reached = new Set(reachableFollowers(cluster).map(({ id }) => id));
-  const links = cluster.nodes.map(({ id }, index): Curve | null => {
+  const isLeaderCutOff = cluster.nodes[leaderIndex]?.condition === 'cut off';
+  const reachable = new Set(reachableFollowers(cluster).map(({ id }) => id));
+
+  const workingLinks = new Map<string, Curve>();
+  for (const [index, { id, condition }] of cluster.nodes.entries()) {
     const node = nodes[index];
-    if (node === undefined || index === leaderIndex) return null;
+    if (node === undefined || index === leaderIndex) continue;
     const link = curveBetween(leader, node, rem, Math.abs(index - leaderIndex) / nodes.length);
-    drawCurve(brush, link, hasLeader && reached.has(id), Math.min(1, 8 / nodes.length));
-    if (
-      hasLeader &&
-      !reached.has(id) &&
-      (cluster.nodes[index]?.condition === 'cut off' || cluster.nodes[leaderIndex]?.condition === 'cut off')
-    )
-      drawCross(brush, pointOn(link, 0.5), rem / 3);
-    return link;
-  });
+    const isWorking = hasLeader && reachable.has(id);
+    drawCurve(brush, link, isWorking, Math.min(1, 8 / nodes.length));
+    if (isWorking) workingLinks.set(id, link);
+    else if (hasLeader && (condition === 'cut off' || isLeaderCutOff)) drawCross(brush, pointOn(link, 0.5), rem / 3);
+  }
+
+  // The clients have a link only where the layout puts them left of the leader.
+  const clientLink = clients.right < leader.left ? paintClientLink(brush, clients, leader, hasLeader) : null;
+  if (!hasLeader) return;
+  const requestMs = REQUEST_MS * Math.min(1, state.speed);
+  for (const column of writes) {
+    const ageMs = nowMs - column.write.atMs;
+    paintReplication(brush, workingLinks, column, ageMs);
+    if (clientLink !== null) paintRequest(brush, clientLink, column, { ageMs, requestMs });
+  }
+}
+
+/** Draws the link from the clients to the leader, and returns it. Only a link that is nearly level gets labels. */
+function paintClientLink(brush: Brush, clients: Box, leader: Box, hasLeader: boolean): Curve {
+  const { rem } = brush;
   const leaderEnd = { x: leader.left, y: (leader.top + leader.bottom) / 2 };
   const clientEnd = { x: clients.right, y: Math.min(clients.bottom, Math.max(clients.top, leaderEnd.y)) };
-  const request: Curve = [
-    clientEnd,
-    { x: (clientEnd.x + leaderEnd.x) / 2, y: clientEnd.y },
-    { x: (clientEnd.x + leaderEnd.x) / 2, y: leaderEnd.y },
-    leaderEnd,
-  ];
-  if (areClientsLeftOfLeader) drawCurve(brush, request, hasLeader);
-  if (!hasLeader) return;
-  if (areClientsLeftOfLeader && Math.abs(leaderEnd.y - clientEnd.y) < rem) {
+  const middleX = (clientEnd.x + leaderEnd.x) / 2;
+  const link: Curve = [clientEnd, { x: middleX, y: clientEnd.y }, { x: middleX, y: leaderEnd.y }, leaderEnd];
+  drawCurve(brush, link, hasLeader);
+  if (hasLeader && Math.abs(leaderEnd.y - clientEnd.y) < rem) {
     drawText(brush, 'write', { x: clientEnd.x + rem * 0.3, y: clientEnd.y - rem * 0.8 }, { color: 'faint' });
     drawText(brush, 'stored', { x: clientEnd.x + rem * 0.3, y: clientEnd.y + rem * 0.9 }, { color: 'blue' });
   }
-  const shownMs = REQUEST_MS * Math.min(1, state.speed);
-  for (const { write: shown, fate } of writes) {
-    const ageMs = nowMs - shown.atMs;
-    for (const [index, { id }] of cluster.nodes.entries()) {
-      const [link, times] = [links[index], shown.followers[id]];
-      if (!link || times === undefined || !reached.has(id)) continue;
-      const transitMs = times.ackedMs ?? times.delayMs;
-      if (ageMs < transitMs) drawDot(brush, fate === 'waits' ? 'blue' : 'pale', pointOn(link, ageMs / transitMs), 0.26);
-    }
-    if (!areClientsLeftOfLeader) continue;
-    if (ageMs < shownMs) drawDot(brush, 'ink', pointOn(request, ageMs / shownMs), 0.34);
-    const sinceResponseMs = ageMs - (shown.endedMs ?? Number.POSITIVE_INFINITY);
-    if (sinceResponseMs >= 0 && sinceResponseMs < shownMs) {
-      const { x, y } = pointOn(request, 1 - sinceResponseMs / shownMs);
-      drawDot(brush, shown.ended === 'ok' ? 'blue' : 'bad', { x, y }, 0.34);
-    }
+  return link;
+}
+
+/** Draws a dot on each link on which the write is still under way. */
+function paintReplication(brush: Brush, links: ReadonlyMap<string, Curve>, { write, fate }: Column, ageMs: Ms): void {
+  for (const [id, link] of links) {
+    const times = write.followers[id];
+    if (times === undefined) continue;
+    const transitMs = times.ackedMs ?? times.delayMs;
+    if (ageMs < transitMs) drawDot(brush, fate === 'waits' ? 'blue' : 'pale', pointOn(link, ageMs / transitMs), 0.26);
   }
+}
+
+/** Draws the request on its way to the leader, and later the response on its way back. Each takes `requestMs`. */
+function paintRequest(brush: Brush, link: Curve, { write }: Column, { ageMs, requestMs }: Record<'ageMs' | 'requestMs', Ms>): void {
+  if (ageMs < requestMs) drawDot(brush, 'ink', pointOn(link, ageMs / requestMs), 0.34);
+  const sinceResponseMs = ageMs - (write.endedMs ?? Number.POSITIVE_INFINITY);
+  if (sinceResponseMs >= 0 && sinceResponseMs < requestMs)
+    drawDot(brush, write.ended === 'ok' ? 'blue' : 'bad', pointOn(link, 1 - sinceResponseMs / requestMs), 0.34);
 }
 
 function drawCurve({ context, rem, color }: Brush, [from, bend, bendBack, to]: Curve, isSolid: boolean, width = 1): void {

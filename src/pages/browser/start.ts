@@ -401,13 +401,14 @@ addEventListener('keydown', (event) => {
   if (event.defaultPrevented || event.ctrlKey || event.altKey || event.metaKey || isTyping) return;
   // A page that is longer than the window is scrolled by its keys.
   const direction = key.startsWith('Page') && (isSlider || root.scrollHeight > innerHeight) ? undefined : STEPS[key];
+  const digit = /^\d$/.test(key) ? Number(key) : null;
   if (direction !== undefined && state.replay === null) stepBy(direction);
   // With the focus of the keyboard on a button, the key is that button's.
   else if (key === ' ' && !target.matches('button, a')) state.isStill ? resume() : pause();
   else if (key === 'Escape') dispatch({ kind: 'set', change: { chosen: null, replay: null } });
-  else if (/^\d$/.test(key) && state.progress !== null) void answer(Number(key));
-  else if (/^\d$/.test(key) && Number(key) < shown.costs.length && mode.source !== 'recorded')
-    void act({ kind: 'quorum', quorum: Number(key) });
+  // A digit answers the question of a lesson. Outside a lesson, it sets the quorum.
+  else if (digit !== null && state.progress !== null) void answer(digit);
+  else if (digit !== null && digit < shown.costs.length && mode.source !== 'recorded') void act({ kind: 'quorum', quorum: digit });
   else return;
   event.preventDefault();
 });

@@ -73,8 +73,12 @@ export async function survey(connection: Connection, login: Login, address: Addr
   const responding = replicas.filter(({ isSemiSync }) => isSemiSync).length;
   const commits = await checkCommits(connection, semiSync, responding).catch(closeAndThrow);
   const reasons = remarks.map((remark) => ` ${capitalised(remark)}.`).join('');
-  const unverified =
-    channels === null ? unknownRoleText(primary) : (appliers.refusal ?? (commits.unverified && `${commits.unverified}${reasons}`));
+  const unverifiedCommits = commits.unverified && `${commits.unverified}${reasons}`;
+  // The channels are null if the user may not see whether this server is a replica itself.
+  const unverified = channels === null ? unknownRoleText(primary) : (appliers.refusal ?? unverifiedCommits);
+  const hasReplicas = replicas.length > 0;
+  const replicationRemarks = hasReplicas ? [log.remark, unchecked].filter((remark) => remark !== undefined) : [];
+  const risks = [riskOf(semiSync), appliers.risk, hasReplicas && log.risk].filter(Boolean);
   const found: FoundDatabase = {
     engine: dialect.name,
     version,
@@ -83,19 +87,13 @@ export async function survey(connection: Connection, login: Login, address: Addr
     topology: { ...mariadbTopology(seen, semiSync, variables, log), ...(manager === undefined ? {} : { manager }) },
     hidesReplicas: remarks.length > 0,
     settings: semiSync.settings,
-    limits: [
-      ...remarks,
-      ...(replicas.length === 0 ? [] : [log.remark, unchecked].filter((remark) => remark !== undefined)),
-      ...describeFilters(replicas),
-      ...remarksOn(semiSync),
-      ...leftovers,
-    ],
+    limits: [...remarks, ...replicationRemarks, ...describeFilters(replicas), ...remarksOn(semiSync), ...leftovers],
     outage: commits.outage,
     ...(unverified === null ? {} : { unverified }),
     waitsFor: semiSync.quorum,
     ...(semiSync.quorum > 0 ? { alwaysWaits: true } : {}),
     ...timing,
-    risk: [riskOf(semiSync), appliers.risk, replicas.length > 0 && log.risk].filter(Boolean).join(' ') || null,
+    risk: risks.length === 0 ? null : risks.join(' '),
     makes: `a table ${NAME}_…, which the server drops when the run ends or is killed`,
     space: null,
   };
