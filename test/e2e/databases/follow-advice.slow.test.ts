@@ -73,5 +73,7 @@ test('redis: force is advised after the restart of a replica, but not after it r
   await kvctl('resume n3');
   await kvctl('promote n2 --dry-run');
   await kvctl('kill n3');
-  await expect.poll(() => kvctl('status')).toMatch(/`kvctl restart n3`\n.*`kvctl promote n2 --force`/);
+  // Only JSON has this plan, because the first plan has a restart, too.
+  const readSecondPlan = async () => JSON.parse(await kvctl('status --json')).trouble.next[1];
+  await expect.poll(readSecondPlan).toMatchObject([{ nodes: ['n3'] }, { nodes: ['n2'], force: true }]);
 });
