@@ -68,7 +68,7 @@ export interface FinishedRun {
   readonly error: KvctlError | null;
 }
 
-/** By the names of the rows, and of the loads. */
+/** The samples by the name of their row, and the polls of the lag by the name of their load. */
 interface RawData {
   readonly samples: Map<string, readonly Sample[]>;
   readonly lag: Map<string, readonly LagSample[]>;
@@ -119,13 +119,14 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
       error,
     };
   };
-  const analysed = addTimelines(addTradeoffs(addAwayFollowers(outcome.result), raw.samples), raw.samples, raw.lag);
+  const withTradeoffs = addTradeoffs(addAwayFollowers(outcome.result), raw.samples);
+  const analysed = addTimelines(withTradeoffs, raw.samples, raw.lag);
   const finished = await storeAndReport(analysed);
   // Ctrl-C decides the exit code even after the last step, and the files must agree with it. Its data still count as complete.
   return signal.aborted && !isInterrupted ? storeAndReport(withLateInterrupt(analysed)) : finished;
 }
 
-/** Such a cluster still uses the processors, which disturbs the measurement. */
+/** The temporary cluster of a killed run still uses the processors, which disturbs the measurement. */
 function warnOfLeftOverClusters(out: RunContext['out']): void {
   for (const name of leftOverNames())
     out.warn(`cluster "${name}" is left over from a run that was killed: ${suggest('down --purge', ` -n ${name}`)} removes it`);

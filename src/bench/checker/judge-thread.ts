@@ -17,7 +17,10 @@ export type JudgeReply =
   /** The bytes are not a history. */
   | { readonly kind: 'refused'; readonly message: string };
 
-/** The program of the thread. That of a build is read at once, because an upgrade may remove the file while a history is recorded. */
+/**
+ * The program of the thread. A build reads the file when this module loads, because an upgrade of kvctl may remove the file while a long
+ * run records its history.
+ */
 const WORKER = import.meta.url.endsWith('.ts')
   ? new URL('./judge-worker.ts', import.meta.url)
   : new URL(`data:text/javascript;base64,${readFileSync(new URL('./judge-worker.js', import.meta.url), 'base64')}`);

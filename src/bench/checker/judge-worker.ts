@@ -7,18 +7,18 @@ import { linesOf } from '../../history/source.ts';
 import { awakeNow, watchSuspensions } from '../../io/suspension.ts';
 import type { JudgeJob, JudgeReply } from './judge-thread.ts';
 
-function answer({ bytes, only, timeoutMs }: JudgeJob): JudgeReply {
+function judge({ bytes, only, timeoutMs }: JudgeJob): JudgeReply {
   watchSuspensions();
-  const begun = awakeNow();
+  const beganMs = awakeNow();
   const parsed = parseHistory(linesOf(bytes));
   if (!parsed.ok) return { kind: 'refused', message: parsed.message };
-  const shouldStop = () => awakeNow() - begun > timeoutMs;
+  const shouldStop = () => awakeNow() - beganMs > timeoutMs;
   return { kind: 'judged', judgement: judgeHistory(parsed.value, only === null ? { shouldStop } : { shouldStop, only }) };
 }
 
-function answerOrRefuse(job: JudgeJob): JudgeReply {
+function judgeOrRefuse(job: JudgeJob): JudgeReply {
   try {
-    return answer(job);
+    return judge(job);
   } catch (error) {
     if (error instanceof TypeError && 'code' in error && error.code === 'ERR_ENCODING_INVALID_ENCODED_DATA') {
       return { kind: 'refused', message: 'the file is not valid UTF-8: save or convert it as UTF-8' };
@@ -27,4 +27,4 @@ function answerOrRefuse(job: JudgeJob): JudgeReply {
   }
 }
 
-parentPort?.postMessage(answerOrRefuse(workerData as JudgeJob));
+parentPort?.postMessage(judgeOrRefuse(workerData as JudgeJob));

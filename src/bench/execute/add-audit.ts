@@ -1,4 +1,7 @@
-/** Adds what became of the writes to the result of a run, and judges the thresholds on the account. */
+/**
+ * Adds the lost writes to the result of a scenario, and judges the thresholds on `lost_total`. A later step can lose the writes of an
+ * earlier one, so these counts come from the *audit* of the whole run (write-audit.ts), and not from the single steps.
+ */
 import { boundOfLeft, lookupOf } from '../analysis/metrics/metric.ts';
 import { LOSS_TOTAL_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { isUndecided, judge, type Threshold } from '../analysis/metrics/threshold.ts';
@@ -8,44 +11,48 @@ import type { Unconcluded } from '../analysis/verdict/run-verdict.ts';
 import { type Audit, isSettled, lossesByStep, totalLosses, withDoubts } from '../analysis/writes/loss-total.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';
 
-interface Recorded {
+interface ResultWithFindings {
   readonly result: Unconcluded;
   readonly findings: readonly Finding[];
 }
 
-export function withAudit({ result, findings }: Recorded, audit: Audit, plan: ExperimentPlan): Recorded {
+export function withAudit({ result, findings }: ResultWithFindings, audit: Audit, plan: ExperimentPlan): ResultWithFindings {
   const losses = lossesByStep(audit);
-  const account = totalLosses(audit, result.marks);
+  const total = totalLosses(audit, result.marks);
   const withLosses = (row: Row, index: number, rows: readonly Row[]): Row => {
+    // A split load has several rows, and only the last one gets the count.
     const endsLoad = rows[index + 1]?.load.name !== row.load.name;
     return endsLoad ? { ...row, lost_writes: losses.get(row.load.name) } : row;
   };
+  // A `get` step that has missed an acknowledged write gets the reason, such as `lost` or `stale`.
   const steps = result.steps.map((step) => {
     const contradiction = audit.contradictions.get(step.step);
     return contradiction === undefined ? step : { ...step, contradiction };
   });
   const thresholds = plan.expectations.filter(({ subject }) => subject === WHOLE_RUN);
-  const isKnown = isSettled(audit) || account.lost > 0;
-  const expectations = thresholds.map(({ threshold }) => judgeAccount(threshold, isKnown ? account : null));
+  // While a run may still lose writes, a count of 0 says nothing. A proven loss is a lower bound at any time.
+  const isKnown = isSettled(audit) || total.lost > 0;
+  const expectations = thresholds.map(({ threshold }) => judgeTotal(threshold, isKnown ? total : null));
   return {
     result: {
       ...result,
       sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(withLosses) })),
       steps,
       expectations: [...result.expectations, ...expectations],
-      ...((audit.isComplete || account.lost > 0) && { lost_writes: account }),
+      ...((audit.isComplete || total.lost > 0) && { lost_writes: total }),
     },
     findings: withDoubts(findings, audit),
   };
 }
 
-/** @param account null if nothing is known about the number of lost writes */
-function judgeAccount(threshold: Threshold, account: LossTotal | null): ExpectationResult {
+/** @param total null if nothing is known about the number of lost writes */
+function judgeTotal(threshold: Threshold, total: LossTotal | null): ExpectationResult {
   const subject = { step: WHOLE_RUN, threshold: threshold.text };
-  if (account === null) return { ...subject, got: null, is_met: false };
-  const lookup = lookupOf(LOSS_TOTAL_METRICS, account);
+  if (total === null) return { ...subject, got: null, is_met: false };
+  const lookup = lookupOf(LOSS_TOTAL_METRICS, total);
   const { got, isMet } = judge(threshold, lookup);
-  const bound = boundOfLeft(threshold, LOSS_TOTAL_METRICS, account);
-  const judged = bound === undefined ? { ...subject, got, is_met: isMet } : { ...subject, got: account.lost, is_met: isMet, bound };
+  const bound = boundOfLeft(threshold, LOSS_TOTAL_METRICS, total);
+  // The stored result has the count as a plain number, and its bound beside it.
+  const judged = bound === undefined ? { ...subject, got, is_met: isMet } : { ...subject, got: total.lost, is_met: isMet, bound };
   return isUndecided(threshold, lookup) ? { ...judged, is_undecided: true } : judged;
 }

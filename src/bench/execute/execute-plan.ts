@@ -120,9 +120,11 @@ export async function executePlan(plan: ExperimentPlan, testbed: Testbed, option
   const { signal } = options;
   const execution = new Execution(plan, testbed, options);
   const steps: Promise<KvctlError | null> = execution.runSteps().then(() => null, toError);
-  // A running cluster can be restored only when no step uses it any more. A temporary one is removed even while a step hangs after Ctrl-C.
-  const earlyError = await (testbed.isDisposable ? Promise.race([steps, overdue(signal, STEP_GRACE_MS)]) : steps);
-  const remarks = [...(await testbed.close(earlyError !== null && !signal.aborted))];
+  // A borrowed cluster can be restored only when no step uses it any more. A temporary cluster is removed even while a step hangs after
+  // Ctrl-C, for example in a request to a paused node.
+  const stepsOrOverdue = testbed.isDisposable ? Promise.race([steps, overdue(signal, STEP_GRACE_MS)]) : steps;
+  const hasFailed = (await stepsOrOverdue) !== null && !signal.aborted;
+  const remarks = [...(await testbed.close(hasFailed))];
   // A step that hung ends when its cluster is removed. If it has opened another cluster meanwhile, the second call closes that one.
   const error = await steps;
   remarks.push(...(await testbed.close(false)));
@@ -203,7 +205,7 @@ class Execution {
       recordEnd(outcome.isMet ? 'done' : 'failed', outcome.detail);
       this.#onEvent?.({ kind: 'finished', step, text: outcome.detail, result: this.result() });
     } catch (thrown) {
-      const error = thrown instanceof KvctlError ? shownFor(this.#run, thrown) : thrown;
+      const error = thrown instanceof KvctlError ? adaptToTemporaryCluster(this.#run, thrown) : thrown;
       const message = error instanceof Error ? error.message : String(error);
       recordEnd('failed', signal.aborted ? INTERRUPTED : message);
       throw error;
@@ -212,10 +214,11 @@ class Execution {
 }
 
 /**
- * No command reaches a temporary cluster, which is gone when its error is read. A scenario can get further steps instead, and the run
- * folder has a copy of each log.
+ * Rewrites the error of a temporary cluster, which is gone when the user reads the error. Advice such as `kvctl restart n2` would not
+ * work, so a scenario gets it as a step to add, and a benchmark gets none. The path of a node's log becomes that of its copy in the run
+ * folder.
  */
-function shownFor({ plan, folder }: PlanRun, error: KvctlError): KvctlError {
+function adaptToTemporaryCluster({ plan, folder }: PlanRun, error: KvctlError): KvctlError {
   if (plan.testbed.kind !== 'temporary') return error;
   const next = plan.kind === 'run' ? error.next : [];
   const { node, log } = error.detail;

@@ -1,4 +1,7 @@
-/** Records the actions and faults of a run with their times. */
+/**
+ * Records the *marks* of a run: its actions and faults with their times. A mark is an instant, such as a promotion, or a period, such as
+ * the time from `kill n2` to `restart n2`. Reports draw the marks on their timelines, and divide a load into phases at them.
+ */
 import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import type { Pair } from '../../cluster/spec/runtime-settings.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
@@ -25,10 +28,12 @@ function operandsOf(action: Action | undefined): Operands {
   if (action?.kind === 'quorum') return { quorum: action.quorum };
   if (action?.kind === 'partition') return { groups: action.groups };
   if (action?.kind === 'promote' && action.isForced) return { is_forced: true };
-  return action?.kind === 'slow-disk' ? { by: formatDistribution(action.by) } : {};
+  if (action?.kind === 'slow-disk') return { by: formatDistribution(action.by) };
+  return {};
 }
 
-interface Fault {
+/** One fault at one node. */
+interface NodeFault {
   readonly kind: MarkKind;
   readonly text: string;
   readonly operands: Operands;
@@ -41,14 +46,16 @@ interface Fault {
 
 /** A fault lasts until an action undoes it at the same node, and a partition until the node has all its links back. */
 export class Marks {
-  readonly #faults: Fault[] = [];
+  readonly #faults: NodeFault[] = [];
   readonly #instantMarks: Mark[] = [];
 
   /** Records when an action took effect. */
   add(action: MarkedAction, atMs: Ms): void {
     const { kind, text, nodes, pairs = [] } = action;
     const operands = { ...operandsOf(action.action), ...(action.beganMs !== undefined && { began_ms: action.beganMs }) };
-    for (const fault of this.#faults) if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
+    for (const fault of this.#faults) {
+      if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
+    }
     // An action that nothing undoes, such as a promotion, marks an instant and not a period.
     if (TRAITS[kind].endedBy.length === 0) {
       this.#instantMarks.push({ kind, text, nodes: [...nodes], ...operands, at_ms: atMs, until_ms: null });
@@ -84,7 +91,7 @@ export class Marks {
 }
 
 /** Applies an action to a fault, and returns whether the fault has ended by it. */
-function applyRecovery(fault: Fault, { kind, nodes, pairs = [] }: MarkedAction): boolean {
+function applyRecovery(fault: NodeFault, { kind, nodes, pairs = [] }: MarkedAction): boolean {
   if (!TRAITS[fault.kind].endedBy.includes(kind)) return false;
   if (!PARTITION_KINDS.includes(fault.kind)) return nodes.includes(fault.node);
   for (const partner of peersIn(fault.node, pairs)) fault.separatedFrom.delete(partner);

@@ -1,9 +1,12 @@
 /**
- * Collects the results of all steps, judges each by the expectations of the plan, and makes the document of the run. The document is
- * complete at any time, so that a run may end early.
+ * Collects the results of all steps, judges them by the expectations of the plan, and makes the result of the run, which becomes
+ * summary.json. The result can be made at any time, so a run may end early.
  *
- * A sweep is a table of the report, and a row is one load in it. In plans and results, the members `step` and `row` are names, such as
- * `quorum=3`; a row has the name of the step that measured it. The subject of an expectation is such a name, too.
+ * A *sweep* is a table of the report, and a *row* is the result of one load in it. A load whose quorum or delay changes on the way is
+ * *split*, and has one row for each *segment* between two changes. An *expectation* is a threshold with the subject that it applies to.
+ *
+ * In plans and results, the fields `step`, `row` and `subject` are names, such as `quorum=3`. A row has the name of the step that
+ * measured it.
  */
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
@@ -70,11 +73,11 @@ import { Marks } from './marks.ts';
 /** The cluster as it was when a row was measured. */
 export interface ClusterFacts extends BenchCluster {
   readonly leaderUrl: string;
-  /** What the testbed has observed. It takes precedence over what follows from the plan and from the other members. */
+  /** What the testbed has observed. It takes precedence over what follows from the plan and from the other fields. */
   readonly conditions?: Conditions;
 }
 
-/** The results of one row, from which its figures are computed. */
+/** The results of one row, from which its metrics are computed. */
 export interface RowMeasurements extends RowEvidence {
   readonly cluster: ClusterFacts;
   readonly trace: readonly WriteTrace[];
@@ -155,8 +158,10 @@ export class Recorder {
     const { row: rowResult, cluster } = measurements;
     const stepName = step.step;
     sweep.cluster ??= cluster;
-    const parts = segments.length > 0 ? segments : [{ ...measurements, value: sweptValue(step, sweep.plan, rowResult) }];
-    for (const part of parts) sweep.rows.push({ ...tableRow(step, measurements, part), conditions: this.#conditionsOf(step, part) });
+    const wholeLoad = { ...measurements, value: sweptValue(step, sweep.plan, rowResult) };
+    for (const part of segments.length > 0 ? segments : [wholeLoad]) {
+      sweep.rows.push({ ...tableRow(step, measurements, part), conditions: this.#conditionsOf(step, part) });
+    }
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
     sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
     sweep.parity = mergeParity(sweep.parity, measurements.settled);
@@ -170,14 +175,15 @@ export class Recorder {
     for (const segment of segments) this.#judgeSegment(segment, rowResult);
   }
 
+  /** Returns the conditions under which a row was measured, such as its quorum and its delay. Later sources override earlier ones. */
   #conditionsOf({ load, during }: MeasureStep, { row, cluster }: SegmentEvidence): Conditions {
     const { testbed, seed } = this.#plan;
     const ofLoad = { ...workloadConditions(workloadOf(load)), stages: describeStages(load), actions: actionsCondition(during) };
     const planned = { ...ofLoad, quorum: `${row.quorum}`, seed: `${seed}` };
-    return { ...planned, ...clusterConditions(cluster), ...this.#stateOf(testbed, row), ...cluster.conditions };
+    return { ...planned, ...clusterConditions(cluster), ...this.#testbedConditions(testbed, row), ...cluster.conditions };
   }
 
-  #stateOf(testbed: TestbedChoice, row: RowValues): Conditions {
+  #testbedConditions(testbed: TestbedChoice, row: RowValues): Conditions {
     switch (testbed.kind) {
       case 'temporary': {
         const { settings, target } = testbed.spec;
@@ -193,22 +199,27 @@ export class Recorder {
     }
   }
 
-  /** The load's expectations about latency apply to each segment. A segment can also be the subject of expectations itself. */
+  /**
+   * The load's expectations about latency apply to each segment. A segment can also be the subject of expectations itself.
+   *
+   * If `quorum 1` begins a segment at 3 s and takes effect at 3.2 s, the requests in between still had the old quorum. A threshold that
+   * only these requests break is judged without them, and a finding says so.
+   */
   #judgeSegment(segment: SegmentEvidence, { row: step, lost, dropped }: RowValues): void {
     const name = segment.row.row;
     // Lost writes and dropped requests are counted only for the whole load.
     const withTotals = (evidence: RowEvidence): RowEvidence => ({ ...evidence, row: { ...evidence.row, lost, dropped } });
-    const ofAll = withTotals(segment);
+    const allRequests = withTotals(segment);
     const afterChange = withTotals(segment.afterChange ?? segment);
     for (const expectation of this.#plan.expectations) {
       const { subject, threshold } = expectation;
       const applies = subject === name || (subject === step && isAboutLatency(expectation));
       if (!applies) continue;
       const isMetBy = (evidence: RowEvidence): boolean => judge(threshold, lookupOf(ROW_METRICS, evidence)).isMet;
-      const needsChange = !isMetBy(ofAll) && isMetBy(afterChange);
-      this.#judgeRow(expectation, needsChange ? afterChange : ofAll, name);
+      const isMetOnlyAfterChange = !isMetBy(allRequests) && isMetBy(afterChange);
+      this.#judgeRow(expectation, isMetOnlyAfterChange ? afterChange : allRequests, name);
       const remark = `${threshold.text} leaves out the requests that were sent before the change had taken effect`;
-      if (needsChange) this.recordFindings([findingAt({ step, row: name }, 'unchecked', remark)]);
+      if (isMetOnlyAfterChange) this.recordFindings([findingAt({ step, row: name }, 'unchecked', remark)]);
     }
   }
 
@@ -264,9 +275,6 @@ export class Recorder {
 
   /** Returns the document of the run, as of `nowMs`. Expectations about something that was not measured count as not met. */
   result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }, ofTestbed: readonly Finding[] = [], audit?: Audit): RunResult {
-    const begun = new Set(this.#steps.map(({ step }) => step));
-    const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
-    const unjudged = this.#plan.expectations.filter((each) => !this.#judged.has(each) && each.subject !== WHOLE_RUN);
     // `shows` is the conclusion to report if all expectations are met. `accepted` says which failures the verdict tolerates.
     const { kind, name, why, shows, testbed, seed, accepted } = this.#plan;
     const measured = {
@@ -287,22 +295,26 @@ export class Recorder {
       stale_reads: [...this.#staleReads],
       durability: this.#durabilityResult(),
       chaos: this.#chaos,
-      steps: [
-        ...this.#steps,
-        ...skipped.map(
-          ({ step, kind, title }): StepResult => ({ step, kind, title, status: 'skipped', began_ms: null, ended_ms: null, detail: '' }),
-        ),
-      ],
+      steps: [...this.#steps, ...this.#skippedSteps()],
       marks: this.marks.list(nowMs),
       parity: [...this.#parity],
-      expectations: [
-        ...this.#expectations,
-        ...unjudged.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text, got: null, is_met: false })),
-      ],
+      expectations: [...this.#expectations, ...this.#unjudgedExpectations()],
     } as const;
     const recorded = { result: measured, findings: [...this.#findings, ...ofTestbed] };
     const { result, findings } = audit !== undefined && isScenario(this.#plan) ? withAudit(recorded, audit, this.#plan) : recorded;
     return { ...result, ...conclude(result, ending, accepted, findings) };
+  }
+
+  #skippedSteps(): StepResult[] {
+    const begun = new Set(this.#steps.map(({ step }) => step));
+    const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
+    return skipped.map(({ step, kind, title }) => ({ step, kind, title, status: 'skipped', began_ms: null, ended_ms: null, detail: '' }));
+  }
+
+  /** Leaves out the expectations about the whole run, which `withAudit` judges. */
+  #unjudgedExpectations(): ExpectationResult[] {
+    const unjudged = this.#plan.expectations.filter((expectation) => !this.#judged.has(expectation) && expectation.subject !== WHOLE_RUN);
+    return unjudged.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text, got: null, is_met: false }));
   }
 
   #durabilityResult(): DurabilityResult | null {
@@ -408,13 +420,22 @@ function tableRow(
     ...(whole.filledKeys !== undefined && { filled_keys: whole.filledKeys }),
     ...(whole.olderValues !== undefined && { older_values: whole.olderValues }),
   };
-  const earlyFails = row.fails - (afterChange?.row ?? row).fails;
-  const early = earlyFails > 0 && { fails_before_change: earlyFails };
-  const inherited = step.quorumFrom !== undefined && row.quorum === step.quorum && { quorum_from: step.quorumFrom };
-  return { ...row, ...early, ...inherited, ...exceededTimeout(step, row, cluster), value, load };
+  const failsBeforeChange = row.fails - (afterChange?.row ?? row).fails;
+  const hasInheritedQuorum = step.quorumFrom !== undefined && row.quorum === step.quorum;
+  return {
+    ...row,
+    ...(failsBeforeChange > 0 && { fails_before_change: failsBeforeChange }),
+    ...(hasInheritedQuorum && { quorum_from: step.quorumFrom }),
+    ...exceededTimeout(step, row, cluster),
+    value,
+    load,
+  };
 }
 
-/** The plan has the probability of a timeout only for the delays and the followers with which the load begins. */
+/**
+ * Records the quorum timeout if the planned delays explain why writes failed, as a delay of 6 s does with a timeout of 5 s. The plan
+ * predicts timeouts only for the delays and followers with which the load begins, so a load with actions gets no such explanation.
+ */
 function exceededTimeout({ timeout, during }: MeasureStep, row: RowValues, { store }: ClusterFacts): Pick<RowValues, 'quorum_timeout'> {
   const isCause = timeout !== undefined && timeout.share >= MIN_TIMEOUT_SHARE && during.length === 0;
   if (!isCause || row.errors?.['quorum_not_met'] === undefined) return {};

@@ -1,8 +1,9 @@
 /**
  * Finds out what a folder contains, without reading any measurements. Every command that reads or guards a folder begins here.
  *
- * A run has an outcome.json. A series has its runs in the directories 1 to N, or beside it, named by its series.json. A folder that has
- * both a run and a series means the newer one.
+ * The folder of a *run* has an outcome.json. A *series* is the repeated runs of `--runs N`. With `--out`, its runs are the subdirectories
+ * 1 to N. Otherwise they are folders beside it, which its series.json names. If `--out` was used for both a run and a series, the folder
+ * stands for the newer one.
  */
 
 import { existsSync, statSync } from 'node:fs';
@@ -33,10 +34,11 @@ export interface FoundRun {
 export interface FoundSeries {
   /** The runs that exist, by their numbers, in ascending order. Those above `lastNumber` are left from a longer series. */
   readonly runs: ReadonlyMap<number, FoundRun>;
+  /** The number of the last run that belongs to the series. */
   readonly lastNumber: number;
-  /** If no run has recorded a series, as when the user numbers the directories, this is the number of runs that exist. */
+  /** The value of `--runs`. If no run has recorded it, as when the user has numbered the directories, the number of runs that exist. */
   readonly plannedRuns: number;
-  /** Only for such runs: the first number that is missing among them, or null. */
+  /** For directories that the user has numbered, the first number that is missing, such as 3 for 1, 2 and 4; otherwise null. */
   readonly missingNumber: number | null;
   /** The folders that series.json names; none if the series contains its runs. */
   readonly listed: readonly string[];
@@ -95,7 +97,7 @@ async function seriesIn(dir: string): Promise<FoundSeries | null> {
   const { runs: names } = await readDocument(dir, SERIES_FILE, seriesSchema);
   const listed = names.map((name) => join(dir, '..', name));
   const beside = await runsAt(listed.map((folder, index) => [index + 1, folder]));
-  return plannedSeries(beside, plannedIn(beside) ?? listed.length, listed);
+  return plannedSeries(beside, recordedRunCount(beside) ?? listed.length, listed);
 }
 
 function plannedSeries(runs: FoundSeries['runs'], plannedRuns: number, listed: readonly string[]): FoundSeries {
@@ -103,7 +105,7 @@ function plannedSeries(runs: FoundSeries['runs'], plannedRuns: number, listed: r
 }
 
 function numberedSeries(runs: FoundSeries['runs']): FoundSeries {
-  const plannedRuns = plannedIn(runs);
+  const plannedRuns = recordedRunCount(runs);
   if (plannedRuns !== undefined) return plannedSeries(runs, plannedRuns, []);
   const numbers = [...runs.keys()];
   const gap = numbers.findIndex((number, index) => number !== index + 1);
@@ -120,7 +122,7 @@ async function runsAt(folders: readonly (readonly [number: number, dir: string])
 }
 
 /** Older versions did not store the number of runs. */
-function plannedIn(runs: FoundSeries['runs']): number | undefined {
+function recordedRunCount(runs: FoundSeries['runs']): number | undefined {
   return runs.values().find(({ outcome }) => outcome !== null)?.outcome?.runs;
 }
 

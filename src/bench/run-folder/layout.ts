@@ -14,7 +14,7 @@ import { replaceWhole, tempFileFor } from '../../io/replace-file.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 
 /**
- * The format of all files of a run's directory together, kept in outcome.json. Directories of another format are refused, so increase
+ * The format of all files of a run's directory together, earlierFile in outcome.json. Directories of another format are refused, so increase
  * this with every change that an older reader would misread.
  */
 export const RUN_FORMAT = 3;
@@ -36,7 +36,7 @@ export const RUN_FILES = {
   localReads: 'local-reads.ndjson',
 } as const;
 
-interface RunOptions {
+interface RunDirectoryOptions {
   /** The directory that contains all runs, created if necessary. Not used if `out` is given. */
   readonly root: string;
   /** The directory to use, created if necessary. One that already contains a run is refused, so that no raw data are overwritten. */
@@ -56,8 +56,8 @@ const LINES_PER_WRITE = 1000;
 const APPEND = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW;
 
 /** Creates the directory of a run. Throws `io` if nothing can be written there. */
-export async function openRun({ root, out, name, now }: RunOptions): Promise<RunDirectory> {
-  if (out !== undefined && out !== null) return new RunDirectory(await takeDirectory(resolve(out)), null);
+export async function openRun({ root, out, name, now }: RunDirectoryOptions): Promise<RunDirectory> {
+  if (out !== undefined && out !== null) return new RunDirectory(await prepareChosenDirectory(resolve(out)), null);
   const parent = resolve(root);
   try {
     // A directory that exists already may have files of the user, which Git must not ignore.
@@ -160,11 +160,11 @@ async function makeUnique(parent: string, name: string): Promise<string> {
   }
 }
 
-async function takeDirectory(dir: string): Promise<string> {
+async function prepareChosenDirectory(dir: string): Promise<string> {
   try {
     await mkdir(dir, { recursive: true });
-    const kept = (await readdir(dir)).find((file) => Object.values<string>(RUN_FILES).includes(file));
-    if (kept !== undefined) throw new Error(`a directory with the ${kept} of an earlier run`);
+    const earlierFile = (await readdir(dir)).find((file) => Object.values<string>(RUN_FILES).includes(file));
+    if (earlierFile !== undefined) throw new Error(`a directory with the ${earlierFile} of an earlier run`);
     const probe = tempFileFor(join(dir, 'probe'));
     await writeFile(probe, '', { flag: 'wx' });
     await rm(probe);
@@ -174,7 +174,10 @@ async function takeDirectory(dir: string): Promise<string> {
   }
 }
 
-/** Unzipping turns the link into a directory or a file, which the user may have changed since. Returns its new path, or null. */
+/**
+ * Moves a `latest` that is not a link out of the way, and returns its new path; null if there is none. Unzipping turns the link into a
+ * directory or a file, which the user may have changed since, so it is never deleted.
+ */
 async function renameUnlessLink(latest: string): Promise<string | null> {
   const found = await lstat(latest).catch(() => null);
   if (found === null || found.isSymbolicLink()) return null;

@@ -20,7 +20,7 @@ export interface ListedResult {
 }
 
 /** Both lists begin with the newest. */
-export interface Listing {
+export interface RunListing {
   /** The directories that have a run. */
   readonly runs: readonly ListedResult[];
   /** What each directory stands for: its run, or its series. */
@@ -28,7 +28,7 @@ export interface Listing {
 }
 
 /** Lists nothing if there is no such directory. Directories without a result are left out. */
-export async function listResults(root: string): Promise<Listing> {
+export async function listResults(root: string): Promise<RunListing> {
   const entries = await readdir(root, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw fileError(`expected to list the runs in ${root}`, error);
@@ -57,12 +57,12 @@ function describeRun({ dir, outcome }: FoundRun): ListedResult {
 
 function describeSeries(dir: string, { runs: found, lastNumber, plannedRuns }: FoundSeries): ListedResult {
   const runs = [...found].filter(([number]) => number <= lastNumber).map(([, run]) => describeRun(run));
-  const endOfRun = runs.find(({ ending }) => ending !== 'complete')?.ending;
+  const abnormalEnding = runs.find(({ ending }) => ending !== 'complete')?.ending;
   const command = runs[0]?.command ?? null;
   return {
     run: basename(dir),
     started_at: runs.at(-1)?.started_at ?? null,
-    ending: endOfRun ?? (runs.length < lastNumber ? 'incomplete' : 'complete'),
+    ending: abnormalEnding ?? (runs.length < lastNumber ? 'incomplete' : 'complete'),
     exit_code: null,
     command: command === null ? null : `${command} --runs ${plannedRuns}`,
   };

@@ -1,6 +1,7 @@
 /**
- * The conditions of a row in the run of an older release, which recorded a workload and a cluster only for the first row of a sweep.
- * What does not follow from the files stays unknown.
+ * Infers the *conditions* of a row, such as its delay and the nodes that were down, for the run of an older release. These releases
+ * recorded a workload and a cluster only for the first row of a sweep. A condition that does not follow from the files is `undefined`,
+ * which means unknown. `null` means none, as for a row without packet loss.
  */
 
 import { exactPercent } from '../../lib/units.ts';
@@ -27,7 +28,7 @@ export function inferConditions(row: OlderRow, sweep: OlderSweep, run: OlderRun)
   };
   if (parameter === 'followers') conditions.followers = row.value;
   if (parameter === 'store' && row.value !== sweep.cluster.store) conditions.store = undefined;
-  // A row has only the delays of the followers that the leader reached.
+  // A row recorded only the delays of the followers that the leader reached. So if a node was down, its delay is unknown.
   const wereAllReached = state.down === null && state.faults === null;
   const hasOtherDelay = run.target !== 'running' && row.delay !== sweep.results[0]?.delay;
   if (hasOtherDelay) conditions.delay = wereAllReached ? delayCondition(row.delay) : undefined;
@@ -42,7 +43,10 @@ function inferState(row: OlderRow, sweep: OlderSweep, { target, marks, cluster_s
   return { ...injectedFaults(marks, row.began_ms), loss: inferLoss(row, sweep, marks) };
 }
 
-/** A sweep has the greatest loss of any follower in its first row. */
+/**
+ * Returns the packet loss. A sweep recorded only the greatest loss of any follower in its first row. So the loss is unknown if it changed
+ * during a split load, whose parameter is `from`, or if a step set it for single nodes, as in "loss of n2".
+ */
 function inferLoss({ value }: OlderRow, { sweep: { parameter }, cluster }: OlderSweep, marks: readonly Mark[]): Conditions['loss'] {
   const changes = marks.filter(({ kind, text }) => kind === 'network' && text.includes('loss'));
   if (parameter === 'from' && changes.length > 0) return undefined;

@@ -27,12 +27,12 @@ import { inferConditions } from './older-conditions.ts';
 const storedRow = sweepSchema.shape.results.element.partial({ value: true, load: true, conditions: true });
 const storedSweep = sweepSchema.partial({ step: true, is_split: true }).extend({ results: z.array(storedRow) });
 const storedReads = staleReadsSchema.partial({ step: true });
-/** Today's schema, in which the members that `upgradeRun` adds may be absent. */
+/** Today's schema, in which the fields that `upgradeRun` adds may be absent. */
 export const storedRunSchema = runSchema.extend({ sweeps: z.array(storedSweep), stale_reads: z.array(storedReads) });
 
 type StoredRun = Document<z.infer<typeof storedRunSchema>>;
 type StoredSweep = StoredRun['sweeps'][number];
-type StoredRow = StoredSweep['results'][number];
+type StoredSweepRow = StoredSweep['results'][number];
 
 const timedAction = z.object({ atMs: z.number(), action: z.object({ kind: z.string(), nodes: z.string().default('') }) });
 const planSchema = z.object({ steps: z.array(z.object({ step: z.string(), during: z.array(timedAction).default([]) })) });
@@ -64,6 +64,7 @@ function upgradeDurability(stored: StoredRun['durability'], spec: unknown): RunR
 
 function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActions): BenchResult {
   const { name, sweep } = stored;
+  // The rows of a split load are its segments, which are swept by the time `from` which they begin.
   const isSplit = sweep.parameter === 'from';
   // The fixed values follow the name of the step, as in `crash delay=50`.
   const step = sweep.fixed === undefined ? name : name.replace(/ .*/, '');
@@ -72,14 +73,14 @@ function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActio
     ...row,
     conditions: row.conditions ?? inferConditions(row, stored, run),
     load: row.load ?? inferLoad(isSplit ? name : row.row, row, run, actions),
-    caveats: row.caveats.length === row.reasons.length ? row.caveats : row.reasons.map(caveatOf),
+    caveats: row.caveats.length === row.reasons.length ? row.caveats : row.reasons.map(parseCaveat),
   }));
   const upgraded = { ...stored, step: stored.step ?? step, is_split: stored.is_split ?? isSplit, results };
   if (stored.answer === undefined || run.lab !== undefined) return upgraded;
   return { ...upgraded, answer: upgradeAnswer(stored.answer, upgraded, placementOf(upgraded, run.database)) };
 }
 
-/** Adds the rules of the store, the recommendation, and for a database the advice. */
+/** `answer` is what each quorum of a sweep costs and protects. Adds the rules of the store, the recommendation, and a database's advice. */
 function upgradeAnswer(stored: QuorumTradeoffs, { results, cluster }: BenchResult, placement: Placement): QuorumTradeoffs {
   const store = stored.store ?? cluster.store;
   const { successor, withoutQuorum } = traitsOf(store);
@@ -87,20 +88,20 @@ function upgradeAnswer(stored: QuorumTradeoffs, { results, cluster }: BenchResul
   const answer = { ...stored, store, elects_by_majority: successor !== 'any', ...rules };
   const lacksAdvice = answer.advice === undefined && descriptorOf(store) !== null;
   if (answer.recommended !== undefined) return lacksAdvice ? withRecommendation(answer, placement) : answer;
-  const quorums = answer.quorums.map((each) => {
-    const row = results.find(({ quorum }) => quorum === each.quorum);
-    const survives = survivedFailures(each.quorum, answer.followers, answer.elects_by_majority);
-    return { ...each, ms: row?.avg_latency_ms ?? null, is_doubted: row?.verdict !== 'ok', survives };
+  const quorums = answer.quorums.map((tradeoff) => {
+    const row = results.find(({ quorum }) => quorum === tradeoff.quorum);
+    const survives = survivedFailures(tradeoff.quorum, answer.followers, answer.elects_by_majority);
+    return { ...tradeoff, ms: row?.avg_latency_ms ?? null, is_doubted: row?.verdict !== 'ok', survives };
   });
   return withRecommendation({ ...answer, quorums }, placement);
 }
 
-function sweptValue({ row, quorum }: StoredRow, index: number, { parameter, values }: StoredSweep['sweep']): string {
+function sweptValue({ row, quorum }: StoredSweepRow, index: number, { parameter, values }: StoredSweep['sweep']): string {
   if (parameter === 'quorum') return `${quorum}`;
   return values.find((value) => row.endsWith(`${parameter}=${value}`)) ?? values[index] ?? row;
 }
 
-function inferLoad(name: string, row: StoredRow, { parity }: StoredRun, actions: PlannedActions): LoadFacts {
+function inferLoad(name: string, row: StoredSweepRow, { parity }: StoredRun, actions: PlannedActions): LoadFacts {
   // A row lists its leaders only after actions or after an unplanned change, which has a caveat.
   const suggestsActions = row.leaders !== undefined && !row.caveats.some(({ code }) => code === 'leader_changed');
   const planned = actions.get(name);
@@ -123,8 +124,8 @@ function marksWithBeginnings(result: RunResult, actions: PlannedActions): Mark[]
     for (const { atMs, action } of actions.get(name) ?? []) {
       const beganMs = rows[0].began_ms + atMs;
       const undated = result.marks.filter((mark) => mark.at_ms >= beganMs && mark.at_ms <= endedMs && !beginnings.has(mark.at_ms));
-      const own = undated.find(({ kind, text }) => kind === action.kind && text.includes(action.nodes));
-      if (own !== undefined) beginnings.set(own.at_ms, beganMs);
+      const markOfAction = undated.find(({ kind, text }) => kind === action.kind && text.includes(action.nodes));
+      if (markOfAction !== undefined) beginnings.set(markOfAction.at_ms, beganMs);
     }
   }
   return result.marks.map((mark) => {
@@ -133,13 +134,15 @@ function marksWithBeginnings(result: RunResult, actions: PlannedActions): Mark[]
   });
 }
 
-function caveatOf(text: string): Caveat {
+/** Older releases stored only the sentence that says why a mean is not reliable. */
+function parseCaveat(text: string): Caveat {
   if (text.startsWith('the mean is far above the curve that fits')) return { code: 'above_curve' };
   const [, time, unit, action] = /^the load had ended ([\d.]+) (ms|s) before "([^"]*)"/.exec(text) ?? [];
   if (action === undefined) return { code: 'recorded', text };
   return { code: 'late_fault', action, late_ms: Number(time) * (unit === 's' ? 1000 : 1) };
 }
 
+/** Older releases stored only the text of an action, such as `quorum 3 → 1`. Fields that the mark has already are kept. */
 function withOperands(mark: Mark): Mark {
   const { kind, text } = mark;
   const [, quorum] = /^quorum (?:\d+ → )?(\d+)/.exec(text) ?? [];

@@ -1,5 +1,6 @@
 /**
- * What kvctl writes over when it is told where to write: its own pages and reports. Files of the user stay as they are, whatever was typed.
+ * Protects the user's files from an option such as `--out`. kvctl replaces only pages and reports that it has written itself, which it
+ * recognises by their first bytes.
  */
 
 import {
@@ -65,7 +66,9 @@ export async function writePage(option: string, file: string, text: string, sign
   attempt(expected, () => {
     // A terminal cannot be replaced.
     if (found !== null && !found.isFile()) writeFileSync(file, text);
-    else replaceWhole(found === null || isForeignLink(file) ? file : realpathSync(file), text);
+    else if (found === null || isForeignLink(file)) replaceWhole(file, text);
+    // The user's own link stays, and the file behind it is replaced.
+    else replaceWhole(realpathSync(file), text);
   });
 }
 
@@ -110,11 +113,16 @@ const TABLE_BEGINS: Readonly<Record<string, RegExp>> = {
 export function mustTakeReport(directory: string): void {
   const page = join(directory, REPORT_FILE);
   const hasOwnPage = statOf(page)?.isFile() === true && isOwnPage(page);
-  const isOwn = (path: string, name: string): boolean =>
-    hasOwnPage && (name === REPORT_FILE || (TABLE_BEGINS[name]?.test(beginOf(join(path, name), 1_000)) ?? true));
+  // kvctl's own page shows that the charts and logs beside it are kvctl's, too. A table must also begin as kvctl's tables do.
+  const isOwn = (path: string, name: string): boolean => {
+    if (!hasOwnPage) return false;
+    const beginning = TABLE_BEGINS[name];
+    return beginning === undefined || beginning.test(readBeginning(join(path, name), 1_000));
+  };
   for (const [part, names] of REPORT_FILES) {
     const path = join(directory, part);
-    const [found] = statOf(path)?.isDirectory() ? readdirSync(path).filter((name) => names.test(name) && !isOwn(path, name)) : [];
+    if (!statOf(path)?.isDirectory()) continue;
+    const found = readdirSync(path).find((name) => names.test(name) && !isOwn(path, name));
     if (found === undefined) continue;
     throw new KvctlError(
       'io',
@@ -126,14 +134,14 @@ export function mustTakeReport(directory: string): void {
 /** Recognises a series by the first columns of its CSV, which never change. */
 export function hasSeriesReport(directory: string): boolean {
   const columns = 'row,mean_ms,ci95_ms,';
-  return beginOf(join(directory, 'summary.csv'), columns.length) === columns;
+  return readBeginning(join(directory, 'summary.csv'), columns.length) === columns;
 }
 
 function isOwnPage(file: string): boolean {
-  return [PAGE_BEGIN, PLAYGROUND_BEGIN].some((begin) => beginOf(file, begin.length) === begin);
+  return [PAGE_BEGIN, PLAYGROUND_BEGIN].some((begin) => readBeginning(file, begin.length) === begin);
 }
 
-function beginOf(file: string, bytes: number): string {
+function readBeginning(file: string, bytes: number): string {
   // Reading a named pipe would wait for a program that writes to it.
   if (statOf(file)?.isFile() !== true) return '';
   const descriptor = openSync(file, 'r');

@@ -1,3 +1,4 @@
+/** Finds the folder of a run, and reads and checks its files. Throws `io` for a file that is missing or damaged. */
 import { constants } from 'node:fs';
 import { open, readdir, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
@@ -105,7 +106,8 @@ export async function readRun(dir: string): Promise<SavedRun> {
   // No report needs the plan, so a damaged one is no error.
   const upgraded = upgradeRun(checked, await readJson(dir, RUN_FILES.spec).catch(() => null));
   // A run of an older version, or one that was killed, has no stored tradeoffs, timelines and headline, so they are computed here.
-  const result = withHeadline(addTimelines(addTradeoffs(addAwayFollowers(upgraded), samples), samples, lag));
+  const withTradeoffs = addTradeoffs(addAwayFollowers(upgraded), samples);
+  const result = withHeadline(addTimelines(withTradeoffs, samples, lag));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);
@@ -159,7 +161,8 @@ function checkDocument<T>(dir: string, file: string, value: unknown, schema: z.Z
 function firstIssue({ issues: [issue] }: z.ZodError): string {
   if (issue === undefined) return 'something is wrong';
   const where = issue.path.map((part) => (typeof part === 'number' ? `[${part}]` : `.${String(part)}`)).join('');
-  return `${where.replace(/^\./, '') || 'the document'}: ${issue.message.replace(/^Invalid input: /, '').replace('received undefined', 'but it is missing')}`;
+  const what = issue.message.replace(/^Invalid input: /, '').replace('received undefined', 'but it is missing');
+  return `${where.replace(/^\./, '') || 'the document'}: ${what}`;
 }
 
 /**

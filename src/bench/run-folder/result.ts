@@ -13,7 +13,7 @@ export interface SavedResult {
   readonly dir: string;
   readonly kind: 'run' | 'series';
   readonly runs: readonly [SavedRun, ...SavedRun[]];
-  /** More than `runs` has if a series ended early. */
+  /** The value of `--runs`. It is higher than the length of `runs` if a series ended early. */
   readonly plannedRuns: number;
   /** See `FoundSeries`. */
   readonly missingNumber: number | null;
@@ -36,8 +36,8 @@ export async function readResult(dir: string): Promise<SavedResult> {
 }
 
 /**
- * Reads the folder's series if a later run has ended before its first result. Only for showing a result: a comparison with the
- * earlier series would pass although the last measurement has failed.
+ * Like `readResult`, but if a later run in the folder of a series has ended before its first result, it reads the series. Use it only to
+ * show a result: a comparison with the earlier series would pass although the last measurement has failed.
  */
 export async function readLastMeasured(dir: string): Promise<SavedResult> {
   const contents = await contentsOf(dir);

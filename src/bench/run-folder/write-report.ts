@@ -59,7 +59,7 @@ export function reportPath(folder: string): string {
   return join(folder, REPORT_FILE);
 }
 
-/** Draws all charts. A chart that cannot be drawn does not end the run, because its figures are still useful. */
+/** Draws all charts. A chart that cannot be drawn does not end the run, because the tables are still useful. */
 export async function paintCharts(
   run: RunDirectory,
   charts: readonly Chart[],
@@ -70,22 +70,26 @@ export async function paintCharts(
   const failures = hasPng
     ? []
     : ['the pictures are SVG, not PNG: @resvg/resvg-js lacks its part for this machine, which npm installs with --include=optional'];
-  // The pictures of an overview are those of its panels.
+  // The web page shows a chart as smaller pictures, and an overview shares these with its panels. Each picture is drawn once.
   const drawn = new Set<string>();
+  const paint = async ({ name, spec, onPage = [], large }: Chart): Promise<(readonly [name: string, svg: string])[]> => {
+    const svg = await renderSvg(spec);
+    if (hasPng) await run.write(`charts/${name}.png`, await renderPng(svg));
+    else await run.write(`charts/${name}.svg`, svg);
+    const variants = large === undefined ? onPage : [...onPage, large];
+    const missing = variants.filter((picture) => !drawn.has(picture.name));
+    for (const picture of missing) drawn.add(picture.name);
+    const others = await Promise.all(missing.map(async (picture) => [picture.name, await renderSvg(picture.spec)] as const));
+    return [[name, svg], ...others];
+  };
   // SVGs are drawn one after the other. Meanwhile, the PNGs of earlier ones are made on other threads.
   const painted = await Promise.all(
-    charts.map(async ({ name, spec, onPage = [], large }) => {
-      try {
-        const svg = await renderSvg(spec);
-        await (hasPng ? run.write(`charts/${name}.png`, await renderPng(svg)) : run.write(`charts/${name}.svg`, svg));
-        const small = [...onPage, ...(large === undefined ? [] : [large])].filter((picture) => !drawn.has(picture.name));
-        for (const picture of small) drawn.add(picture.name);
-        return [[name, svg] as const, ...(await Promise.all(small.map(async (each) => [each.name, await renderSvg(each.spec)] as const)))];
-      } catch (error) {
-        failures.push(`could not paint ${name}: ${error instanceof Error ? error.message : String(error)}`);
+    charts.map((chart) =>
+      paint(chart).catch((error: unknown) => {
+        failures.push(`could not paint ${chart.name}: ${error instanceof Error ? error.message : String(error)}`);
         return [];
-      }
-    }),
+      }),
+    ),
   );
   return { pictures: new Map(painted.flat()), extension: hasPng ? 'png' : 'svg', failures };
 }

@@ -53,7 +53,7 @@ export async function openFolder(plan: ExperimentPlan, { out, runsOfSeries }: Fo
       error: null,
       ...more,
     });
-  await run.writeJson(RUN_FILES.spec, plain(plan));
+  await run.writeJson(RUN_FILES.spec, withPlainMaps(plan));
   await run.writeJson(RUN_FILES.environment, environment);
   // If the run is killed, the file keeps saying this.
   await writeOutcome('running');
@@ -108,13 +108,13 @@ export async function keepNodeLogs(name: string, run: RunDirectory): Promise<voi
   }
 }
 
-/** Returns as many whole lines from the end as fit into `most` bytes. */
-export function lastWhole(lines: readonly string[], most: number): string {
+/** Returns as many whole lines from the end as fit into `maxBytes`. */
+export function lastWhole(lines: readonly string[], maxBytes: number): string {
   let bytes = 0;
   let first = lines.length;
   while (first > 0) {
     bytes += Buffer.byteLength(lines[first - 1] ?? '') + 1;
-    if (bytes > most) break;
+    if (bytes > maxBytes) break;
     first -= 1;
   }
   return lines
@@ -124,10 +124,10 @@ export function lastWhole(lines: readonly string[], most: number): string {
 }
 
 /** Converts maps of delays by node into plain objects, because JSON cannot represent maps. */
-function plain(spec: object): object {
-  return JSON.parse(JSON.stringify(spec, (_name, value: unknown) => (value instanceof Map ? textsOf(value) : value))) as object;
+function withPlainMaps(spec: object): object {
+  return JSON.parse(JSON.stringify(spec, (_name, value: unknown) => (value instanceof Map ? formatDelaysByNode(value) : value))) as object;
 }
 
-function textsOf(delays: ReadonlyMap<string, Distribution>): Readonly<Record<string, string>> {
+function formatDelaysByNode(delays: ReadonlyMap<string, Distribution>): Readonly<Record<string, string>> {
   return Object.fromEntries([...delays].map(([id, delay]) => [id, formatDistribution(delay)]));
 }

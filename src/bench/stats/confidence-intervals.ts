@@ -1,8 +1,8 @@
 /**
- * 95 % confidence intervals of a share, of the difference between two shares, and of the difference between two sets of
+ * 95 % confidence intervals of a proportion, of the difference between two proportions, and of the difference between two sets of
  * latencies.
  *
- * Sources: E. B. Wilson, J. Am. Stat. Assoc. 22, 1927 (one share); R. G. Newcombe, Stat. Med. 17, 1998, method 10 (two shares);
+ * Sources: E. B. Wilson, J. Am. Stat. Assoc. 22, 1927 (one proportion); R. G. Newcombe, Stat. Med. 17, 1998, method 10 (two proportions);
  * B. Efron and R. Tibshirani, An Introduction to the Bootstrap, 1993, ch. 13 (percentile bootstrap); E. Carlstein (bootstrap of
  * blocks: neighbouring values are drawn together).
  */
@@ -23,20 +23,20 @@ export const Z95 = normalQuantile(0.975);
 
 /** Returns Wilson's interval of hits / trials, for trials > 0. `z` is the normal quantile of another confidence than 95 %. */
 export function wilson({ hits, trials }: Trials, z: number = Z95): Interval {
-  const share = hits / trials;
-  const centre = share + z ** 2 / (2 * trials);
-  const half = z * Math.sqrt((share * (1 - share)) / trials + z ** 2 / (4 * trials ** 2));
+  const proportion = hits / trials;
+  const centre = proportion + z ** 2 / (2 * trials);
+  const half = z * Math.sqrt((proportion * (1 - proportion)) / trials + z ** 2 / (4 * trials ** 2));
   const scale = 1 + z ** 2 / trials;
   // Rounding must not move an end that is exactly 0 or 1.
   return [hits === 0 ? 0 : (centre - half) / scale, hits === trials ? 1 : (centre + half) / scale];
 }
 
-/** Returns Newcombe's interval of the share in `b` minus the share in `a`. Both need trials. */
+/** Returns Newcombe's interval of the proportion in `b` minus that in `a`. Both need trials. */
 export function newcombe(a: Trials, b: Trials, z: number = Z95): Interval {
-  const [shareA, shareB] = [a.hits / a.trials, b.hits / b.trials];
+  const [proportionA, proportionB] = [a.hits / a.trials, b.hits / b.trials];
   const [[lowA, highA], [lowB, highB]] = [wilson(a, z), wilson(b, z)];
-  const change = shareB - shareA;
-  return [change - Math.hypot(shareB - lowB, highA - shareA), change + Math.hypot(highB - shareB, shareA - lowA)];
+  const change = proportionB - proportionA;
+  return [change - Math.hypot(proportionB - lowB, highA - proportionA), change + Math.hypot(highB - proportionB, proportionA - lowA)];
 }
 
 /** Returns Welch's interval of the mean of `b` minus the mean of `a`, for independent values; null unless both have two. */
@@ -67,7 +67,7 @@ export interface BootstrapOptions {
 
 const MAX_RESAMPLES = 2_000;
 const MIN_RESAMPLES = 200;
-/** Limits the work for very large sets, whose figures vary little, to a few seconds. */
+/** Limits the work for very large sets, whose statistics vary little, to a few seconds. */
 const MAX_DRAWS = 1e8;
 
 /**
@@ -78,36 +78,37 @@ const MAX_DRAWS = 1e8;
  * in common cancels out.
  */
 export function bootstrap(a: readonly number[], b: readonly number[], { percentiles, isPaired, prng }: BootstrapOptions): Interval[] {
-  const [figuresOfA, figuresOfB] = [resampler(a, percentiles), resampler(b, percentiles)];
+  const [statisticsOfA, statisticsOfB] = [resampler(a, percentiles), resampler(b, percentiles)];
   const resamples = Math.max(MIN_RESAMPLES, Math.min(MAX_RESAMPLES, Math.floor(MAX_DRAWS / (a.length + b.length))));
   const changes = ['mean', ...percentiles].map(() => new Float64Array(resamples));
   for (let i = 0; i < resamples; i++) {
     const counts = draw(a.length, prng);
-    const before = figuresOfA(counts);
-    const after = figuresOfB(isPaired ? counts : draw(b.length, prng));
-    for (const [figure, change] of changes.entries()) change[i] = (after[figure] as number) - (before[figure] as number);
+    const before = statisticsOfA(counts);
+    const after = statisticsOfB(isPaired ? counts : draw(b.length, prng));
+    for (const [statistic, change] of changes.entries()) change[i] = (after[statistic] as number) - (before[statistic] as number);
   }
   const tail = Math.floor(resamples * 0.025);
-  const every = (n: number) => new Uint32Array(batchesOf(n)).fill(1);
-  const [before, after] = [figuresOfA(every(a.length)), figuresOfB(every(b.length))];
-  const batches = Math.min(batchesOf(a.length), batchesOf(b.length));
+  const eachBatchOnce = (n: number) => new Uint32Array(countBatches(n)).fill(1);
+  const [before, after] = [statisticsOfA(eachBatchOnce(a.length)), statisticsOfB(eachBatchOnce(b.length))];
+  const batches = Math.min(countBatches(a.length), countBatches(b.length));
+  // With 10 batches, this widens the interval by a factor of 1.22: Student's t instead of z, and n - 1 instead of n.
   const widening = (student95(batches - 1) / Z95) * Math.sqrt(batches / (batches - 1));
-  return changes.map((change, figure) => {
+  return changes.map((change, statistic) => {
     change.sort();
-    const centre = (after[figure] as number) - (before[figure] as number);
+    const centre = (after[statistic] as number) - (before[statistic] as number);
     const end = (at: number) => centre + ((change[at] as number) - centre) * widening;
     return [end(tail), end(resamples - 1 - tail)];
   });
 }
 
-/** Fewer values than for two in each batch are drawn one by one. */
-function batchesOf(n: number): number {
+/** With fewer than two values for each batch, each value is a batch of its own. */
+function countBatches(n: number): number {
   return n < 2 * BATCHES ? n : BATCHES;
 }
 
 /** Returns how often each batch of n values is drawn in one resample. */
 function draw(n: number, prng: Prng): Uint32Array {
-  const counts = new Uint32Array(batchesOf(n));
+  const counts = new Uint32Array(countBatches(n));
   for (let i = 0; i < counts.length; i++) {
     const chosen = Math.floor(prng.next() * counts.length);
     counts[chosen] = (counts[chosen] as number) + 1;
@@ -120,7 +121,7 @@ function resampler(values: readonly number[], percentiles: readonly number[]): (
   const order = Uint32Array.from(values.keys()).sort((i, j) => (values[i] as number) - (values[j] as number));
   const n = values.length;
   const batches = Uint32Array.from(values, (_, i) => (n < 2 * BATCHES ? i : batchOf(i, n)));
-  const sizes = new Uint32Array(batchesOf(n));
+  const sizes = new Uint32Array(countBatches(n));
   for (const batch of batches) sizes[batch] = (sizes[batch] as number) + 1;
   return (counts) => {
     // Batches differ by one value in size, and so do resamples a little.

@@ -1,6 +1,7 @@
 /**
- * Detects values that rise and fall together for longer than a batch of statistics.ts lasts, as behind a queue. One load then does not
- * show how far its mean may be from that of the next load, so a wider interval would not help.
+ * Detects latencies that drift, as when a queue grows for several seconds. The confidence interval of statistics.ts assumes that the ten
+ * batches of a load are independent. With such a drift they are not, and one load does not show how far its mean may be from that of the
+ * next load, so a wider interval would not help.
  */
 import { batchMeans, mean } from './statistics.ts';
 
@@ -15,6 +16,7 @@ export function areCorrelated(values: readonly number[]): boolean {
   return neighbourCorrelation(batchMeans(values, Math.min(BLOCKS, values.length))) >= MIN_CORRELATION;
 }
 
+/** Returns the autocorrelation at lag 1. */
 function neighbourCorrelation(values: readonly number[]): number {
   const centre = mean(values);
   const deviations = values.map((value) => value - centre);

@@ -30,7 +30,7 @@ export function cdfKth(distributions: readonly Distribution[], k: number, x: num
   assertRank(distributions, k);
   if (k === 0) return x >= 0 ? 1 : 0;
   // At least k delays have passed if fewer than N - k + 1 have not. Summing this side keeps small probabilities exact.
-  return tailOf(
+  return probabilityOfFewer(
     distributions.length - k + 1,
     distributions.map((d) => survivalOf(d, x)),
     distributions.map((d) => cdfOf(d, x)),
@@ -50,7 +50,7 @@ export function quantileKth(distributions: readonly Distribution[], k: number, p
 
 /** Returns the probability that fewer than k delays have passed at time x. */
 function survivalKth(distributions: readonly Distribution[], k: number, x: number): number {
-  return tailOf(
+  return probabilityOfFewer(
     k,
     distributions.map((d) => cdfOf(d, x)),
     distributions.map((d) => survivalOf(d, x)),
@@ -61,7 +61,7 @@ function survivalKth(distributions: readonly Distribution[], k: number, x: numbe
  * Returns the probability that fewer than `bound` of several independent events happen. Event i happens with probability happens[i] and
  * does not with fails[i]; both are given, because computing one from the other would lose the digits of small probabilities.
  */
-function tailOf(bound: number, happens: readonly number[], fails: readonly number[]): number {
+function probabilityOfFewer(bound: number, happens: readonly number[], fails: readonly number[]): number {
   const exactly = new Array<number>(bound).fill(0);
   exactly[0] = 1;
   for (let event = 0; event < happens.length; event++) {

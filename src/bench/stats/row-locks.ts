@@ -11,7 +11,7 @@ export interface LockedLoad {
   readonly keys: readonly string[];
   /** How many writes are under way at any time: each answer lets the next one go. */
   readonly inFlight: number;
-  /** How long a write takes that no other one is in the way of. */
+  /** How long a write takes if it does not wait for a lock. */
   readonly writeMs: Ms;
 }
 

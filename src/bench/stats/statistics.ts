@@ -69,7 +69,7 @@ function halfWidth95(values: readonly number[]): number {
 export const BATCHES = 10;
 
 /**
- * The same for requests in the order in which they were sent. Neighbouring requests are slowed by the same things, so they are
+ * Like `meanInterval95`, for requests in the order in which they were sent. Neighbouring requests are slowed by the same things, so they are
  * not independent, but the means of long batches nearly are (method of batch means: G. S. Fishman and L. S. Yarberry, INFORMS
  * Journal on Computing 9, 1997).
  */
@@ -104,11 +104,11 @@ export function student95(df: number): number {
     const z = normalQuantile(0.975);
     return z + (z ** 3 + z) / (4 * df) + (5 * z ** 5 + 16 * z ** 3 + 3 * z) / (96 * df ** 2);
   }
-  return Math.sqrt(df) * Math.tan(smallestWhere((angle) => shareWithin(angle, df) >= 0.95, 0, Math.PI / 2));
+  return Math.sqrt(df) * Math.tan(smallestWhere((angle) => probabilityWithin(angle, df) >= 0.95, 0, Math.PI / 2));
 }
 
 /** Returns the probability that a value lies between -t and t, for t = sqrt(df) * tan(angle). */
-function shareWithin(angle: number, df: number): number {
+function probabilityWithin(angle: number, df: number): number {
   const isOdd = df % 2 === 1;
   let term = isOdd ? Math.cos(angle) : 1;
   let sum = 0;

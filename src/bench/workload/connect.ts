@@ -1,6 +1,6 @@
 /**
- * What a load is sent to: a node of kvctl by HTTP, or a real database itself. The gateway in front of one would take
- * longer than the database itself, and the writes per second would be the gateway's.
+ * Makes the connections of a load. To a node of kvctl they use HTTP. To a database they use its own protocol and bypass the gateway,
+ * because the gateway takes longer than the database, and the writes per second would be the gateway's.
  */
 
 import { databasePortOf } from '../../cluster/spec/node-plan.ts';
@@ -20,6 +20,7 @@ import { expectedKth } from '../stats/order-statistic.ts';
 import type { ExperimentCluster } from '../testbeds/cluster/open-cluster.ts';
 import { viaGatewayIfWeakened } from './weakened-quorum.ts';
 
+/** Returns a new connection to one node. */
 export type Connect = () => LoadClient;
 
 /**
@@ -39,15 +40,16 @@ interface ConnectionSettings {
   readonly onlyReads?: boolean;
 }
 
-interface Opening {
+interface OpeningOptions {
   /** True if the leader reaches too few followers for a write. */
   readonly lacksQuorum?: boolean;
 }
 
-type Target = Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'nodes' | 'leader'> & Partial<Pick<ExperimentCluster, 'session'>>;
+type LoadedCluster = Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'nodes' | 'leader'> &
+  Partial<Pick<ExperimentCluster, 'session'>>;
 
-/** Returns the present leader of the cluster as a target. */
-export async function connectorOf(cluster: Target, settings: ConnectionSettings, opening: Opening = {}): Promise<Connect> {
+/** Returns the function that connects to the present leader. */
+export async function connectorOf(cluster: LoadedCluster, settings: ConnectionSettings, opening: OpeningOptions = {}): Promise<Connect> {
   const { leader } = cluster;
   const toDatabase = await databaseConnectorOf(cluster, leader, settings, opening);
   return toDatabase === null ? toNode(leader.url) : viaGatewayIfWeakened(cluster, toDatabase, toNode(leader.url));
@@ -55,10 +57,10 @@ export async function connectorOf(cluster: Target, settings: ConnectionSettings,
 
 /** Returns null for kvctl's own store. */
 async function databaseConnectorOf(
-  cluster: Target,
+  cluster: LoadedCluster,
   node: NodeAddress,
   settings: ConnectionSettings,
-  opening: Opening = {},
+  opening: OpeningOptions = {},
 ): Promise<Connect | null> {
   const { name, store, access, nodes, session } = cluster;
   const { engine } = traitsOf(store);
@@ -76,8 +78,8 @@ export function toNode(url: string): Connect {
   return () => new LoadConnection(url, GIVE_UP_MS);
 }
 
-/** Returns a target for reads, at which the node returns what it has, whatever its role is. */
-export async function readConnectorOf(cluster: Target, node: NodeAddress): Promise<Connect> {
+/** Returns the function that connects to a node for reads. The node returns what it has, whatever its role is. */
+export async function readConnectorOf(cluster: LoadedCluster, node: NodeAddress): Promise<Connect> {
   // A new client cannot sign in at a member of etcd that is cut off, because that needs a majority. The gateway stays signed in.
   const isDirect = cluster.store !== 'etcd';
   const toDatabase = isDirect ? await databaseConnectorOf(cluster, node, { quorum: 0, delays: [], onlyReads: true }) : null;
@@ -86,11 +88,11 @@ export async function readConnectorOf(cluster: Target, node: NodeAddress): Promi
 }
 
 /**
- * A target that can change during a load, because another node leads. Connections continue with the new one. Requests to the old
- * one end as unanswered, so that no client waits for a paused leader.
+ * Connections that follow the leader. After a promotion during a load, `moveTo` reconnects them all to the new leader. Requests to the
+ * old leader end as unanswered, so that no client waits for a paused node.
  */
 export class MovingTarget {
-  /** Moves an open connection. */
+  /** For each open connection, the function that reconnects it. */
   readonly #moves = new Set<() => void>();
   #target: Connect;
   #node: string;
@@ -130,16 +132,17 @@ export class MovingTarget {
 
 type ConnectionOutcome = Pick<LoadResponse, 'error' | 'serverMessage' | 'isUnreplicated' | 'version' | 'acks' | 'floorMs'>;
 
-const NOTHING = { version: null, acks: null, floorMs: null };
+const NO_RESULT = { version: null, acks: null, floorMs: null };
 
 class DatabaseConnection implements LoadClient {
   readonly #engine: Engine;
   readonly #server: number;
   readonly #settings: ConnectionSettings;
-  readonly #opening: Opening;
+  readonly #opening: OpeningOptions;
+  /** Ends the request that is under way as `unreachable`. */
   #cutOff = (): void => undefined;
 
-  constructor(engine: Engine, server: number, settings: ConnectionSettings, opening: Opening) {
+  constructor(engine: Engine, server: number, settings: ConnectionSettings, opening: OpeningOptions) {
     this.#opening = opening;
     this.#server = server;
     this.#engine = engine;
@@ -161,7 +164,7 @@ class DatabaseConnection implements LoadClient {
     if (this.#opening.lacksQuorum) return;
     await this.#time(async () => {
       await this.#engine.signIn?.(this.#server);
-      return { error: null, ...NOTHING };
+      return { error: null, ...NO_RESULT };
     });
   }
 
@@ -172,7 +175,7 @@ class DatabaseConnection implements LoadClient {
       const outcome = await this.#engine.write(this.#server, { key, value, quorum, timeoutMs });
       const { seq, acks, failureReason } = outcome;
       if (failureReason === null) return { error: null, version: formatSeq(seq), acks, floorMs: this.#floorMs(quorum) };
-      const failure = { error: 'quorum_not_met', ...NOTHING };
+      const failure = { error: 'quorum_not_met', ...NO_RESULT };
       return 'isUnreplicated' in outcome ? { ...failure, isUnreplicated: true } : failure;
     });
   }
@@ -180,7 +183,7 @@ class DatabaseConnection implements LoadClient {
   get(key: string): Promise<LoadResponse> {
     return this.#time(async () => {
       const row = await this.#engine.read(this.#server, key, { primary: this.#server });
-      return { error: null, ...NOTHING, version: row === null ? null : formatSeq(row.seq) };
+      return { error: null, ...NO_RESULT, version: row === null ? null : formatSeq(row.seq) };
     });
   }
 
@@ -189,6 +192,7 @@ class DatabaseConnection implements LoadClient {
     this.#engine.close();
   }
 
+  /** Returns what the simulated delays alone cost a write at this quorum; null if too few followers are up. */
   #floorMs(quorum: number): Ms | null {
     const { delays } = this.#settings;
     return quorum > delays.length ? null : expectedKth(delays, quorum);
@@ -206,6 +210,7 @@ class DatabaseConnection implements LoadClient {
     return this.#engine.refusalIn?.(error) ?? 'storage_failed';
   }
 
+  /** Sends a request, and measures its time. Never rejects: an error and a timeout are responses, too. */
   #time(ask: () => Promise<ConnectionOutcome>): Promise<LoadResponse> {
     return new Promise((resolve) => {
       const startMs = performance.now();
@@ -214,9 +219,9 @@ class DatabaseConnection implements LoadClient {
         const status = outcome.error === null ? 200 : 0;
         resolve({ startMs, endMs: performance.now(), ok: status === 200, status, storeMs: null, quorumMs: null, ...outcome });
       };
-      this.#cutOff = () => settle({ error: 'unreachable', ...NOTHING });
+      this.#cutOff = () => settle({ error: 'unreachable', ...NO_RESULT });
       const stopTimer = afterAwake(this.#settings.onlyReads ? READ_TIMEOUT_MS : GIVE_UP_MS, this.#cutOff);
-      ask().then(settle, (error) => settle({ ...this.#failureOf(error), ...NOTHING }));
+      ask().then(settle, (error) => settle({ ...this.#failureOf(error), ...NO_RESULT }));
     });
   }
 }

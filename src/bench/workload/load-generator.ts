@@ -52,7 +52,7 @@ export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
   readonly connections: number;
   /** In a closed loop, the number of requests in flight over time; null uses all connections all the time. */
   readonly inFlight?: Ramp | null;
-  /** In a closed loop, whether every connection must make an equal share of the writes. Otherwise fast connections make more of them. */
+  /** In a closed loop, whether every connection must make an equal number of writes. Otherwise fast connections make more of them. */
   readonly isShareFixed?: boolean;
   /**
    * The probability that a request is a read, from 0 to 1. It may be 1 only with a duration, because a load without writes never reaches
@@ -76,7 +76,7 @@ interface LoadHooks {
 export interface LoadOutcome {
   /** The samples in the order in which the requests ended. */
   readonly samples: readonly Sample[];
-  /** The share of the time, from 0 to 1, in which the event loop of this process was busy, without polling for the next due time. */
+  /** The fraction of the time, from 0 to 1, in which the event loop of this process was busy, without polling for the next due time. */
   readonly busy: number;
   /** The longest stall of this process: the largest amount by which a periodic timer fired late. */
   readonly longestStallMs: Ms;
@@ -117,16 +117,16 @@ export async function runLoad(spec: LoadSpec, connect: Connect, hooks: LoadHooks
   const connections = new LoadConnections(spec.connections, connect, spec.readNodes);
   return closingAfter(connections, hooks.signal, async () => {
     await connections.open();
-    return new Load(spec, connections, hooks).run();
+    return new LoadGenerator(spec, connections, hooks).run();
   });
 }
 
 /** Sends the load, and closes the connections. */
 export function runLoadOn(connections: LoadConnections, spec: OpenLoadSpec, hooks: LoadHooks): Promise<LoadOutcome> {
-  return closingAfter(connections, hooks.signal, () => new Load(spec, connections, hooks).run());
+  return closingAfter(connections, hooks.signal, () => new LoadGenerator(spec, connections, hooks).run());
 }
 
-class Load {
+class LoadGenerator {
   readonly #spec: Required<OpenLoadSpec>;
   readonly #connections: LoadConnections;
   readonly #hooks: LoadHooks;

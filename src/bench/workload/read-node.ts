@@ -7,13 +7,14 @@ import { type Connect, READ_TIMEOUT_MS } from './connect.ts';
 import { type Ask, ConnectionPool } from './connection-pool.ts';
 
 export const MAX_READ_CONNECTIONS = 32;
-/** A read waits for no follower, so few are in flight. */
+/** The most connections that are opened before the load. A read waits for no follower, so few reads are in flight. */
 const MAX_OPENED_AHEAD = 10;
 
 export class ReadNode {
   readonly #pool: ConnectionPool;
   /** Each lets a waiting read go on. */
   readonly #waiting: (() => void)[] = [];
+  /** How many more reads may be sent now. */
   #free = MAX_READ_CONNECTIONS;
   #isClosed = false;
 

@@ -1,6 +1,7 @@
 /**
- * Sends the writes of a load through the gateway while a database's quorum is weakened, because only the gateway can then tell whether a
- * write has its copies.
+ * A database's quorum is *weakened* if the database waits for fewer of kvctl's replicas than the quorum says, for example after a user has
+ * changed its settings. Its success then does not show that a write has its copies. Only the gateway can tell that, so for that time
+ * the writes of a load go through the gateway.
  */
 import type { Ms } from '../../lib/units.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
