@@ -40,19 +40,19 @@ const DESTRUCTIVE = { isDestructive: true } as const;
 export const COMMAND_LIST = {
   up: { group: LIFE, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP },
   down: { group: LIFE, summary: 'stop one cluster or all; data are kept, unless --purge', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
-  restart: { group: LIFE, summary: 'restart running or stopped nodes, with their data', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
+  restart: { group: LIFE, summary: 'restart nodes with their data, also if they are down', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
   ls: { group: LIFE, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
-  status: { group: LIFE, summary: 'show roles, versions and lag of every node' },
+  status: { group: LIFE, summary: 'show role, version and replication lag of every node' },
   logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },
   token: { group: LIFE, summary: 'print the token for requests to /admin', ...LOCAL },
   exec: { group: LIFE, summary: 'run a command against a temporary cluster', feature: 'programs', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
   env: {
     group: LIFE,
-    summary: 'print the variables that connect an application',
+    summary: 'print connection strings for an application',
     afterError: "the shell's variables have not changed",
     ...LOCAL,
   },
-  promote: { group: LIFE, summary: 'make another node the leader', ...DESTRUCTIVE },
+  promote: { group: LIFE, summary: 'make another node the leader: switchover or failover', ...DESTRUCTIVE },
 
   put: { group: DATA, summary: 'write a key, or many from a file', ...QUICK },
   get: { group: DATA, summary: 'read a key', ...QUICK },

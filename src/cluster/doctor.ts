@@ -100,7 +100,7 @@ export function checkCores(machineCores = cpus().length, quota = host.cpuQuota()
   const advice =
     'enough for simulated delays of a few ms or more. ' +
     'For shorter delays, or to measure throughput, the nodes compete for the CPU: use --followers';
-  return check('cores', 'warn', found, `${advice} ${Math.max(1, Math.floor(cores) - 2)} or trust ratios, not absolute figures`, cores);
+  return check('cores', 'warn', found, `${advice} ${Math.max(1, Math.floor(cores) - 2)} or trust ratios, not absolute values`, cores);
 }
 
 /** Returns the hard limit, or NaN. The soft limit does not matter, because Node raises it to the hard one. */

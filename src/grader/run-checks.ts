@@ -137,7 +137,7 @@ function unlessSuspensionExplains({ isTimed = false }: Check, { finding, wasSusp
   const restsOnTimes = isTimed || finding.verdict === 'unknown';
   const isExplained = (wasSuspended && restsOnTimes) || finding.requests.some(hasTimedOut);
   if (!isInDoubt(finding) || !isExplained) return finding;
-  return { ...unknown('Not decided: kvctl stood still during this check, as when the machine sleeps. Check again.'), isPrevented: true };
+  return { ...unknown('Not decided: kvctl was suspended during this check, as when the machine sleeps. Check again.'), isPrevented: true };
 }
 
 /** Returns the checks with these ids, in the order in which they run; all of them for null. */

@@ -79,7 +79,7 @@ test('without a leader at the end the writes are not checked, and an expected er
   expect(warnings).toContain('not checked: whether acknowledged writes were lost: the cluster ended without a leader');
   expect(warnings).toContain('not checked: first: whether a later step lost writes of this load');
   expect(warnings).toContain('not checked: reads: reads_stale<100 says little, because most reads found no value');
-  expect(screen).toContain('ok: all 3 expectations are met ');
+  expect(screen).toContain('ok: all expectations are met ');
   expect(screen).not.toMatch(/no acknowledged write|a=2/);
 }, 60_000);
 

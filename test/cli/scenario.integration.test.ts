@@ -101,7 +101,7 @@ test('a sweep without a majority shows which quorums fail, and a later load name
   const words = ['run', file, '--initial-warmup', '0', '--no-report', '--out', join(home.path, 'run')];
   const { stdout, stderr } = await runHere(home, words);
   expect(stderr).toContain('warning: quorum 1 is set without a majority');
-  expect(stdout).toContain('In "sweep", the share of failed writes rises from 0 of ');
+  expect(stdout).toContain('In "sweep", the percentage of failed writes rises from 0 of ');
   expect(stdout).toContain('Load "after" ran at quorum 2, which step "sweep" left in force.');
   expect(stdout).toContain('\ninconclusive: sweep quorum=2: 5 of 5 writes failed, and 1 similar finding; to expect that');
   const [, advised] = /add\n +expect: (.*)/.exec(stdout) ?? [];
@@ -118,7 +118,7 @@ test('a paused and a partitioned follower are no spares, and do not come back; a
   const { sweeps }: RunResult = JSON.parse(readFileSync(join(out, 'summary.json'), 'utf8'));
   expect.soft(sweeps[0]?.results[0]?.may_be_away).toBe(1);
   expect.soft(stdout).not.toContain('came back');
-  expect.soft(stdout).toContain('not as expected: 1 of 2 expectations is not met');
+  expect.soft(stdout).toContain('not as expected: lost==0 is not met');
   expect.soft(stdout).toContain('`all: [lost_total==0]` covers all steps');
   expect(exitCode).toBe(99);
 });

@@ -85,9 +85,11 @@ export function scenarioTables(): Readonly<Record<string, readonly string[]>> {
 }
 
 export function metricTable(metrics: readonly Metric[]): string[] {
-  const rows = metrics.map(({ names, hasArgument, words, meaning }) => [
+  const hasHeadings = metrics.some(({ headings }) => headings !== undefined);
+  const rows = metrics.map(({ names, hasArgument, headings = [], words, meaning }) => [
     codeList(hasArgument ? [`${names[0]}(N)`] : names),
+    ...(hasHeadings ? [codeList(headings)] : []),
     words === undefined ? meaning : `${meaning}: ${codeList(words)}`,
   ]);
-  return table(['name', 'meaning'], rows);
+  return table(['name', ...(hasHeadings ? ['column in the output'] : []), 'meaning'], rows);
 }

@@ -30,7 +30,7 @@ export async function runSteps(cluster: object, steps: readonly object[], more: 
   return { result, rows: result.sweeps.flatMap(({ results }) => results), linesOf };
 }
 
-/** A stall of the machine sends the overdue requests at once, which changes the share of stale reads. */
+/** A stall of the machine sends the overdue requests at once, which changes the percentage of stale reads. */
 export function wasOnSchedule({ linesOf }: Finished, row: Row | undefined): boolean {
   const reads = linesOf<Sample & { row: string }>('samples.ndjson').filter((sample) => sample.row === row?.row && sample.op === 'get');
   return IS_TIMED || reads.every(({ intendedMs, endMs }) => endMs - intendedMs < STALL_MS);
@@ -52,7 +52,7 @@ export interface KnownResult {
   readonly derivation: string;
   /** The last step is the measured load. */
   readonly steps: readonly object[];
-  /** The least and the greatest share of stale reads, in percent. A random share has about three standard deviations on each side. */
+  /** The least and the greatest percentage of stale reads, in percent. A random share has about three standard deviations on each side. */
   readonly stale?: readonly [number, number];
   /** True if the share follows from the times of the requests, and so holds only without a stall. */
   readonly needsSchedule?: true;

@@ -64,7 +64,7 @@ const ENTRIES = {
   },
   read_share: {
     of: 'load',
-    noun: 'read share',
+    noun: 'read fraction',
     isNumber: true,
     default: '0',
     phrase: (value, { read_from: selector }) => `${exactPercent(Number(value))} ${selector ? readsAt(selector) : 'reads'}`,

@@ -36,7 +36,7 @@ export function requestLimitWarnings(plan: Steps): string[] {
   return [`${subject} ends after ${limit} requests, even if its time is not over, because ${REASON}`];
 }
 
-const REASON = `a run keeps all requests in memory, and its timed loads share a limit of ${MAX_TIMED_REQUESTS}`;
+const REASON = `a run keeps all requests in memory, and all its timed loads together are limited to ${MAX_TIMED_REQUESTS}`;
 
 function shareOf(plan: Steps): number {
   return Math.floor(MAX_TIMED_REQUESTS / timedRowsOf(plan).length);

@@ -12,7 +12,7 @@ import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   { heading: 'row', value: ({ row }) => row },
-  { heading: 'figure', value: ({ figure, unit }) => `${shareOf(figure)?.name ?? figure} ${unit === 'share' ? '%' : unit}` },
+  { heading: 'metric', value: ({ figure, unit }) => `${shareOf(figure)?.name ?? figure} ${unit === 'share' ? '%' : unit}` },
   { heading: 'a', isNumber: true, priority: 'high', value: (change) => sideText(change, change.a) },
   { heading: 'b', isNumber: true, priority: 'high', value: (change) => sideText(change, change.b) },
   {
@@ -30,7 +30,7 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
 /** Returns one row per figure of each row. `differences` are sentences about what else differs between the runs. */
 export function comparisonTable(changes: readonly Change[], differences: readonly string[]): Table {
   const paired = [...new Set(changes.filter((change) => change.is_paired).map(({ row }) => row))];
-  const note = `Write i drew the same random numbers in both runs at ${list(paired)}, so the writes are compared in pairs.`;
+  const note = `Both runs used the same seed at ${list(paired)}, so each write is compared with the same write of the other run.`;
   return tableOf(COMPARISON_COLUMNS, changes, [...differences, ...(paired.length === 0 ? [] : [note])]);
 }
 

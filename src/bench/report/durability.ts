@@ -211,7 +211,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
     encoding: {
       // The rings of points without a loss reach below the axis.
       x: onAxis('x', [0, right], { values: ticksTo(right), title: 'latency of a write, ms', labelPadding: 12 }),
-      y: onAxis('ms', [0, 1], { title: 'share of the acknowledged writes that were lost', format: '~%', tickCount: 5, ...UPRIGHT_TITLE }),
+      y: onAxis('ms', [0, 1], { title: 'acknowledged writes that were lost', format: '~%', tickCount: 5, ...UPRIGHT_TITLE }),
     },
     layer: [
       intervalBars(intervals),

@@ -46,7 +46,7 @@ const MEASURED: Terms = {
     'It is calculated from the means of ten batches with Student’s t, because slow writes often follow each other. ' +
     'It is too narrow if rare, very slow writes determine the mean.',
   Model:
-    'expected latency from the delays alone: the mean of the k-th smallest of N delays, one per follower. ' +
+    'the latency that the delays predict: the mean of the k-th smallest of N delays, one per follower. ' +
     'For uniform delays on [a, b] this is a + (b − a)·k/(N + 1). For other delays it is calculated numerically.',
   Sampling: 'mean of the k-th smallest delays that the leader drew, minus the model. It depends on the seed, and shrinks with more writes.',
   Overhead:
@@ -54,8 +54,9 @@ const MEASURED: Terms = {
     'So the mean is model + sampling + overhead. Not shown if messages were lost or a disk was slowed.',
   'Replication latency':
     'time from the leader’s receipt of a write to the ack of a follower, including the delay. The values of all followers are included.',
-  'Same delays': 'the seed of the simulated network is reset before each quorum, so write i has the same delays at every quorum.',
-  Increase: 'additional mean latency over the next lower quorum. Its interval compares write i of both quorums.',
+  'Same delays': 'the seed of the simulated network is reset before each quorum, so each write has the same delays at every quorum.',
+  Increase:
+    'additional mean latency over the next lower quorum. Its interval compares the writes that had the same delays at both quorums.',
   Copies: 'the leader and the followers of the quorum. A write exists as long as one of its copies does.',
   'Safe failover':
     'another node becomes the leader with every acknowledged write. Writes then go on only if enough followers are left for the quorum.',

@@ -38,7 +38,7 @@ export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
   keys: { ...CONDITIONS.keys, axis: 'keys that are written', isCount: true },
   writes: { ...CONDITIONS.writes, axis: 'writes of the load', isCount: true },
   value_bytes: { ...CONDITIONS.value_bytes, axis: 'bytes of each value' },
-  read_share: { ...CONDITIONS.read_share, axis: 'share of the requests that read' },
+  read_share: { ...CONDITIONS.read_share, axis: 'fraction of the requests that are reads' },
   failover: { ...CONDITIONS.failover, axis: 'how long the leader must be silent before another node takes over' },
   from: { noun: 'time', axis: 'time since the load began' },
 };

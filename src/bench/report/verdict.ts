@@ -1,13 +1,16 @@
 /** Words the stored verdict and findings of a run. Nothing is decided here. */
-import { count } from '../../lib/text.ts';
+import { count, list } from '../../lib/text.ts';
 import { type Load, withLoads } from '../analysis/loads.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
-import type { RunResult } from '../analysis/schemas/result-schema.ts';
+import type { ExpectationResult, RunResult } from '../analysis/schemas/result-schema.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { resolveThreshold } from '../analysis/verdict/run-verdict.ts';
 import { describeMet, statedExpectations } from '../analysis/verdict/step-checks.ts';
 import type { Block, Headline, TonedLine } from './document.ts';
+import { CAVEAT_MARK } from './tables/table.ts';
+
+const MAX_NAMED_THRESHOLDS = 3;
 
 export const VERDICT_TONES = {
   ok: 'good',
@@ -73,21 +76,25 @@ function lossClause(result: RunResult): string {
 /** Says whether the expectations are met, before the reason why the run is inconclusive. */
 function expectationsClause(result: RunResult): string {
   const stated = result.chaos === null ? statedExpectations(result) : [];
-  const missed = stated.filter(({ is_met: isMet }) => !isMet).length;
+  const missed = stated.filter(({ is_met: isMet }) => !isMet);
   if (stated.length === 0) return '';
-  return missed === 0 ? `${describeMet(stated.length)}, but ` : `${describeMissed(missed, stated.length)}: `;
+  return missed.length === 0 ? `${describeMet(stated.length)}, but ` : `${describeMissed(missed)}: `;
 }
 
-function describeMissed(missed: number, stated: number): string {
-  return `${missed} of ${count(stated, 'expectation')} ${missed === 1 ? 'is' : 'are'} not met`;
+/** Names each threshold once, even if several rows have missed it. */
+function describeMissed(missed: readonly ExpectationResult[]): string {
+  const thresholds = [...new Set(missed.map(({ threshold }) => threshold))];
+  if (thresholds.length > MAX_NAMED_THRESHOLDS) return `${thresholds.length} different expectations are not met`;
+  return `${list(thresholds)} ${thresholds.length === 1 ? 'is' : 'are'} not met`;
 }
 
 /** The own check of a step is not an expectation. */
 function describeFailures(result: RunResult): string {
   const stated = statedExpectations(result);
   const missed = result.expectations.filter((each) => !each.is_met && !each.is_inconclusive);
-  const failedSteps = missed.filter((each) => !stated.includes(each)).length;
-  const ofExpectations = missed.length > failedSteps ? [describeMissed(missed.length - failedSteps, stated.length)] : [];
+  const missedStated = missed.filter((each) => stated.includes(each));
+  const failedSteps = missed.length - missedStated.length;
+  const ofExpectations = missedStated.length > 0 ? [describeMissed(missedStated)] : [];
   const ofSteps = failedSteps > 0 ? [`${count(failedSteps, 'step')} failed`] : [];
   return [...ofExpectations, ...ofSteps].join(', and ');
 }
@@ -111,20 +118,19 @@ function hasReasonsOfFailures({ kind, database, lab, sweeps }: RunResult): boole
 /** Missed thresholds, unreliable means and the failed writes of a benchmark are only counted, because the report lists them above. */
 function shownReason(result: RunResult): string {
   const deciding = decidingFindings(result.findings ?? []);
-  const verb = deciding.length === 1 ? 'is' : 'are';
   const isScenario = result.kind === 'run' && !result.compares_engines;
   switch (deciding[0]?.kind) {
     case 'missed_threshold':
       return describeFailures(result);
     case 'unreliable_mean': {
       const next = isScenario ? 'to accept that, add `accept_inconclusive: true`' : 'the reason is below the latency table';
-      return `${count(deciding.length, 'row')} ${verb} not reliable; ${next}`;
+      return `the latencies that are marked ${CAVEAT_MARK} are not reliable; ${next}`;
     }
     case 'failed_writes':
     case 'failed_reads':
       if (isScenario) return `${result.reason}; to expect that, add\n  ${expectLine(result, deciding)}`;
       if (deciding[0].kind === 'failed_reads' || !hasReasonsOfFailures(result)) return result.reason;
-      return `${count(deciding.length, 'row')} ${deciding.length === 1 ? 'has' : 'have'} failed writes; the reason is below the latency table`;
+      return 'writes failed; the reason is below the latency table';
     default:
       return result.reason;
   }

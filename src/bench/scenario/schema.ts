@@ -80,7 +80,7 @@ const nodes = z
 const groups = z.union([selector, z.array(nodes).min(1)]).describe('Groups of nodes; one alone is cut from all the others.');
 const followers = z.int().min(0).max(31).describe('The number of followers (default 5).');
 const store = z.enum(STORES).describe(`What stores the data (default sqlite without fsync). ${list(ENGINES)} must be installed.`);
-const EXPECTED_SHARE = 'expected a share from 0 to 1, or a percentage like 10%';
+const EXPECTED_SHARE = 'expected a fraction from 0 to 1, or a percentage like 10%';
 const percentage = z
   .string()
   .regex(/^(100(\.0+)?|\d{0,2}\.\d+|\d{1,2}) ?%$/, EXPECTED_SHARE)
@@ -108,7 +108,7 @@ const load = z
     value_bytes: z.int().min(0).max(MAX_VALUE_BYTES).optional().describe('The size of each value (default 16).'),
     read_share: share
       .optional()
-      .describe('The share of all requests that are reads (default 0). The reads are sent in addition to `writes`.'),
+      .describe('The fraction of all requests that are reads (default 0). The reads are sent in addition to `writes`.'),
     read_from: nodes.optional().describe('The nodes that get the reads in turn (default: leader).'),
     rate: z.number().gt(0).max(MAX_RATE).optional().describe('Requests per second.'),
     duration: duration.optional().describe('How long the load runs.'),

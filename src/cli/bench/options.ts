@@ -124,7 +124,7 @@ export function addBenchOptions(command: Command): void {
     .option('--rate <n>', 'requests per second, sent without waiting for responses (open loop)', parsedBy(parseRate))
     .option('--keys <n>', 'number of keys', integer(1), LAB_LOAD.keys)
     .option('--value-bytes <n>', 'size of each value in bytes', integer(0, MAX_VALUE_BYTES), LAB_LOAD.valueBytes)
-    .option('--read-share <share>', 'additional reads, as a fraction of all requests, for example 0.5', share, LAB_LOAD.readShare)
+    .option('--read-share <fraction>', 'additional reads, as a fraction of all requests, for example 0.5', share, LAB_LOAD.readShare)
     .option('--read-from <nodes>', 'nodes that get the reads in turn, for example followers', (text) => text.trim(), LAB_LOAD.readFrom)
     .addOption(initialWarmUpOption())
     .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
@@ -166,7 +166,7 @@ export function addBenchOptions(command: Command): void {
     .optionsGroup('Lost writes, on a temporary cluster:')
     .option(
       '--durability',
-      `count lost writes: kill the leader at the ack, promote a follower, read the write (delay: ${DURABILITY_DELAY})`,
+      `measure data loss: kill the leader at the ack, promote a follower, read the write (delay: ${DURABILITY_DELAY})`,
     )
     .option('--trials <n>', `trials per quorum and kind of promotion (default: ${DEFAULT_TRIALS})`, integer(1, MAX_TRIALS));
   command

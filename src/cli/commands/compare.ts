@@ -69,10 +69,10 @@ export function describe(command: Command): void {
 Two programs are measured first, with the same delays and the same load: directories with a Compose file, or kvctl.
 Two folders of \`--runs N\` are compared run by run.
 
-Figures: ${list(LATENCY_FIGURES.map(({ figure }) => figure))} of the write latency, and the share of \
+Metrics: ${list(LATENCY_FIGURES.map(({ figure }) => figure))} of the write latency, and the percentage of \
 ${list(ROW_SHARES.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
-shares of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
-The followers that were in sync with the leader after each load are compared, too. Differences in lost writes, failed reads, stale reads and lag are named without a verdict.
+percentages of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
+The followers that were in sync with the leader after each load are compared, too. Differences in lost writes, failed reads, stale reads and replication lag are named without a verdict.
 ${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limit ended early', 99: 'a limit is broken for certain, or one of --expect is undecided' })}`,
     );
 }
@@ -167,7 +167,7 @@ function nothingToCompareError([nameA, seriesA, rowsA]: Side, [nameB, seriesB, r
   if (common.length === 0)
     return usage(`the runs have no row in common: ${nameA} has ${listRowNames(rowsA)}, but ${nameB} has ${listRowNames(rowsB)}`);
   const measured = [seriesA, seriesB].flatMap(measuredRows).filter(({ row }) => common.some((each) => each.row === row));
-  if (measured.length === 0 || !measured.every(hasOnlyReads)) return usage(`the runs have no figure to compare at ${listRowNames(common)}`);
+  if (measured.length === 0 || !measured.every(hasOnlyReads)) return usage(`the runs have no metric to compare at ${listRowNames(common)}`);
   const advice = `${suggest(`report ${folderWord(seriesA.dir)}`)} shows the reads`;
   return usage(`the runs made only reads at ${listRowNames(common)}, and compare judges only writes: ${advice}`);
 }
@@ -175,7 +175,7 @@ function nothingToCompareError([nameA, seriesA, rowsA]: Side, [nameB, seriesB, r
 function noRowError({ option, text, figure }: Limit, changes: readonly Change[]): Error {
   const measured = changes.filter((change) => change.figure === figure);
   const where = measured.length === 0 ? 'in none of their common rows' : `only at ${listRowNames(measured)}`;
-  return usage(`${option}: ${text} applies to no row, because the runs can be compared by this figure ${where}`);
+  return usage(`${option}: ${text} applies to no row, because the runs can be compared by this metric ${where}`);
 }
 
 /** A single run does not show the spread between runs, by which a series is judged. */
@@ -241,7 +241,10 @@ const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: Row) => bo
   ['no latency to compare, because no write succeeded', hasOnlyFailures],
   ['slow writes followed each other, so intervals between single runs are too narrow', (row) => row.batch_ci95_ms !== undefined],
   ['writes that were never sent count as failed', ({ dropped }) => dropped > 0],
-  ['the machine was busy, so the intervals extend over the whole overhead', (row) => hadBusyMachine(row) && doubtOf(row).overheadShare > 0],
+  [
+    'the machine was busy, so the intervals allow for any latency between the simulated delay and the measured value',
+    (row) => hadBusyMachine(row) && doubtOf(row).overheadShare > 0,
+  ],
   ['the machine was busy, which the intervals do not cover', (row) => hadBusyMachine(row) && doubtOf(row).overheadShare === 0],
 ];
 
@@ -288,7 +291,7 @@ function methodWarnings(a: SavedResult, b: SavedResult): string[] {
   const older = judged.filter(([, side]) => measuredRows(side).some(hasOlderStaleMethod));
   if (judged.length < 2 || older.length !== 1) return [];
   const method = 'an older kvctl measured its stale reads with other keys and times of the reads';
-  return older.map(([name]) => `${name}: ${method}, so the stale shares are not comparable: repeat this run`);
+  return older.map(([name]) => `${name}: ${method}, so the stale reads are not comparable: repeat this run`);
 }
 
 /** Returns in which respects the machines and versions of the runs differ, because this may explain a change. */

@@ -33,7 +33,7 @@ export function describe(command: Command): void {
       'delay of replication in ms, for all and then exceptions: 0-1000,n2=5,n3=lognormal:20,0.5; n2=5 alone leaves the others as they are',
       parsedBy(parseDelays),
     )
-    .option('--loss <share>', 'probability that a record is lost, 0 to 1', share)
+    .option('--loss <fraction>', 'probability that a record is lost, 0 to 1', share)
     .option('--node <nodes>', 'for these followers only, like n2,n3')
     .option('--seed <n>', 'restart the random delays and losses with this seed', integer(0))
     .addHelpText(

@@ -30,7 +30,7 @@ interface RestartFlags {
 
 export function describe(command: Command): void {
   command
-    .argument('[nodes...]', 'names, comma lists, leader, followers or all (default: those that are stopped or have failed)')
+    .argument('[nodes...]', 'names, comma lists, leader, followers or all (default: those that are down or have failed)')
     .option(
       '--wait-timeout <duration>',
       `timeout for them to become ready (default: ${DEFAULT_WAIT_MS / 1000}s without progress)`,
@@ -66,7 +66,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
     const line = `${node} runs again at ${url}${pid === null ? '' : ` (pid ${pid})`}`;
     return removed === null ? line : `${line}; its data was removed, ${removed}, and a leader will fill it again`;
   });
-  const nothing = `no node is stopped or has failed; to restart one that runs, name it: ${suggest('restart n2', nameOption(name))}`;
+  const nothing = `no node is down or has failed; to restart one that runs, name it: ${suggest('restart n2', nameOption(name))}`;
   context.out.result({
     table: () => [...lines, ...leaderLines].join('\n') || nothing,
     json: { name, nodes: rows },

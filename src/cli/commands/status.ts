@@ -10,7 +10,7 @@ import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, type NodeRow } from '../../cluster/inspect/status.ts';
 import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
-import { type Availability, bringBack, type DiagnosisText, hasRemedy } from '../../cluster/model/diagnosis.ts';
+import { type Availability, bringBack, type DiagnosisText, hasRemedy, stateName } from '../../cluster/model/diagnosis.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { delayInForce, describeTuning, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { DEFAULT_DELAY } from '../../cluster/spec/spec.ts';
@@ -83,7 +83,7 @@ States:
 
 version  the node has every write up to this one. 2.17 means epoch 2, after 17 writes in all epochs together. \
 Each new leader, and each restart of a leader, starts an epoch
-lag      how many writes the node is behind: its first missing write and all later ones, as of its last response. \
+lag      the replication lag, in writes: its first missing write and all later ones, as of its last response. \
 Without a leader, it counts up to the newest version that a node has heard of
 
 With --wide also:
@@ -274,8 +274,7 @@ function styleOf(row: NodeRow, view: StatusView): Style {
 /** Returns the state of the process, or for a running node what keeps it from working normally. */
 function stateText(row: NodeRow, { conditions }: StatusView): string {
   const { state, role, phase, is_replaced: isReplaced } = row;
-  if (state === 'stopped') return 'down';
-  if (state !== 'running') return state;
+  if (state !== 'running') return stateName(state);
   if (isReplaced || phase === 'deposed') return 'replaced';
   if ((row.is_blank || (row.is_empty && role === 'follower')) && row.link === null) return 'no data';
   if (row.is_outdated) return 'outdated';

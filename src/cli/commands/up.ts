@@ -142,8 +142,16 @@ function describeOutcome(
   const head = `${isAlreadyRunning ? 'is already running' : `is ready after ${formatMs(tookMs)}`}: ${describeCluster(state.spec, settings)}`;
   const caveat = client === undefined || isAlreadyRunning ? null : quorumCaveat(spec.store, state.spec.quorum);
   const faults = [
-    ...(stopped.length === 0 ? [] : [`but ${stopped.join(', ')} stopped: start with ${suggest(`restart ${stopped.join(',')}`, name)}`]),
-    ...(paused.length === 0 ? [] : [`but ${paused.join(', ')} paused: resume with ${suggest(`resume ${paused.join(',')}`, name)}`]),
+    ...(stopped.length === 0
+      ? []
+      : [
+          `but ${stopped.join(', ')} ${stopped.length === 1 ? 'is' : 'are'} down: start with ${suggest(`restart ${stopped.join(',')}`, name)}`,
+        ]),
+    ...(paused.length === 0
+      ? []
+      : [
+          `but ${paused.join(', ')} ${paused.length === 1 ? 'is' : 'are'} paused: resume with ${suggest(`resume ${paused.join(',')}`, name)}`,
+        ]),
   ];
   const basics = ['put greeting hello', 'status'];
   const commands = canRestoreQuorum(state.spec.store, state.nodes.length, unavailable.length)

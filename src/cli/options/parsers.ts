@@ -103,7 +103,7 @@ export function someOf<T extends string>(names: readonly T[]): Parser<T[]> {
 export const share = parsedBy((text) => {
   const [, number, percent] = /^(\d+(?:\.\d*)?|\.\d+) ?(%?)$/.exec(text) ?? [];
   const value = Number(number) / (percent === '%' ? 100 : 1);
-  return value <= 1 ? ok(value) : fail(`expected a share from 0 to 1, like 0.1, got ${JSON.stringify(text)}`);
+  return value <= 1 ? ok(value) : fail(`expected a fraction from 0 to 1, like 0.1, got ${JSON.stringify(text)}`);
 });
 
 /** Returns an option that takes one of these words. `meant` returns the choice that a word stands for. */

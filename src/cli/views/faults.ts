@@ -2,6 +2,7 @@
 
 import type { PartitionOutcome } from '../../cluster/faults/partitions.ts';
 import type { FaultOutcome } from '../../cluster/faults/process-faults.ts';
+import { stateName } from '../../cluster/model/diagnosis.ts';
 import type { CutChange, Pair } from '../../cluster/spec/runtime-settings.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 import type { CommandResult } from '../output/output.ts';
@@ -12,7 +13,10 @@ export function hasChangedAny(outcomes: readonly FaultOutcome<string>[]): boolea
 
 /** @param more further lines */
 export function faultResult(name: string, outcomes: readonly FaultOutcome<string>[], ...more: readonly (string | null)[]): CommandResult {
-  const lines = outcomes.map(({ node, before, after }) => `${node}: ${before === after ? `already ${after}` : `${before} → ${after}`}`);
+  const lines = outcomes.map(({ node, before, after }) => {
+    const change = before === after ? `already ${stateName(after)}` : `${stateName(before)} → ${stateName(after)}`;
+    return `${node}: ${change}`;
+  });
   return {
     table: () => [...lines, ...more.filter((line) => line !== null)].join('\n'),
     json: { name, nodes: outcomes },

@@ -44,7 +44,7 @@ export function showForecast(out: Output, plan: ClusterExperiment, description: 
         ...tables.flatMap((tradeoffs) => [...tradeoffLines(out, tradeoffs, tables.length > 1), '']),
         ...description,
         '',
-        out.table(['row', '>delays alone', '>writes/s at most'], cells),
+        out.table(['row', '>model', '>writes/s at most'], cells),
         ...timeoutNotes(rowsOf(plan)),
       ].join('\n'),
     json: {
@@ -100,7 +100,7 @@ function tradeoffLines(out: Output, tradeoffs: QuorumTradeoffs, isNamed: boolean
   const name = isNamed ? `${traitsOf(tradeoffs.store ?? 'sqlite').title}: ` : '';
   const headline = [out.paint('bold', `${name}${text}`), ...(reason === '' ? [] : [reason])].join('\n');
   if (hasSettingsTable(tradeoffs)) return [[headline, ...settingBlocks(tradeoffs).map((block) => blockText(out, block))].join('\n\n')];
-  const forecast = { title: `${name}Forecast: the latency of the delays alone`, table: forecastTable(tradeoffs) };
+  const forecast = { title: `${name}Forecast: the latency that the delays predict`, table: forecastTable(tradeoffs) };
   const tables = titledBlocks(forecast, out.isWide ? failoverTable(tradeoffs) : null);
   const closing = out.isWide || isRecommendationAsked(tradeoffs) ? [headline] : [];
   return [[...tables.map((block) => blockText(out, block)), ...closing].join('\n\n')];

@@ -76,7 +76,7 @@ function describeStep(step: Step, index: number, steps: readonly Step[]): string
   const model =
     step.modelMs === null
       ? ' (no prediction, because of the earlier faults)'
-      : ` (the delays alone cost ${formatMs(step.modelMs)}, by the model)`;
+      : ` (the model predicts a latency of ${formatMs(step.modelMs)})`;
   const during = step.during.map(({ atMs, action }) => `  at ${formatMs(atMs)}: ${describeAction(action)}${explainPartition(action)}`);
   const timeouts = timeoutNotes([step]).map((note) => `  ${note}`);
   return [

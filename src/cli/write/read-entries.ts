@@ -257,7 +257,7 @@ export class EntryReader {
     if ('error' in members && ('message' in members || 'schema_version' in members))
       throw usage(`the input is the error of a failed export: ${jsonStart(members, 200)}`);
     const emptyList = emptyListOf(members);
-    if (emptyList !== undefined) this.#listRemark = `the empty list "${emptyList}" is stored as a value, like the members beside it`;
+    if (emptyList !== undefined) this.#listRemark = `the empty list "${emptyList}" is stored as a value, like the fields beside it`;
     const name = recordListOf(members);
     if (name !== null) {
       const [record] = members[name] as [Members];

@@ -275,7 +275,7 @@ export class FaultInjector {
     const dropped = await this.#dropped.count(cutChangeOf(action.kind), pairs, endpoints);
     this.#settings.record(action);
     await this.#settings.sendCuts(endpoints);
-    const detail = `${describeAction(action)}${dropped === 0 ? '' : `: ${count(dropped, 'message')} dropped`}`;
+    const detail = `${describeAction(action)}${dropped === 0 ? '' : `: the partition had blocked ${count(dropped, 'message')}`}`;
     // If one group is cut off from the rest, only its members count as affected.
     const nodes = groups.length === 1 ? groups.flat() : [...new Set(pairs.flat())];
     return { detail, nodes, pairs, isObserved: dropped > 0 };

@@ -17,6 +17,7 @@ import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
 import type { NodeContainer } from '../drivers/compose/user-project.ts';
+import { stateName } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
 import { specFailoverMs } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
@@ -136,7 +137,7 @@ async function isAt(url: string, { lineage, node }: NodeStatus): Promise<boolean
 export async function reach(cluster: RemoteCluster, id: string, timeoutMs = responseTimeoutOf(cluster)): Promise<NodeStatus> {
   const condition = remoteProcessOf(cluster, id);
   if (condition === 'stopped' || condition === 'paused')
-    throw new KvctlError('unreachable', `${id} is ${condition}`, { node: id }).shownAt(commandsFor(cluster), [
+    throw new KvctlError('unreachable', `${id} is ${stateName(condition)}`, { node: id }).shownAt(commandsFor(cluster), [
       [{ kind: condition === 'paused' ? 'resume' : 'restart', nodes: [id] }],
     ]);
   const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;

@@ -3,7 +3,7 @@ import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.t
 import type { Recovery } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import { bringBack } from '../model/diagnosis.ts';
+import { bringBack, stateName } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import type { ObservedNode } from '../state/observe.ts';
@@ -52,7 +52,7 @@ export function notRunningError(name: string, nodes: readonly ObservedNode[], al
   if (away.length === 0) return null;
   const ids = away.map(({ node }) => node.id);
   if (areAllStopped(all)) return stoppedError({ name, nodes: all.map(({ node }) => node) }, 'node_failed', { nodes: ids });
-  const states = [...new Set(away.map(({ state }) => state))].join(' or ');
+  const states = [...new Set(away.map(({ state }) => stateName(state)))].join(' or ');
   const error = new KvctlError('node_failed', `expected ${ids.join(', ')} to run, but it is ${states}`, { nodes: ids });
   return error.shownAt({ option: nameOption(name), hasProcesses: true }, [recoveryOf(away)]);
 }

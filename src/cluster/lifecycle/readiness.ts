@@ -21,6 +21,7 @@ import { noLeaderError } from '../inspect/advice.ts';
 import { accessTo, commandsFor } from '../inspect/cluster-ref.ts';
 import { findsOtherData, whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
+import { stateName } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { CatchUpWatch } from './catch-up-watch.ts';
@@ -260,7 +261,7 @@ async function leaderlessError(
   };
   await until(haveNoneEnded, { withinMs: EXIT_CODE_WAIT_MS, everyMs: POLL_MS });
   const absent = (await observeNodes(options.state)).filter(({ state }) => state !== 'running');
-  const list = absent.map(({ node, state }) => `${node.id} (${state})`).join(', ');
+  const list = absent.map(({ node, state }) => `${node.id} (${stateName(state)})`).join(', ');
   const candidates = absent.length === 0 ? '' : `: expected a leader, which must be among ${list}`;
   // If all nodes are blank, the first one says why it does not start a new cluster.
   const why = absent.length === 0 && statuses.every(({ is_blank }) => is_blank) ? statuses[0]?.waiting_for : null;

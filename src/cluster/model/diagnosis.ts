@@ -21,6 +21,11 @@ import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
  */
 export type NodeCondition = 'running' | 'connecting' | 'catching up' | 'stuck' | 'cut off' | 'paused' | 'stopped' | 'unreachable';
 
+/** Returns the name that people see for the state of a node. JSON and CSV have the state itself. */
+export function stateName(state: string): string {
+  return state === 'stopped' ? 'down' : state;
+}
+
 /** After this time, a follower is no longer expected to connect by itself. */
 const CONNECT_MS = 30_000;
 

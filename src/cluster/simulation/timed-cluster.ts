@@ -205,7 +205,7 @@ export class TimedCluster {
         this.#sendNetworkSettings(node);
         return succeed();
       case 'pause':
-        if (!node.isRunning) return refuse(`expected a node that runs, but ${node.id} is stopped: restart it first`);
+        if (!node.isRunning) return refuse(`expected a node that runs, but ${node.id} is down: restart it first`);
         this.core.pause(node);
         return succeed();
       case 'resume':

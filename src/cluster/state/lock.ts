@@ -80,7 +80,7 @@ function behindGate<T>(path: string, work: () => T): T {
   if (gate === null)
     throw new KvctlError(
       'io',
-      `expected ${gatePath} to be free in ${GATE_MS / 1000} s, but a command that stands still holds it: end it, or let it go on`,
+      `expected ${gatePath} to be free in ${GATE_MS / 1000} s, but a suspended command holds it: end or resume that command`,
     );
   try {
     return work();

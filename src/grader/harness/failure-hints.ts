@@ -60,8 +60,8 @@ export const CAUSES = {
   'slash in route': 'The route does not match a key with a slash: use `{key:path}` in FastAPI, or `<path:key>` in Flask.',
   'raw address':
     'The leader puts the key into an address without encoding it: use `quote` in Python or `encodeURIComponent` in JavaScript.',
-  'unchecked body': 'The program reads members of the body without checking that it is an object that has them.',
-  'default value': 'The program stores the default of a missing member: in Python, `body.get("value")` returns `None`.',
+  'unchecked body': 'The program reads fields of the body without checking that it is an object that has them.',
+  'default value': 'The program stores the default of a missing field: in Python, `body.get("value")` returns `None`.',
   // Failures of nodes.
   'kept failure': 'The leader stores the write before the quorum is met, and then neither removes it nor sends it again.',
   'wrong undo': 'The leader undoes a failed write by deleting the key, or by writing another value than the previous one.',

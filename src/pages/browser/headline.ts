@@ -1,7 +1,15 @@
 /** The sentence above the picture: what is happening, and why. It is made from the state alone, like the explanations of the reports. */
 
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
-import { bringBack, type Diagnosis, describeDiagnosis, diagnose, isAvailable, unreplicatedFinding } from '../../cluster/model/diagnosis.ts';
+import {
+  bringBack,
+  type Diagnosis,
+  describeDiagnosis,
+  diagnose,
+  isAvailable,
+  stateName,
+  unreplicatedFinding,
+} from '../../cluster/model/diagnosis.ts';
 import type { NodeRead, StoredValue } from '../../cluster/simulation/timed-cluster.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
@@ -128,7 +136,7 @@ function adviceWithoutLeader(facts: FactsOfCluster, last: ShownNode, { available
   const steps = offeredPlans.flat();
   const hasStep = (kind: NextStep['kind']): boolean => steps.some((step) => step.kind === kind);
 
-  if (hasStep('wait')) return `${last.id} is ${last.condition}. ${failoverText(failoverMs)}`;
+  if (hasStep('wait')) return `${last.id} is ${stateName(last.condition)}. ${failoverText(failoverMs)}`;
   if (hasStep('renew')) return 'No node has data any more. Create the cluster again.';
   const promotion = steps.find((step) => step.kind === 'promote');
   if (promotion !== undefined && firstPlan.length > 1 && firstPlan.includes(promotion)) return promotionPlanText(firstPlan, promotion);
@@ -348,7 +356,8 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   const hadForcedQuorum = clusters.some((line) => line.cluster?.epoch === before.epoch && line.cluster.hasForcedQuorum);
   const loss = lossText(cluster, cluster.isForced || hadForcedQuorum, source);
   const old = cluster.nodes.find(({ id }) => id === before.lastLeader);
-  const follows = old === undefined || isAvailable(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
+  const follows =
+    old === undefined || isAvailable(old) ? 'follows it now' : `is ${stateName(old.condition)}. When it is available again, it follows`;
   return calm(
     `${cluster.leader} leads now, and ${loss}.`,
     `${before.lastLeader} ${follows}, and rolls back the writes that no other node had.`,
@@ -369,7 +378,7 @@ function followersUnavailable(cluster: ShownCluster): PageHeadline | null {
   const [first] = unavailable;
   if (first === undefined) return null;
   const isOne = unavailable.length === 1;
-  const condition = unavailable.every((node) => node.condition === first.condition) ? first.condition : 'unavailable';
+  const condition = unavailable.every((node) => node.condition === first.condition) ? stateName(first.condition) : 'unavailable';
   const who = `${list(unavailable.map(({ id }) => id))} ${isOne ? 'is' : 'are'} ${condition}`;
   const { quorum } = cluster;
   if (quorum === 0)

@@ -2,7 +2,9 @@
  * Detects that a cluster is not in the state that a lesson describes, by comparing it with a simulation of the lesson. So it does not
  * matter whether a click, a command or another tab has changed the cluster.
  */
+
 import type { ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
+import { stateName } from '../../cluster/model/diagnosis.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { count, list } from '../../lib/text.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
@@ -53,8 +55,8 @@ function factsOf({ nodes, lastLeader, quorum, failoverMs }: ShownCluster): Facts
   const areNamesFixed = failoverMs === 0;
   const inCondition = (wanted: string): string => {
     const ids = nodes.filter(({ condition }) => condition === wanted).map(({ id }) => id);
-    if (ids.length === 0) return `no ${wanted} node`;
-    return areNamesFixed ? `${list(ids)} ${wanted}` : count(ids.length, `${wanted} node`);
+    if (ids.length === 0) return `no node ${stateName(wanted)}`;
+    return `${areNamesFixed ? list(ids) : count(ids.length, 'node')} ${stateName(wanted)}`;
   };
   return [
     areNamesFixed ? `${lastLeader} as its last leader` : null,

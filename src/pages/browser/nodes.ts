@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { nodesOf, type PageAction, TRAITS } from '../../cluster/model/action.ts';
 import { delayAction } from '../../cluster/model/action-text.ts';
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
-import { bringBack, isAvailable } from '../../cluster/model/diagnosis.ts';
+import { bringBack, isAvailable, stateName } from '../../cluster/model/diagnosis.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { button, el, type Icon, icon } from './element.ts';
 import { valueText } from './headline.ts';
@@ -73,7 +73,7 @@ function mainActOn(node: ShownNode): NodeAct {
 
 export function roleOf({ leader }: ShownCluster, { id, condition }: ShownNode): string {
   if (condition === 'running') return id === leader ? 'leader' : 'follower';
-  return condition === 'unreachable' ? 'no response' : condition;
+  return stateName(condition);
 }
 
 function menu({ cluster, source }: ShownWithCluster, node: ShownNode, buttons: Buttons): VNode {

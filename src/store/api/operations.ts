@@ -96,7 +96,7 @@ export const OPERATIONS = {
     summary: 'List keys and values',
     query: {
       prefix: withDefault('', anyText('The beginning of the keys')),
-      after: withDefault('', anyText('The member next of the previous page')),
+      after: withDefault('', anyText('The field next of the previous page')),
       limit: withDefault(100, integer(1, 1_000, 'The largest number of keys in the page')),
     },
     isStrict: true,

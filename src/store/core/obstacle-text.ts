@@ -87,7 +87,7 @@ function explainLoss(nodeId: NodeId, why: string, assessment: Assessment): Expla
 function explainMinority({ members }: CandidateInfo, { assessment, votedEpoch }: BrokenRule): Explanation {
   const { responders, missing } = assessment;
   const needed = majorityOf(members.length);
-  const found = `${responders.length} of the ${needed} nodes of a majority ${verbOf(votedEpoch)}`;
+  const found = `only ${responders.length} of ${members.length} nodes ${verbOf(votedEpoch)}, but a majority of ${needed} is needed`;
   const finding = `${found}; missing: ${missing.join(', ')}${outdatedSuffix(assessment)}`;
   return notOpen(finding, `; start ${needed - responders.length} more`, start(unreachableNodes(assessment)));
 }
@@ -105,7 +105,7 @@ function explainBehind({ nodeId, options }: CandidateInfo, { own, assessment }: 
 function describeLoss({ members }: CandidateInfo, { assessment, votedEpoch }: BrokenRule): string {
   const { responders, kMin, losslessForQuorum } = assessment;
   const found = `${responders.length} of ${members.length} nodes ${verbOf(votedEpoch)}, and writes were acknowledged with a quorum of ${kMin}`;
-  return `${found}: only those with ${losslessForQuorum} or more are certainly there`;
+  return `${found}: only writes with a quorum of ${losslessForQuorum} or more are certain to survive`;
 }
 
 function explainRefill(nodeId: NodeId, assessment: Assessment): Explanation {
@@ -142,7 +142,7 @@ function outdatedSuffix({ outdated }: Assessment): string {
 
 /** Returns what the responders have done. */
 function verbOf(votedEpoch: number | null): string {
-  return votedEpoch === null ? 'answer' : `promised epoch ${votedEpoch} and handed over what they hold`;
+  return votedEpoch === null ? 'responded' : `voted in epoch ${votedEpoch} and sent their data`;
 }
 
 /** Returns the alternative to force, if there is one. */

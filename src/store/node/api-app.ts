@@ -12,12 +12,12 @@ export const ROUTE_HINT = "kvctl's docs/http.md lists the calls";
 
 const SERVICE = 'a node of kvctl, a replicated key-value store';
 const MAIN_ROUTES = {
-  'PUT /kv/KEY': 'write a key at the leader; the JSON body has the member value',
+  'PUT /kv/KEY': 'write a key at the leader; the JSON body has the field value',
   'GET /kv/KEY': 'read a key',
   'DELETE /kv/KEY': 'delete a key at the leader',
   'GET /kv': 'list keys and values',
   'GET /status': 'show the role of this node, the leader and the write quorum',
-  'POST /admin/quorum': 'set the write quorum at the leader; the JSON body has the member write_quorum',
+  'POST /admin/quorum': 'set the write quorum at the leader; the JSON body has the field write_quorum',
   'GET /openapi.json': 'describe all routes, for tools that read OpenAPI',
 };
 

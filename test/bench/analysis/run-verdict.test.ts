@@ -33,7 +33,7 @@ const HEALTHY_RUN = makeBenchRun({ quorums: [3] }).result;
 const RUN_WITH_BUSY_GENERATOR = makeBenchRun({ quorums: [3], busy: { generator: 0.9 } }).result;
 const RUN_WITH_FAILED_WRITES = makeBenchRun({ quorums: [3], failShare: () => 1 }).result;
 const BUSY_GENERATOR_REASON =
-  'quorum=3: the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load';
+  'quorum=3: the load generator was busy more than 80 % of the time, so the latencies may include time spent in kvctl: reduce the load';
 const MISSED_LIMIT_REASON = 'lab quorum=3: expected p(95)<900, got 1010.23';
 
 /** Returns the benchmark with other members of its only row. */
@@ -204,10 +204,10 @@ test('a durability run is in violation if a safe promotion lost a write, else it
     'violation: n2 was promoted safely and lost the acknowledged write 1.1 of "quorum-2-safe-0"',
   );
   expect(durabilityText({ quorums: [2] })).toBe(
-    `${commonStart} expected share of lost writes lies within the 95 % interval at every quorum`,
+    `${commonStart} expected percentage of lost writes lies within the 95 % interval at every quorum`,
   );
   expect(durabilityText({ quorums: [4], lostAlone: 9 })).toBe(
-    `${commonStart} expected share of lost writes lies outside the 95 % interval at quorum 4, as it does in one row of twenty by chance`,
+    `${commonStart} expected percentage of lost writes lies outside the 95 % interval at quorum 4, as it does in one row of twenty by chance`,
   );
   expect(durabilityText({ quorums: [4], lostAlone: 16 })).toBe('inconclusive: 16 of 20 lost is far from the expected 20 %');
 });

@@ -133,7 +133,9 @@ test('of three figures that differ, the headline names two, and the table has al
 
 test('clients that read more make more requests', () => {
   const { headline, screen } = shown({ sweeps: [sweep('read_share', [0.1, 0.8], (value) => ({ readShare: Number(value) }))] });
-  expect(headline).toMatch(/^The throughput rises from [\d.]+ requests\/s at read share 0\.1 to \d+ requests\/s at read share 0\.8\./);
+  expect(headline).toMatch(
+    /^The throughput rises from [\d.]+ requests\/s at read fraction 0\.1 to \d+ requests\/s at read fraction 0\.8\./,
+  );
   expect(screen).toContain('| requests/s |');
 });
 
@@ -184,7 +186,9 @@ test('two steps that sweep the same parameter are compared with each other', () 
 test('failed writes come first, and their mean keeps its mark in the headline, the table and the plot', () => {
   const each = (delay: string): Lab => ({ delay, timeoutMs: 600 });
   const { headline, screen, drawn } = shown({ sweeps: [sweep('delay', ['100', '300-1500'], each)] });
-  expect(headline).toMatch(/^The share of failed writes is 0 of 60 .*\. The mean latency is .*, and \d+ ms \(\?\) at delay 300-1500 ms\.$/);
+  expect(headline).toMatch(
+    /^The percentage of failed writes is 0 of 60 .*\. The mean latency is .*, and \d+ ms \(\?\) at delay 300-1500 ms\.$/,
+  );
   expect(screen).toMatch(/\| 300-1500 \| 36 \| \d+\? \|/);
   expect(drawn).toMatch(/Failed writes and latency by delay.*"text":"\d+\?"/);
 });
@@ -280,7 +284,7 @@ test('harmless stale reads take neither the headline nor the plot from a sweep, 
   const harmless = shown({ sweeps, staleReads: [makeStale({ quorum: 5 }).stale] });
   expect(harmless).toMatchObject({ headline: expect.stringMatching(/^In "sweep", the mean latency rises/), plot: 'latency-vs-delay' });
   const harmful = shown({ sweeps, staleReads: [makeStale().stale] });
-  expect(harmful).toMatchObject({ headline: expect.stringMatching(/^In "stale-1", the share of stale/), plot: 'stale-1-stale-reads' });
+  expect(harmful).toMatchObject({ headline: expect.stringMatching(/^In "stale-1", the percentage of stale/), plot: 'stale-1-stale-reads' });
 });
 
 test('the plot shows the sweep of the headline, and not the timeline of a harmless crash', () => {

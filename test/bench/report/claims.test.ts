@@ -74,7 +74,7 @@ test.each(CASES)('at most 1 in 20 comparisons of $name in $lines equal lines cla
 test.each([
   [[0, 5], [7, 50], '7 of 55 reads were stale.'],
   [[0, 5], [0, 50], 'No read was stale.'],
-  [[0, 50], [15, 50], 'The share of stale reads rises from 0 % to 30 % after "1".'],
+  [[0, 50], [15, 50], 'The percentage of stale reads rises from 0 % to 30 % after "1".'],
 ])('%j and %j stale reads: %s', (first, second, sentence) => {
   const lines = [first, second].map(([stale = 0, reads = 0]) => ({ ...NO_REQUESTS, reads, reads_stale: stale }));
   expect(textOf('stale', lines)).toBe(sentence);
@@ -98,7 +98,7 @@ test.each([
     const [stale = 0, reads = 0] = text.split('/').map(Number);
     return { ...NO_REQUESTS, reads, reads_stale: stale };
   });
-  expect(textOf('stale', lines, arrangement).replace('2.0 %', '2 %')).toBe(`The share of stale reads ${course}`);
+  expect(textOf('stale', lines, arrangement).replace('2.0 %', '2 %')).toBe(`The percentage of stale reads ${course}`);
 });
 
 /** A line, and the least and the greatest value that it allows. */

@@ -19,7 +19,7 @@ const steps = [stepOf('a', 'put', 0, 1)];
 const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: RunResult])[] = [
   [/^Violation: n2 had other data than the leader\.$/, violation(), { ...violation(), verdict: 'ok' }],
   [
-    /^The share of stale reads falls from \d+ % after 0 ms to 0 % after 400 ms\.$/,
+    /^The percentage of stale reads falls from \d+ % after 0 ms to 0 % after 400 ms\.$/,
     run({ sweeps: [], staleReads: [makeStale().stale] }),
     run({}),
   ],

@@ -7,9 +7,13 @@ import { makeBenchRun } from './run-fixture.ts';
 const LIMIT = { step: 'quorum=1', threshold: 'failed==0', got: 0, is_met: true };
 
 test.each([
-  ['bench', [], 'inconclusive: 2 rows are not reliable; the reason is below the latency table'],
+  ['bench', [], 'inconclusive: the latencies that are marked ? are not reliable; the reason is below the latency table'],
   ['bench', [LIMIT], 'ok: the expectation is met'],
-  ['run', [LIMIT], 'inconclusive: the expectation is met, but 2 rows are not reliable; to accept that, add `accept_inconclusive: true`'],
+  [
+    'run',
+    [LIMIT],
+    'inconclusive: the expectation is met, but the latencies that are marked ? are not reliable; to accept that, add `accept_inconclusive: true`',
+  ],
 ] as const)('%s with the expectations %j says: %s', (kind, expectations, text) => {
   const measured = { ...makeBenchRun({ quorums: [1, 2], busy: { generator: 0.9 } }).result, kind, expectations };
   const conclusion = conclude(measured, { isInterrupted: false, error: null }, { failures: kind === 'run', inconclusive: false });

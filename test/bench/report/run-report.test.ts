@@ -232,7 +232,7 @@ test('a sweep with stale reads has their share beside the latency in its headlin
     override: (row) => ({ reads: { ...row.reads!, ...countsAt(row.quorum) } }),
   });
   const document = documentOf(input);
-  expect(document.headline.reason).toBe('The share of stale reads falls from 50 % at quorum 1 to 10 % at quorum 3.');
+  expect(document.headline.reason).toBe('The percentage of stale reads falls from 50 % at quorum 1 to 10 % at quorum 3.');
   expect(/^\| 1 \|.*/m.exec(markdownOf(input))?.[0]).toContain('| 50 % |');
   expect(chartsOf(document)[0]?.alt).toMatch(/^Mean latency of a write: .* Stale reads: 50\.0 % at 1 and 10\.0 % at 3\.$/);
   expect(chartsOf(document).map(({ name }) => name)).toContain('latency-vs-quorum');

@@ -15,7 +15,7 @@ test.each([
 });
 
 test.each(['', '%', '1.1', '101%', '0,5', '-1'])('%j is not a fraction', (text) => {
-  expect(() => share(text)).toThrow('expected a share from 0 to 1');
+  expect(() => share(text)).toThrow('expected a fraction from 0 to 1');
 });
 
 test.each([

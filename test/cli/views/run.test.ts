@@ -96,7 +96,7 @@ test('a scenario lists a missed threshold once with its value, and a met one onl
   expect(printed(makeRun({ sweeps, expectations }).result, 'table', 80, { isWide: true })).toMatch(/^quorum=8 +failed==0 +0 +met$/m);
   expect(text).toContain('Expectations\n✗ p(95)<900 (quorum=3: got 1010.2)\n');
   expect(text).toContain('\nExpectation not met: p(95)<900 at quorum=3, which got 1010.2.\n');
-  expect(text).toContain('not as expected: 1 of 10 expectations is not met\n');
+  expect(text).toContain('not as expected: p(95)<900 is not met\n');
 });
 
 test('a benchmark fits 80 columns with all columns of both tables, and gives the reason why it is inconclusive once', () => {

@@ -13,7 +13,7 @@ async function planOf(scenario: string): Promise<ExperimentPlan> {
 const loadsOf = ({ steps }: ExperimentPlan) => steps.filter((step) => step.kind === 'measure');
 
 test.each<[Step['kind'], string, string, string]>([
-  ['heal', 'heal all', 'heal all: 32 messages dropped', 'heal all: 32 messages dropped'],
+  ['heal', 'heal all', 'heal all: the partition had blocked 32 messages', 'heal all: the partition had blocked 32 messages'],
   ['quorum', 'quorum 2', 'quorum 3 → 2', 'quorum 3 → 2'],
   ['kill', 'kill n4,n5', 'n4 running → stopped, n5 running → stopped', 'kill n4,n5: running → stopped'],
   ['restart', 'restart n4,n5', 'n4, n5 ready again after 9 ms', 'restart n4,n5: ready again after 9 ms'],

@@ -162,7 +162,7 @@ describe('a cluster', () => {
     await kill('lab', ['n1', 'n2'], 'SIGKILL', { home });
     const attempt = restart('lab', ['n2'], { home });
     await expect(attempt).rejects.toMatchObject({ code: 'not_ready', exitCode: 4 });
-    await expect(attempt).rejects.toThrow('a leader, which must be among n1 (stopped)');
+    await expect(attempt).rejects.toThrow('a leader, which must be among n1 (down)');
     expect(statesOf(home)).toEqual(['stopped', 'running', 'running']);
   });
 

@@ -178,7 +178,7 @@ describe('the dashboard', () => {
     await tab.getByRole('button', { name: 'write once' }).click();
     await tab.getByRole('alert').getByText('too few followers').waitFor();
     await tab.locator('[data-quorum="4"]').click();
-    await says(/^n6 is stopped\. Writes now need the remaining 4 followers\./);
+    await says(/^n6 is down\. Writes now need the remaining 4 followers\./);
     await answers('quorum 4');
     await tab.getByRole('button', { name: 'write once' }).click();
     await expect.poll(() => textOf('.command')).toMatch(/kvctl put/);

@@ -70,7 +70,7 @@ test('a key that is pressed before the browser asks for the first picture sets t
 test('the space bar pauses after any click, and “Continue” is there in each view', async () => {
   const page = await open();
   await button(page, 'Kill n4').click();
-  await says(page, /^n4 is stopped/);
+  await says(page, /^n4 is down/);
   await page.keyboard.press('Space');
   await button(page, 'Continue').waitFor();
   expect(await page.locator('[data-node=n4]').getAttribute('aria-label')).toBe('n4, stopped');

@@ -51,7 +51,7 @@ const PAGES: Readonly<Record<string, () => Page>> = {
   'a run with faults, reads, sweeps and stale reads': () => {
     const { marks = [] } = RUNS['faults, reads and a sweep of delays'] ?? {};
     const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '3', '5'] }), singleLoad('crash', { readShare: 0.3 })];
-    return pageOf(makeRun({ marks, sweeps, staleReads: [makeStale().stale] }).input, 'the share of stale reads');
+    return pageOf(makeRun({ marks, sweeps, staleReads: [makeStale().stale] }).input, 'the percentage of stale reads');
   },
   'a judged history': () => {
     const file = new URL('../../history/testdata/split-brain-bad.ndjson', import.meta.url);

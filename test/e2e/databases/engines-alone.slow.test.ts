@@ -183,5 +183,5 @@ expect:
   cut-off: [reads==8, share==1]
 `;
   writeFileSync(file, scenario);
-  expect(await run('run', file, '--no-report', '--wait-timeout', '100s')).toMatch(/^ok: all \d+ expectations are met/m);
+  expect(await run('run', file, '--no-report', '--wait-timeout', '100s')).toMatch(/^ok: all expectations are met/m);
 });

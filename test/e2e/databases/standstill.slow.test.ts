@@ -214,7 +214,7 @@ const CASES: Readonly<Record<string, (context: TestContext) => Promise<void>>> =
     const { exitCode, stdout, stderr } = await command.ended;
     expect([0, 5], stdout + stderr).toContain(exitCode);
     const leftOut = summary().chaos?.faults.filter(({ began_ms: beganMs }) => beganMs === null) ?? [];
-    expect(new Set(leftOut.map(({ effect }) => /kvctl stood still/.test(effect)))).toEqual(new Set([true]));
+    expect(new Set(leftOut.map(({ effect }) => /kvctl was suspended/.test(effect)))).toEqual(new Set([true]));
     expect(stdout).not.toContain('--for');
   },
 

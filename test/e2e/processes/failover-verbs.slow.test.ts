@@ -36,7 +36,9 @@ test('a leader that is cut off or killed is replaced, and put finds its successo
   // Two of four nodes cannot replace a leader, so there is nothing to wait for.
   expect(failed.stderr).not.toContain('waiting until');
   expect(await run('status')).toContain(cause);
-  await expect.poll(async () => (await status()).failover?.waiting_for).toMatch(/^2 of the 3 nodes of a majority answer/);
+  await expect
+    .poll(async () => (await status()).failover?.waiting_for)
+    .toMatch(/^only 2 of \d nodes responded, but a majority of 3 is needed/);
   await run('restart', led.leader as string);
   expect(await run('get', 'greeting')).toBe('hello\n');
 });

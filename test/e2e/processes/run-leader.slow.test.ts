@@ -108,6 +108,6 @@ test('a node that takes over without asking what the others have loses writes, a
 test('a forced promotion without a majority is advised to bring nodes back, and not to use force', async () => {
   const { exitCode, stderr } = await run('steps: [{ kill: [n1, n3] }, { promote: { node: n2, force: true } }]');
   expect(exitCode).toBe(4);
-  expect(stderr).toContain('2 of the 3 nodes of a majority answer; missing: n1, n3');
+  expect(stderr).toContain('responded, but a majority of 3 is needed; missing: n1, n3');
   expect(stderr).not.toContain('force: true');
 });

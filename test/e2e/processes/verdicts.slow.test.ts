@@ -79,7 +79,7 @@ accept_inconclusive: true`,
     'half: reads_failed==0 is met because the load has no reads',
     'compared: missing==0 leaves out the data of n3, which kvctl could not compare',
     'failing: lost==0 says nothing, because no write was acknowledged',
-    'reads: the figures leave out n3, where every read failed',
+    'reads: the results leave out n3, where every read failed',
   ]);
   expect(stdout).not.toContain('All is well');
 });

@@ -147,8 +147,8 @@ test.for([
   [0, {}, null],
   [1, { leader: null, away: { n1: 'stopped' } }, null],
   [1, { leader: 'n2', away: { n1: 'stopped' } }, 'n2 as its last leader, but the text assumes n1 as its last leader'],
-  [0, { leader: null, away: { n1: 'stopped' } }, 'n1 stopped, but the text assumes no stopped node'],
-  [0, { away: { n3: 'paused' } }, 'n3 paused, but the text assumes no paused node'],
+  [0, { leader: null, away: { n1: 'stopped' } }, 'n1 down, but the text assumes no node down'],
+  [0, { away: { n3: 'paused' } }, 'n3 paused, but the text assumes no node paused'],
   [0, { away: { n3: 'cut off' } }, 'a partition, but the text assumes no partition'],
   [0, { quorum: 4 }, 'quorum 4, but the text assumes quorum 1'],
   [

@@ -16,7 +16,7 @@ test('each thing that happens to the cluster is told in a sentence', () => {
     'A write waits for 3 of 5 followers: … ms on average. The delays alone take … ms of it; kvctl adds … ms.',
     'A write waits for 5 of 5 followers: … ms on average. The delays alone take … ms of it; kvctl adds … ms.',
     'Every write fails: 5 followers must store it, and only 4 can. Restart n6, or lower the quorum to 4.',
-    'n6 is stopped. Writes now need the remaining 4 followers. If one more fails, every write fails.',
+    'n6 is down. Writes now need the remaining 4 followers. If one more fails, every write fails.',
     'n6 is unreachable. Writes now need the remaining 4 followers. If one more fails, every write fails.',
     'A write waits for 4 of 5 followers: about … ms expected. The first writes are in transit.',
     'A write waits for 4 of 5 followers: … ms on average. The delays alone take … ms of it; kvctl adds … ms.',
@@ -24,7 +24,7 @@ test('each thing that happens to the cluster is told in a sentence', () => {
     'A write waits for 2 of 5 followers: about … ms expected. The first writes are in transit.',
     'No leader: every write fails. Restart n1. The other nodes are asked whether one of them can lead.',
     'No leader: every write fails. Promote another node, or restart n1. With 5 of 6 nodes available, no acknowledged write is lost.',
-    'n3 leads now, and no acknowledged write was lost. n1 is stopped. When it is available again, it follows, and rolls back the writes that no other node had.',
+    'n3 leads now, and no acknowledged write was lost. n1 is down. When it is available again, it follows, and rolls back the writes that no other node had.',
   ]);
 });
 

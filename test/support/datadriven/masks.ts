@@ -18,7 +18,7 @@ export const MEASURED: readonly Mask[] = [
   ['time', /(?<=quorum;dur=|"replication_latencies":\[)[\d.]+/g],
   ['host', /(?<="host": ")[^"]*/g],
   ['id', /[\da-f]{8}-[\da-f-]{27}|(?<=checkkey)[\da-f]+/g],
-  ['number', /(?<=pid |"pid": ?)[1-9]\d*|\d+ messages?(?= dropped)|(?<=^seed \d+ of the random delays, used for )\d+ writes?/gm],
+  ['number', /(?<=pid |"pid": ?)[1-9]\d*|(?<=had blocked )\d+ messages?|(?<=^seed \d+ of the random delays, used for )\d+ writes?/gm],
 ];
 
 /** The versions of writes, if they depend on what happened at the same time. */

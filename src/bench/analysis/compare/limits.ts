@@ -32,7 +32,7 @@ export function parseLimit(text: string, option: Limit['option'] = '--fail-on'):
   if (figure !== undefined) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
   const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map((each) => each.name)].join(', ');
   const examples = `"p(95) ${ownOperator} 10%" or "mean{quorum=3} ${ownOperator} 20ms"`;
-  return fail(`expected a limit like ${examples}, of one of ${names} (shares in % only), got ${jsonStart(text)}`);
+  return fail(`expected a limit like ${examples}, of one of ${names} (failed and lost writes in % only), got ${jsonStart(text)}`);
 }
 
 export interface LimitResult {

@@ -56,6 +56,7 @@ const RATE = { noun: 'throughput', subject: 'the throughput', title: 'Throughput
 const ENTRIES = {
   lost: {
     names: ['lost'],
+    headings: ['lost'],
     meaning: 'number of acknowledged writes of the whole load that are [known to be lost](verdicts.md#lost-writes) at its end',
     column: 'lost',
     covers: 'lost_writes',
@@ -82,7 +83,7 @@ const ENTRIES = {
     ...HARMFUL_SHARE,
     value: (evidence) => failedWrites(toMeasurement(evidence.row))?.value ?? null,
     noun: 'failed writes',
-    subject: 'the share of failed writes',
+    subject: 'the percentage of failed writes',
     title: 'Failed writes',
     axis: 'writes that failed, %',
     countText: ({ hits, trials }) => `${hits} of ${count(trials, 'write')} failed`,
@@ -91,7 +92,8 @@ const ENTRIES = {
   },
   outage: {
     names: ['gap'],
-    meaning: 'longest time without a successful write',
+    headings: ['write outage', 'longest outage'],
+    meaning: 'longest outage (downtime): the longest time without a successful write',
     source: 'commits',
     column: 'gap_ms',
     whenSlow: 'higher',
@@ -115,7 +117,7 @@ const ENTRIES = {
     ...HARMFUL_SHARE,
     value: (evidence) => failedReads(toMeasurement(evidence.row))?.value ?? 0,
     noun: 'failed reads',
-    subject: 'the share of failed reads',
+    subject: 'the percentage of failed reads',
     title: 'Failed reads',
     axis: 'reads that failed, %',
     countText: ({ hits, trials }) => `${hits} of ${count(trials, 'read')} failed`,
@@ -124,13 +126,14 @@ const ENTRIES = {
   },
   stale: {
     names: ['reads_stale_share'],
+    headings: ['stale reads'],
     meaning: 'fraction of the successful reads that were stale',
     ...STALE_READS,
     ...HARMFUL_SHARE,
     value: (evidence) => staleReads(toMeasurement(evidence.row))?.value ?? null,
     bound: (evidence) => staleReads(toMeasurement(evidence.row))?.bound ?? null,
     noun: 'stale reads',
-    subject: 'the share of stale reads',
+    subject: 'the percentage of stale reads',
     title: 'Stale reads',
     axis: 'reads that missed an acknowledged write, %',
     countText: ({ hits, trials }) => `${hits} of ${count(trials, 'read')} ${hits === 1 ? 'was' : 'were'} stale`,
@@ -140,6 +143,7 @@ const ENTRIES = {
   },
   throughput: {
     names: ['rate'],
+    headings: ['writes/s'],
     meaning: 'acknowledged writes per second',
     source: 'commits',
     column: 'writes_per_s',
@@ -168,6 +172,7 @@ const ENTRIES = {
   },
   latency: {
     names: ['mean', 'avg'],
+    headings: ['mean'],
     meaning: 'mean latency',
     source: 'commits',
     column: 'avg_latency_ms',
@@ -186,7 +191,8 @@ const ENTRIES = {
   },
   lag: {
     names: ['lag_max'],
-    meaning: 'greatest age of a write that any follower lacked, even one that was down; it can be a [lower bound](#reads-and-lag)',
+    headings: ['max lag'],
+    meaning: 'greatest replication lag of any follower, even of one that was down; it can be a [lower bound](#how-the-lag-is-measured)',
     column: 'lag_max_ms',
     needs: 'followers, and a leader that reports their lag during the whole load',
     whenSlow: 'higher',
@@ -208,6 +214,7 @@ const ENTRIES = {
   },
   readLatency: {
     names: ['reads_mean'],
+    headings: ['read mean'],
     meaning: 'mean latency of reads',
     source: 'commits',
     column: 'reads_avg_latency_ms',

@@ -29,9 +29,18 @@ const REPLICATION_TIME = { ...OF_TRACE, whenSlow: 'higher', whyPartial: missingC
 const SETTLED_SOONER: Bound = { side: 'upper', doubt: 'whether the followers were in sync before kvctl read them' };
 
 export const ROW_METRICS: readonly RowMetric[] = [
-  { names: ['n'], meaning: 'number of writes', source: 'counts', column: 'requests', better: 'more', value: ({ row }) => row.requests },
+  {
+    names: ['n'],
+    headings: ['writes'],
+    meaning: 'number of writes',
+    source: 'counts',
+    column: 'requests',
+    better: 'more',
+    value: ({ row }) => row.requests,
+  },
   {
     names: ['failed'],
+    headings: ['failed'],
     meaning: 'number of failed writes',
     source: 'counts',
     column: 'fails',
@@ -43,6 +52,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   REPORTED_METRICS.failed,
   {
     names: ['ok'],
+    headings: ['ok'],
     meaning: 'number of acknowledged writes',
     source: 'counts',
     column: 'successes',
@@ -53,6 +63,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   REPORTED_METRICS.latency,
   {
     names: ['med', 'median'],
+    headings: ['median'],
     meaning: 'median latency',
     source: 'commits',
     column: 'median_latency_ms',
@@ -70,6 +81,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['max'],
+    headings: ['max'],
     meaning: 'highest latency',
     source: 'commits',
     column: 'max_latency_ms',
@@ -79,6 +91,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['p'],
+    headings: ['p95', 'p99', 'p99.9'],
     hasArgument: true,
     meaning: 'a percentile of the latency, for example `p(99.9)`',
     source: 'commits',
@@ -94,6 +107,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   REPORTED_METRICS.throughput,
   {
     names: ['model'],
+    headings: ['model'],
     meaning: 'mean latency that the distributions of the delays predict',
     column: 'model_ms',
     ...SIMULATED_LATENCY,
@@ -101,13 +115,14 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['floor'],
-    meaning: 'mean latency that the sampled delays alone cause',
+    meaning: 'mean latency that the delays of this run cause, without any overhead',
     column: 'floor_ms',
     ...SIMULATED_LATENCY,
     value: ({ row }) => row.floor_ms,
   },
   {
     names: ['overhead'],
+    headings: ['overhead'],
     meaning: "mean of the writes' overheads",
     column: 'overhead_mean_ms',
     ...LATENCY,
@@ -115,6 +130,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['overhead_p99'],
+    headings: ['overhead p99'],
     meaning: "99th percentile of the writes' overheads",
     column: 'overhead_p99_ms',
     ...LATENCY,
@@ -122,6 +138,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['replication'],
+    headings: ['replication'],
     meaning: 'mean replication time, from the moment when the leader accepts a write until a follower confirms it',
     column: 'replication_mean_ms',
     ...REPLICATION_TIME,
@@ -130,6 +147,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['replication_p95'],
+    headings: ['replication p95'],
     meaning: '95th percentile of the replication times',
     column: 'replication_p95_ms',
     ...REPLICATION_TIME,
@@ -145,7 +163,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['settle'],
-    meaning: 'time after the load until all followers were in sync',
+    headings: ['all in sync after'],
+    meaning: 'time from the end of the load until all followers were in sync',
     column: 'settle_ms',
     whenSlow: 'higher',
     value: ({ row }) => row.settle_ms,
@@ -169,6 +188,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   REPORTED_METRICS.outage,
   {
     names: ['level'],
+    headings: ['in sync'],
     meaning: 'number of followers that were in sync at the last acknowledgement',
     column: 'replicas_match_at_last_ack',
     better: 'more',
@@ -177,6 +197,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['reads'],
+    headings: ['reads'],
     meaning: 'number of reads',
     source: 'commits',
     column: 'reads_requests',
@@ -185,6 +206,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['reads_failed'],
+    headings: ['failed reads'],
     meaning: 'number of failed reads',
     source: 'commits',
     column: 'reads_fails',
@@ -225,6 +247,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['unreplicated'],
+    headings: ['unreplicated'],
     meaning: 'number of failed writes that a database reported as committed without their copies',
     column: 'unreplicated',
     isMeasured: hasWrites,

@@ -12,9 +12,10 @@ const MODEL = 'successful reads, and neither simulated loss nor a slow disk';
 
 /** Of the reads at one time after the acknowledgement, and of the writes of their step. */
 export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'writes' | 'failed'>>[] = [
-  { names: ['reads'], meaning: 'number of successful reads', better: 'more', value: ({ reads }) => reads },
+  { names: ['reads'], headings: ['reads'], meaning: 'number of successful reads', better: 'more', value: ({ reads }) => reads },
   {
     names: ['stale'],
+    headings: ['missed the write'],
     meaning: 'number of reads that returned an older value than the acknowledged one',
     share: 'share',
     omitsFailed: 'reads',
@@ -23,6 +24,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   // A read that is sent late is less often stale.
   {
     names: ['share'],
+    headings: ['share'],
     meaning: 'fraction of the reads that were stale',
     unit: 'share',
     omitsFailed: 'reads',
@@ -32,6 +34,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
   {
     names: ['model'],
+    headings: ['model'],
     meaning: 'the fraction that the delays predict',
     unit: 'share',
     needs: MODEL,
@@ -56,7 +59,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
   {
     names: ['failed_share'],
-    meaning: 'fraction of these writes that failed',
+    meaning: 'fraction of the writes of the step that failed',
     unit: 'share',
     covers: 'failed_writes',
     value: ({ failed = 0, writes }) => (writes ? failed / writes : null),
@@ -130,8 +133,12 @@ export type WaitMetrics = Readonly<Record<'lag_records' | 'lag_ms' | 'up' | 'str
 const LEADER_PHASES = ['open', 'looking', 'fencing', 'installing', 'deposed', 'none'];
 
 export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
-  { names: ['lag_records'], meaning: 'how many writes the slowest follower is behind', value: (seen) => seen.lag_records },
-  { names: ['lag_ms'], meaning: 'age of the oldest write that a follower lacks', value: (seen) => seen.lag_ms },
+  {
+    names: ['lag_records'],
+    meaning: 'replication lag in writes: how many writes the slowest follower is behind',
+    value: (seen) => seen.lag_records,
+  },
+  { names: ['lag_ms'], meaning: 'replication lag in ms: the age of the oldest write that a follower lacks', value: (seen) => seen.lag_ms },
   { names: ['up'], meaning: 'number of followers that respond to the leader', better: 'more', value: (seen) => seen.up },
   {
     names: ['streaming'],

@@ -39,7 +39,7 @@ export function hasPercentage(text: string): boolean {
 export function percentageError(typed: string, vocabulary: Vocabulary): string {
   const counts = vocabulary.filter(({ share }) => share !== undefined).map(({ names }) => names[0]);
   if (counts.length === 0) return percentageError(typed, ROW_METRICS);
-  const accepted = `only ${counts.join(', ')} and the shares accept one, as in ${counts[0]}<1%`;
+  const accepted = `only ${counts.join(', ')} and the fractions accept one, as in ${counts[0]}<1%`;
   return `expected a number instead of a percentage, got ${jsonStart(typed)}: ${accepted}`;
 }
 

@@ -22,6 +22,8 @@ export interface Threshold {
 export interface Term {
   /** Its name, followed by its synonyms. */
   readonly names: readonly [string, ...string[]];
+  /** The headings of the columns that show it in tables. They lead a user to its name, but are not accepted in a threshold. */
+  readonly headings?: readonly string[];
   /** True for `p`, as in `p(95)`. */
   readonly hasArgument?: true;
   /** Its possible values from the best to the worst, if it is a word and not a number. */
@@ -114,7 +116,7 @@ function mistakeIn({ left, operator, right }: Comparison, vocabulary: Vocabulary
 
 /** Does the same for one side of a comparison of numbers. */
 function mistakeOf(expression: Expression, vocabulary: Vocabulary): string | null {
-  const figure = `a figure among ${describeVocabulary(vocabulary)}`;
+  const figure = `a metric among ${describeVocabulary(vocabulary)}`;
   switch (expression.type) {
     case 'Literal':
       return typeof expression.value === 'number' ? null : figure;

@@ -68,7 +68,10 @@ const OVERLOADS = {
   machine_busy: ['other programs kept the processors busy, which may have slowed the writes', 'run it again on an idle machine'],
   short_delays: ['the overhead of a write is more than a fifth of the simulated wait for followers', 'use longer delays'],
   leader_busy: ['the leader was busy more than 80 % of the time, so writes may have queued', 'reduce the load'],
-  generator_busy: ['the load generator was busy more than 80 % of the time, so it may have measured itself', 'reduce the load'],
+  generator_busy: [
+    'the load generator was busy more than 80 % of the time, so the latencies may include time spent in kvctl',
+    'reduce the load',
+  ],
 } as const;
 const QUEUED = 'the clients saturate the processors, so the latency includes their queue: use fewer clients, or longer delays';
 

@@ -41,7 +41,8 @@ const FAILED_REQUESTS: Consequence = {
   acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive'],
 };
 
-const TABLE: Readonly<Record<FindingKind, Consequence>> = {
+/** A test compares docs/exit-codes.md with this table. */
+export const CONSEQUENCES: Readonly<Record<FindingKind, Consequence>> = {
   wrong_data: { verdict: 'violation', acceptedBy: [] },
   lost_writes: { verdict: 'violation', acceptedBy: ['threshold', 'unprotected'] },
   interrupted: { verdict: 'interrupted', acceptedBy: [] },
@@ -74,18 +75,18 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
 export function decide(found: readonly Finding[], policy: Policy): Decision {
   const findings = found.toSorted(worstFirst).map((finding) => {
     const inEachRow = finding.continues === undefined ? [finding] : [finding, { ...finding, row: finding.continues }];
-    const rule = TABLE[finding.kind].acceptedBy.find((name) => inEachRow.some((each) => RULES[name](each, policy, found)));
+    const rule = CONSEQUENCES[finding.kind].acceptedBy.find((name) => inEachRow.some((each) => RULES[name](each, policy, found)));
     return rule === undefined ? finding : { ...finding, accepted_by: rule };
   });
   const [worst] = decidingFindings(findings);
   if (worst === undefined) return { verdict: 'ok', findings };
-  const { verdict, inScenario = verdict } = TABLE[worst.kind];
+  const { verdict, inScenario = verdict } = CONSEQUENCES[worst.kind];
   return { verdict: policy.isScenario ? inScenario : verdict, findings };
 }
 
 /** Returns the findings that keep a run from passing, the worst first. */
 export function openFindings(findings: readonly Finding[]): Finding[] {
-  return findings.filter(({ kind, accepted_by: rule }) => rule === undefined && TABLE[kind].verdict !== 'ok').sort(worstFirst);
+  return findings.filter(({ kind, accepted_by: rule }) => rule === undefined && CONSEQUENCES[kind].verdict !== 'ok').sort(worstFirst);
 }
 
 /** Returns the open findings of the worst kind. */

@@ -181,7 +181,7 @@ function describeSuccess(run: Measured): string {
   if (durability !== null) {
     const safe = durability.results.reduce((sum, row) => sum + row.safe.trials, 0);
     const outside = durability.results.filter((row) => row.alone.is_expected === false).map(({ quorum }) => quorum);
-    const start = `none of ${safe} safe promotions lost an acknowledged write; for unsafe promotions, the expected share of lost writes`;
+    const start = `none of ${safe} safe promotions lost an acknowledged write; for unsafe promotions, the expected percentage of lost writes`;
     if (outside.length === 0) return `${start} lies within the 95 % interval at every quorum`;
     return `${start} lies outside the 95 % interval at quorum ${outside.join(', ')}, as it does in one row of twenty by chance`;
   }

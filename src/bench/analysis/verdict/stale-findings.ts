@@ -16,6 +16,6 @@ export function staleFindings(step: StaleReads, reads: readonly StaleRead[], dow
     findings.push(...failedRequests({ step: name, row: point.row }, 'read', sent.length - point.reads, sent.length));
   }
   if (absent.length > 0)
-    findings.push(findingAt(wholeStep(name), 'unchecked', `the figures leave out ${list(absent)}, where every read failed`));
+    findings.push(findingAt(wholeStep(name), 'unchecked', `the results leave out ${list(absent)}, where every read failed`));
   return findings;
 }

@@ -16,7 +16,7 @@ export function statedExpectations(run: Checked): ExpectationResult[] {
   return run.expectations.filter((each) => checkingStepOf(each, run) === null);
 }
 
-/** Returns `the expectation is met` or `all 3 expectations are met`. */
+/** Gives no number, because a threshold of the file is judged once for each row that it selects. */
 export function describeMet(expectations: number): string {
-  return expectations === 1 ? 'the expectation is met' : `all ${expectations} expectations are met`;
+  return expectations === 1 ? 'the expectation is met' : 'all expectations are met';
 }

@@ -25,7 +25,7 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
     points: meansOf(measured),
   }));
   const model = first.measured.flatMap(({ x, model_ms }) => (model_ms === null ? [] : [{ x, ms: model_ms }]));
-  const all: Series[] = [{ label: 'delays alone', color: COLORS.model, style: 'dashed', points: model }, ...series];
+  const all: Series[] = [{ label: 'model', color: COLORS.model, style: 'dashed', points: model }, ...series];
   const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.ms)))}`).join('; ');
   const unreliable = series.flatMap(({ points, color }) => points.filter(({ mark }) => mark).map((point) => ({ ...point, color })));
   const caveat = unreliable.length === 0 ? '' : ` · ${CAVEAT_MARK} or a hollow point: not reliable`;

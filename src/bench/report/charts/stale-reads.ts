@@ -90,7 +90,7 @@ function sharesChart(name: string, points: readonly PlacedPoint[], { title, clus
   const series: Series[] = [...measured, { label: 'model', color: COLORS.model, style: 'dashed', points: predicted }];
   const highest = Math.max(...points.flatMap((point) => [point.share, point.ci95?.[1] ?? 0, point.model ?? 0]));
   const top = Math.min(1, roundUp(highest));
-  const y = onAxis('ms', [0, top], { title: 'share of reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
+  const y = onAxis('ms', [0, top], { title: 'reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
   const places = points.map(({ x }) => x);
   const described = byLabel.map(([label, own]) => `${label}: ${own.map(describePoint).join(', ')}`);
   return chart(name, {

@@ -30,8 +30,9 @@ export interface SeriesInput extends Pick<ReportInput, 'environment' | 'startedA
 const METHOD: Terms = {
   Series: 'the same plan, run several times with successive seeds, so that each run draws other delays. Each run has its own report.',
   Mean: 'the mean of the mean latencies of the runs. Failed and stale requests are added up, and the lag is the greatest of all runs.',
-  '95 % interval': 'how far a mean or a stale share may be from that of very many runs. It is calculated from the runs with Student’s t.',
-  Model: 'expected latency from the delays alone: the mean of the k-th smallest of N delays, one per follower.',
+  '95 % interval':
+    'how far a mean or a percentage of stale reads may be from that of very many runs. It is calculated from the runs with Student’s t.',
+  Model: 'the latency that the delays predict: the mean of the k-th smallest of N delays, one per follower.',
 };
 
 export function seriesDocument(input: SeriesInput): ReportDocument {

@@ -14,7 +14,7 @@ import { conditionColumn, titleWithCluster } from '../captions.ts';
 import { figureCell } from '../figure-text.ts';
 import { BOUND_NOTE, durationText, figure, latencyCell, short, tenths } from '../format.ts';
 import { lostCell } from '../tables/columns.ts';
-import { awayNotes } from '../tables/figure-notes.ts';
+import { lagCellNotes } from '../tables/figure-notes.ts';
 import { loadNotes } from '../tables/latency-tables.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
 import { notableFigures } from './differing-figures.ts';
@@ -162,7 +162,7 @@ export function loadTable(loads: readonly LabelledLoad[], named: readonly Report
   const lines = loadLines(loads);
   const values = shownColumns(lines, named).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
-  const ofLag = values.some(({ figure: own }) => own === 'lag') ? awayNotes(lines.map(({ lag }) => lag)) : [];
+  const ofLag = values.some(({ figure: own }) => own === 'lag') ? lagCellNotes(lines.map(({ lag }) => lag)) : [];
   const notes = [...actionNotes(lines), ...markNotes(lines), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(lines)];
   const atStart = sharedConditions(loads);
   const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
@@ -242,7 +242,7 @@ function outagesCell({ outages, phase, load }: LoadLine): string | null {
   if (lengths.length > 0) return lengths.join(', ');
   const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
     phase !== null && first < phase && (last === null || last > phase);
-  return load.timeline?.outages.some(coversPhase) ? 'ongoing' : null;
+  return load.timeline?.outages.some(coversPhase) ? 'continues' : null;
 }
 
 /** For a sweep whose phases have no lines, names its actions, and says where the phases are. A failover is no action, and its time differs between the rows. */

@@ -125,7 +125,7 @@ function tableByTime(labels: readonly Column[], rows: readonly StaleRow[], times
   const percentage = (share: number | null): string | null => (share === null ? null : figure(share * 100));
   if (times.length > 1) {
     const shares = times.map((afterMs) => pointColumn(`${afterMs}`, 'ms', afterMs, ({ share }) => percentage(share)));
-    return tableOf([...labels, ...shares], rows, ['Share in %, by the time after the acknowledgement.', `Cluster: ${cluster}.`]);
+    return tableOf([...labels, ...shares], rows, ['Stale reads in %, by the time after the acknowledgement.', `Cluster: ${cluster}.`]);
   }
   const [afterMs = 0] = times;
   const figures = [

@@ -11,7 +11,7 @@ import type { LossCount, QuorumTradeoffs, ReadResult } from '../../analysis/sche
 import { figureCell, staleShare } from '../figure-text.ts';
 import { lagWithNode, latencyCell, signed } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
-import { awayNotes } from './figure-notes.ts';
+import { lagCellNotes } from './figure-notes.ts';
 import type { ColumnDefinition } from './table.ts';
 
 /** A line of a table. A forecast has no measured `row`, and only a sweep of several quorums has a `tradeoff`. */
@@ -319,7 +319,7 @@ function hasReads(holds: (row: SweptRow) => boolean = () => true): (facts: Table
 
 /** Returns the notes that the column of the lag needs; none if the table lacks it. */
 export function lagNotes(facts: TableFacts): string[] {
-  return showsLag(facts) ? awayNotes(facts.lines.map(({ row }) => greatestLag(row?.lag))) : [];
+  return showsLag(facts) ? lagCellNotes(facts.lines.map(({ row }) => greatestLag(row?.lag))) : [];
 }
 
 function showsLag(facts: TableFacts): boolean {

@@ -28,7 +28,7 @@ export function enginesTable(sweeps: readonly BenchResult[], system?: string): T
       };
     }),
     {
-      heading: 'delays alone',
+      heading: 'model',
       isNumber: true,
       priority: 'high',
       value: (quorum) => latencyCell(rows.find((row) => row.quorum === quorum && row.model_ms !== null)?.model_ms),

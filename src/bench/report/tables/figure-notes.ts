@@ -4,6 +4,8 @@ import type { PeakLag } from '../../analysis/followers/lag.ts';
 import type { Row } from '../../analysis/schemas/result-schema.ts';
 import { lagText } from '../format.ts';
 
+const UNSEEN_LAG = '≥0 ms';
+
 const MAX_LISTED = 3;
 
 export function rampDownNotes(rows: readonly Row[]): string[] {
@@ -18,8 +20,15 @@ export function correlationNotes(rows: readonly Row[]): string[] {
   return [`The mean has no interval${where(marked, rows)}: slow writes followed each other, so repeat the run.`];
 }
 
+/** Returns the notes that explain the cells of the column `max lag`. */
+export function lagCellNotes(peaks: readonly (PeakLag | undefined)[]): string[] {
+  const hasUnseenLag = peaks.some((peak) => peak !== undefined && lagText(peak) === UNSEEN_LAG);
+  const unseen = `A lag of ${UNSEEN_LAG} means that no poll saw a lag. A follower may have lagged between two polls.`;
+  return [...awayNotes(peaks), ...(hasUnseenLag ? [unseen] : [])];
+}
+
 /** Names the followers whose lags are long because of a fault. In a cell, the name would push the column off a narrow terminal. */
-export function awayNotes(peaks: readonly (PeakLag | undefined)[]): string[] {
+function awayNotes(peaks: readonly (PeakLag | undefined)[]): string[] {
   const ofAway = peaks.flatMap((peak) => (peak?.away !== undefined && peak.max_ms ? peak : []));
   return [...Map.groupBy(ofAway, ({ node, away }) => `${node}, which was ${away}`)].map(([follower, own]) => {
     const lags = [...new Set(own.map((peak) => `${lagText(peak)}`))];

@@ -8,7 +8,7 @@ import { AT_LEADER, type OlderValues } from '../../analysis/schemas/sweep-schema
 import { explainCaveats } from '../explain/load.ts';
 import { factsOf } from '../sweep-analysis.ts';
 
-/** A load begins with all followers in sync. After this many times the lag, that beginning lowers the stale share only a little. */
+/** A load begins with all followers in sync. After this many times the lag, that beginning lowers the percentage of stale reads only a little. */
 const MIN_DURATION_PER_LAG = 4;
 
 interface ReadingRow {
@@ -61,12 +61,12 @@ function shortLoadNote({ row, workload, option }: ReadingRow): string | null {
   const readNodes = new Set(row.reads_by_node?.map(({ node }) => node));
   const lagMs = greatestLag(row.lag?.filter(({ node }) => readNodes.has(node)))?.max_ms ?? 0;
   if ((row.reads?.span_ms ?? Number.POSITIVE_INFINITY) >= MIN_DURATION_PER_LAG * lagMs) return null;
-  return `A load was too short for its lag, which lowers the stale share: use a longer ${option('duration')}.`;
+  return `A load was too short for its lag, which lowers the percentage of stale reads: use a longer ${option('duration')}.`;
 }
 
 function ownWritesNote({ row, workload, option }: ReadingRow): string | null {
   if (workload.loop === 'open' || !row.reads?.stale || !readsCanMissWrites(row, workload)) return null;
-  return `Each client reads right after its own write, which raises the stale share: set ${option('rate')}.`;
+  return `Each client reads right after its own write, which raises the percentage of stale reads: set ${option('rate')}.`;
 }
 
 function readsCanMissWrites(row: Row, workload: Workload): boolean {

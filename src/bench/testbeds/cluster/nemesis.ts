@@ -68,7 +68,7 @@ export class Nemesis {
     const { victims } = fault;
     const keep = (beganMs: number | null, endedMs: number | null, effect: string, tookEffect: boolean): void => {
       const stillMs = tookEffect ? 0 : this.#stillMsAround(episode);
-      const standstill = `kvctl stood still for ${formatMs(stillMs)}, as when the machine sleeps`;
+      const standstill = `kvctl was suspended for ${formatMs(stillMs)}, as when the machine sleeps`;
       this.faults.push({
         kind: fault.kind,
         text: fault.text,

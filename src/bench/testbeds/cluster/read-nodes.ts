@@ -3,7 +3,7 @@
 import { type Cluster, commandsFor } from '../../../cluster/inspect/cluster-ref.ts';
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { inspectNodes } from '../../../cluster/inspect/node-reports.ts';
-import { bringBack } from '../../../cluster/model/diagnosis.ts';
+import { bringBack, stateName } from '../../../cluster/model/diagnosis.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -54,6 +54,6 @@ async function describeHalted(cluster: Cluster, nodes: readonly NodeAddress[]): 
   const meant = inspected.filter(({ id }) => nodes.some((node) => node.id === id));
   const halted = meant.flatMap(({ id, process }) => (process === 'stopped' || process === 'paused' ? { id, condition: process } : []));
   if (halted.length === 0) return null;
-  const finding = halted.map(({ id, condition }) => `${id} is ${condition}`).join(', ');
+  const finding = halted.map(({ id, condition }) => `${id} is ${stateName(condition)}`).join(', ');
   return `${finding}: ${formatPlans([bringBack(halted)], commandsFor(cluster))}`;
 }

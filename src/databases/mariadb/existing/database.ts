@@ -150,7 +150,7 @@ export class MariadbDatabase implements ExternalDatabase {
     if (!isConcurrent && this.#hasNotApplied(id)) return `${id} did not apply the writes of the run, without which kvctl cannot time it`;
     const ownMs = this.#survey.replicas.find((each) => each.id === id)?.replica.roundTripMs ?? 0;
     if (shortestLagMs - ownMs > Math.max(DETOUR.ms, DETOUR.share * ownMs))
-      return `kvctl reaches ${id} faster than the commits do, so it cannot time the way back to the primary`;
+      return `kvctl reaches ${id} faster than the commits do, so it cannot measure the time of its response to the primary`;
     return isConcurrent ? 'polling the replicas cannot time several writes at once' : undefined;
   }
 

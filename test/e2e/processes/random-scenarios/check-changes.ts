@@ -19,7 +19,7 @@ interface RawValue extends Place {
 
 const OPENING = /^(?:in "([\w-]+)")? ?((?:at|after|in) .*?)?, (?=the |no read|at least|\d+ of )/;
 const METRIC =
-  /^the (share of (?:stale reads|failed writes|failed reads)|throughput|mean latency of a read|mean latency of a write|mean latency|greatest lag) (.*)$/;
+  /^the (percentage of (?:stale reads|failed writes|failed reads)|throughput|mean latency of a read|mean latency of a write|mean latency|greatest lag) (.*)$/;
 /** Follows a comparison, and names the other series in which the metric differs. */
 const ELSEWHERE = /^(?:it also changes|the rows also differ) (?:at|after|in) /;
 const COUNT = /^(?:at least )?(\d+) of (\d+) (?:(write|read)s? failed|reads? w(?:as|ere) stale)(.*)$/;
@@ -85,10 +85,10 @@ function loadValues(subject: string, lines: readonly TableLine[], run: RawRun): 
   const values = lines.flatMap(({ load, writes, reads, lag, ...place }, index): RawValue | RawValue[] => {
     if (subject === 'greatest lag')
       return { ...place, index, value: peakOf(lag), isSaid: (text) => isPeak(text, lag) && !isOfDownNode(load) };
-    if (subject === 'share of stale reads')
+    if (subject === 'percentage of stale reads')
       return shareValue([staleAmong(reads, load, run), reads.length - failuresIn(reads)], place, index);
-    if (subject === 'share of failed writes') return shareValue([failuresIn(writes), writes.length], place, index);
-    if (subject === 'share of failed reads') return shareValue([failuresIn(reads), reads.length], place, index);
+    if (subject === 'percentage of failed writes') return shareValue([failuresIn(writes), writes.length], place, index);
+    if (subject === 'percentage of failed reads') return shareValue([failuresIn(reads), reads.length], place, index);
     const metrics: Readonly<Record<string, () => number>> = {
       throughput: () => throughputOf(load),
       requests: () => (1000 * (load.requests.length - failuresIn(load.requests))) / endOf(load.requests),
@@ -108,10 +108,10 @@ function isOfDownNode({ down, events, lag }: RawLoad): boolean {
 }
 
 function isTrue(clause: string, valuesOf: (subject: string) => RawValue[]): boolean {
-  if (clause.startsWith('no read was stale')) return valuesOf('share of stale reads').every(({ value }) => value === 0);
+  if (clause.startsWith('no read was stale')) return valuesOf('percentage of stale reads').every(({ value }) => value === 0);
   const [isCount, hits, trials, failed, place = ''] = COUNT.exec(clause) ?? [];
   if (isCount) {
-    const all = valuesOf(failed === undefined ? 'share of stale reads' : `share of failed ${failed}s`);
+    const all = valuesOf(failed === undefined ? 'percentage of stale reads' : `percentage of failed ${failed}s`);
     const counted = all.filter((value) => isAt(value, place) || place.includes(`"${value.step}"`));
     return addCounts(counted) === `${hits} of ${trials}`;
   }

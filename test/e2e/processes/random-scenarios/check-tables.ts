@@ -123,7 +123,7 @@ export function mustReport(load: RawLoad): Silence[] {
 function labelsOf({ step, quorum, delay, concurrency, down, keys, readFrom }: RawLoad): Cells {
   return {
     keys,
-    'read share': readFrom === undefined ? 0 : 0.5,
+    'read fraction': readFrom === undefined ? 0 : 0.5,
     load: step,
     quorum,
     'delay ms': delay,
@@ -195,7 +195,7 @@ function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' 
     'max lag': (cell) => isPeak(cell, lag),
     'lag of': (cell) => cell === '-' || peakOf(lag.filter(({ node }) => node === cell)) === peakOf(lag),
     'write outage': (cell) =>
-      ['-', 'ongoing'].includes(cell) || cell.split(', ').every((length) => silencesOf(load).some((each) => isLength(length, each))),
+      ['-', 'continues'].includes(cell) || cell.split(', ').every((length) => silencesOf(load).some((each) => isLength(length, each))),
   };
 }
 

@@ -37,7 +37,7 @@ encoding:
         - 1
       nice: false
     axis:
-      title: share of the acknowledged writes that were lost
+      title: acknowledged writes that were lost
       format: ~%
       tickCount: 5
 layer:

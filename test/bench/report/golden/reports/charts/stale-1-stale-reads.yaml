@@ -33,7 +33,7 @@ encoding:
         - 1
       nice: false
     axis:
-      title: share of reads that missed the write
+      title: reads that missed the write
       format: ~%
       tickCount: 5
 layer:
