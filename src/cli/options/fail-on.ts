@@ -4,6 +4,7 @@
  */
 
 import type { Option } from 'commander';
+import { metricSuggestion } from '../../bench/analysis/metrics/intended-metric.ts';
 import { ROW_METRICS } from '../../bench/analysis/metrics/row-metrics.ts';
 import {
   describeVocabulary,
@@ -58,8 +59,9 @@ export function parseRowLimit(text: string, option: LimitOption = '--fail-on'): 
   const threshold = parseThreshold(required, ROW_METRICS);
   if (threshold.ok) return ok({ option, text, row, threshold: threshold.value });
   if (required.length > MAX_THRESHOLD_LENGTH) return threshold;
-  if (hasPercentage(condition)) return fail(percentageError(text, ROW_METRICS));
-  return fail(`expected a limit like ${EXAMPLES[option]}, of ${describeVocabulary(ROW_METRICS)}, got ${jsonStart(text)}`);
+  const suggestion = metricSuggestion(condition, ROW_METRICS);
+  if (suggestion === '' && hasPercentage(condition)) return fail(percentageError(text, ROW_METRICS));
+  return fail(`expected a limit like ${EXAMPLES[option]}, of ${describeVocabulary(ROW_METRICS)}, got ${jsonStart(text)}${suggestion}`);
 }
 
 const HUGE = 1e12;

@@ -2,6 +2,7 @@
 import { fail, type Result } from '../../../lib/result.ts';
 import { jsonStart } from '../../../lib/text.ts';
 import { SECOND_MS, toMs } from '../../../lib/units.ts';
+import { metricSuggestion } from './intended-metric.ts';
 import { ROW_METRICS } from './row-metrics.ts';
 import { judge, type Lookup, parseThreshold, type Threshold, termNamed, type Vocabulary } from './threshold.ts';
 
@@ -26,8 +27,10 @@ export function withoutUnits(text: string, vocabulary: Vocabulary): string {
 export function parseThresholdWithUnits(text: string, vocabulary: Vocabulary): Result<Threshold> {
   const converted = withoutUnits(text, vocabulary);
   const threshold = parseThreshold(converted, vocabulary);
-  if (!threshold.ok && hasPercentage(converted)) return fail(percentageError(text, vocabulary));
-  return threshold;
+  if (threshold.ok) return threshold;
+  const suggestion = metricSuggestion(converted, vocabulary);
+  if (suggestion === '' && hasPercentage(converted)) return fail(percentageError(text, vocabulary));
+  return fail(`${threshold.message}${suggestion}`);
 }
 
 /** Call it after `withoutUnits`, which has converted each percentage that is allowed. */
