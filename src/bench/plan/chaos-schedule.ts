@@ -17,7 +17,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
 
 /** One fault of the schedule: it is done to the cluster, and undone at its end. */
-export interface Fault {
+export interface ScheduledFault {
   readonly kind: FaultKind;
   /** For people, for example `kill n3, n4`, `partition n2 | the rest`, `one-way n1 ↛ n2` or `network 0-120, loss 0.2`. */
   readonly text: string;
@@ -32,7 +32,7 @@ export interface Episode {
   /** Time since the clients began. */
   readonly atMs: Ms;
   readonly forMs: Ms;
-  readonly fault: Fault;
+  readonly fault: ScheduledFault;
 }
 
 export interface ScheduleOptions {
@@ -71,7 +71,7 @@ const OUTAGE_MS = { min: 600, max: 1_800 };
 const SETTING_CHANGE_MS = { min: 800, max: 2_500 };
 const HOUR_MS = 3_600_000;
 /** Probability that a fault hits the leader. While the leader is away, no writes are acknowledged. */
-const LEADER_SHARE = 0.4;
+const LEADER_PROBABILITY = 0.4;
 
 /** Returns the schedule. Fails if the cluster has too few nodes to lose one. */
 export function planSchedule(options: ScheduleOptions): Result<ChaosSchedule> {
@@ -84,23 +84,23 @@ export function planSchedule(options: ScheduleOptions): Result<ChaosSchedule> {
 
 /**
  * Adapts a fault after a failover that the schedule did not foresee: `leader` leads instead of `planned`. Swaps the two ids in all
- * members of the fault, so that a fault that was planned for the leader still hits the leader.
+ * fields of the fault, so that a fault that was planned for the leader still hits the leader.
  */
-export function retargetFault(fault: Fault, planned: string, leader: string): Fault {
+export function retargetFault(fault: ScheduledFault, planned: string, leader: string): ScheduledFault {
   if (planned === leader) return fault;
-  const others = new Map([
+  const replacements = new Map([
     [planned, leader],
     [leader, planned],
   ]);
-  const swapIds = (text: string) => text.replace(/\bn\d+\b/g, (id) => others.get(id) ?? id);
+  // Ids occur in texts and in lists of texts, such as `text`, `nodes` and `groups`.
   const swap = <T>(value: T): T => {
-    if (typeof value === 'string') return swapIds(value) as T;
+    if (typeof value === 'string') return value.replace(/\bn\d+\b/g, (id) => replacements.get(id) ?? id) as T;
     if (Array.isArray(value)) return value.map(swap) as T;
     return value;
   };
-  const swapMembers = <T extends object>(value: T): T =>
-    Object.fromEntries(Object.entries(value).map(([name, each]) => [name, swap(each)])) as T;
-  return { ...swapMembers(fault), begin: swapMembers(fault.begin), end: fault.end === null ? null : swapMembers(fault.end) };
+  const swapFields = <T extends object>(value: T): T =>
+    Object.fromEntries(Object.entries(value).map(([name, field]) => [name, swap(field)])) as T;
+  return { ...swapFields(fault), begin: swapFields(fault.begin), end: fault.end === null ? null : swapFields(fault.end) };
 }
 
 /** Returns how many of `nodes` nodes can be away while a majority is left. */
@@ -155,7 +155,7 @@ class SchedulePlanner {
     return { atMs, forMs, fault: this.#drawFault(kind, atMs) };
   }
 
-  #drawFault(kind: FaultKind, atMs: Ms): Fault {
+  #drawFault(kind: FaultKind, atMs: Ms): ScheduledFault {
     const { quorum: configuredQuorum, delay, promotesAlone, endsOldLeader } = this.#options;
     switch (kind) {
       case 'quorum': {
@@ -191,11 +191,13 @@ class SchedulePlanner {
       case 'one-way': {
         const blocksIncoming = kind === 'one-way' && this.#settingPrng.int(2) === 1;
         const { nodes, others } = this.#drawPartition(atMs);
-        const sides = [nodes.join(), others.join()] as const;
+        const sides: [string, string] = [nodes.join(), others.join()];
         const names = [nodes.join(', '), others.length === 1 ? `${others[0]}` : 'the rest'];
-        const [from, to] = blocksIncoming ? sides.toReversed() : sides;
-        const text = `${kind} ${(blocksIncoming ? names.toReversed() : names).join(kind === 'partition' ? ' | ' : ' ↛ ')}`;
-        return { kind, text, begin: { kind, groups: [`${from}`, `${to}`] }, end: { kind: 'heal', groups: sides }, victims: nodes };
+        // A one-way partition blocks the messages from its first group to its second.
+        const groups: [string, string] = blocksIncoming ? [sides[1], sides[0]] : sides;
+        const orderedNames = blocksIncoming ? names.toReversed() : names;
+        const text = `${kind} ${orderedNames.join(kind === 'partition' ? ' | ' : ' ↛ ')}`;
+        return { kind, text, begin: { kind, groups }, end: { kind: 'heal', groups: sides }, victims: nodes };
       }
       case 'disk': {
         const failure = this.#settingPrng.int(2) === 0 ? 'fail-write' : 'fail-fsync';
@@ -208,8 +210,9 @@ class SchedulePlanner {
       case 'restart': {
         const victims = this.#pickVictims(atMs);
         const nodes = victims.join();
-        const end = kind === 'restart' ? null : ({ kind: kind === 'kill' ? 'restart' : 'resume', nodes } as const);
-        return { kind, text: `${kind} ${victims.join(', ')}`, begin: { kind, nodes }, end, victims };
+        const fault = { kind, text: `${kind} ${victims.join(', ')}`, begin: { kind, nodes } };
+        if (kind === 'restart') return { ...fault, end: null, victims };
+        return { ...fault, end: { kind: kind === 'kill' ? 'restart' : 'resume', nodes }, victims };
       }
     }
   }
@@ -239,7 +242,7 @@ class SchedulePlanner {
   #pickVictims(atMs: Ms): string[] {
     const away = this.#unavailableAt(atMs);
     const followers = this.#followers;
-    const hitsLeader = this.#victimPrng.next() < LEADER_SHARE;
+    const hitsLeader = this.#victimPrng.next() < LEADER_PROBABILITY;
     if (hitsLeader && !away.has(this.#leader)) return [this.#leader];
     const available = followers.filter((id) => !away.has(id));
     const count = 1 + this.#victimPrng.int(this.#maxAway - away.size);

@@ -1,9 +1,10 @@
 /**
- * The condition of a cluster: everything that the actions of a scenario can change. The planner predicts it, and a run reads it from
- * its control of the cluster. Data are not part of it.
+ * The *condition* of a cluster is everything that the actions of a scenario can change: its settings, its leader, and the nodes that are
+ * down or paused. Data are not part of it. The planner predicts the condition, and a run reads it from its control of the cluster.
  *
- * A sweep returns to the same condition before each row. It goes through the three lists of stages below, in their order. Each stage
- * compares one aspect of the present condition with the wanted one, and returns the actions that remove the difference.
+ * If each row of a sweep kills n2 during its load, the next row must begin with n2 running again. So a sweep returns to the same condition
+ * before each row, by going through the three lists of *stages* below in their order. Each stage compares one aspect of the present
+ * condition with the wanted one, and returns the actions that remove the difference.
  */
 
 import type { Action } from '../../cluster/model/action.ts';
@@ -11,35 +12,44 @@ import { type Link, pairsOf, type Settings, withCuts } from '../../cluster/spec/
 import { type Distribution, formatDistribution } from '../../lib/distribution.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 
-export interface Condition {
+export interface ClusterCondition {
   readonly settings: Settings;
   readonly leader: string;
   readonly unavailable: ReadonlyMap<string, 'down' | 'paused'>;
 }
 
-export type Stage = (now: Condition, wanted: Condition) => readonly Action[];
+export type RestoreStage = (now: ClusterCondition, wanted: ClusterCondition) => readonly Action[];
 
-/** Brings the nodes back. The network comes before a restart if a leader can take it, because a restart waits for replication. */
-export const REPAIR_STAGES: readonly Stage[] = [heal, resume, setNetwork, restart, setNetwork, setDisks];
+/**
+ * Brings the nodes back. A restart waits for replication, so the delays are restored before it. That needs a running leader, so
+ * `setNetwork` is tried again after the restart.
+ */
+export const REPAIR_STAGES: readonly RestoreStage[] = [heal, resume, setNetwork, restart, setNetwork, setDisks];
 /** Needs a leader. The old primary of some databases is down after a promotion. */
-export const LEADER_STAGES: readonly Stage[] = [promote, restart, setQuorum];
+export const LEADER_STAGES: readonly RestoreStage[] = [promote, restart, setQuorum];
 /** Comes last, because the other stages may need these nodes and links. */
-export const FAULT_STAGES: readonly Stage[] = [partition, pause, kill];
+export const FAULT_STAGES: readonly RestoreStage[] = [partition, pause, kill];
 
 /** Returns the kinds of actions that are needed to get from one condition to the other. */
-export function kindsBetween(now: Condition, wanted: Condition): ReadonlySet<Action['kind']> {
+export function kindsBetween(now: ClusterCondition, wanted: ClusterCondition): ReadonlySet<Action['kind']> {
   return new Set([...REPAIR_STAGES, ...LEADER_STAGES, ...FAULT_STAGES].flatMap((stage) => stage(now, wanted)).map(({ kind }) => kind));
 }
 
 /** Returns why an action would have no effect, or would fail; null if it applies. `nodes` are the ids that it selects. */
-export function whyInapplicable({ settings, leader, unavailable }: Condition, { kind }: Action, nodes: readonly string[]): string | null {
+export function whyInapplicable(
+  { settings, leader, unavailable }: ClusterCondition,
+  { kind }: Action,
+  nodes: readonly string[],
+): string | null {
   const are = (state: string): string => `${nodes.join(', ')} ${nodes.length === 1 ? 'is' : 'are'} ${state}`;
+  // The state of a node that runs is undefined.
   const states = nodes.map((id) => unavailable.get(id));
   switch (kind) {
     case 'kill':
       return states.every((state) => state === 'down') ? are('down') : null;
     case 'pause':
-      return states.includes(undefined) ? null : are(states.includes('paused') ? 'not running' : 'down');
+      if (states.includes(undefined)) return null;
+      return are(states.includes('paused') ? 'not running' : 'down');
     case 'resume':
       return states.includes('paused') ? null : are('not paused');
     case 'promote':
@@ -58,7 +68,7 @@ export function whyInapplicable({ settings, leader, unavailable }: Condition, { 
 }
 
 /** A promotion needs the links of the wanted leader, so all are healed for it. */
-function heal(now: Condition, wanted: Condition): Action[] {
+function heal(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   const kept = new Set(now.leader === wanted.leader ? cutLinks(wanted.settings) : []);
   return cutLinks(now.settings).some((link) => !kept.has(link)) ? [{ kind: 'heal', groups: [] }] : [];
 }
@@ -67,7 +77,7 @@ function heal(now: Condition, wanted: Condition): Action[] {
  * Nodes that must be cut off from the same peers form a side, and one action cuts a side off from these peers. The smallest side comes
  * first, so that `partition n3` is chosen and not `partition n1,n2`, which cuts the same links.
  */
-function partition(now: Condition, wanted: Condition): Action[] {
+function partition(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   const ids = idsOf(wanted);
   const peersOf = (id: string): string[] => ids.filter((other) => isCut(wanted.settings, id, other));
   const sides = groupNodes(ids, peersOf, (a, b) => new Set(a).symmetricDifference(new Set(b)).size === 0);
@@ -85,34 +95,34 @@ function partition(now: Condition, wanted: Condition): Action[] {
   return actions;
 }
 
-function resume(now: Condition, wanted: Condition): Action[] {
+function resume(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   return onNodes('resume', now, (id) => now.unavailable.get(id) === 'paused' && !wanted.unavailable.has(id));
 }
 
-function restart(now: Condition, wanted: Condition): Action[] {
+function restart(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   return onNodes('restart', now, (id) => now.unavailable.get(id) === 'down' && wanted.unavailable.get(id) !== 'down');
 }
 
-function pause(now: Condition, wanted: Condition): Action[] {
+function pause(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   return onNodes('pause', now, (id) => wanted.unavailable.get(id) === 'paused' && !now.unavailable.has(id));
 }
 
-function kill(now: Condition, wanted: Condition): Action[] {
+function kill(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   return onNodes('kill', now, (id) => wanted.unavailable.get(id) === 'down' && now.unavailable.get(id) !== 'down');
 }
 
-function promote(now: Condition, { leader }: Condition): Action[] {
+function promote(now: ClusterCondition, { leader }: ClusterCondition): Action[] {
   return now.leader === leader ? [] : [{ kind: 'promote', nodes: leader }];
 }
 
-function setQuorum(now: Condition, { settings: { quorum } }: Condition): Action[] {
+function setQuorum(now: ClusterCondition, { settings: { quorum } }: ClusterCondition): Action[] {
   return now.settings.quorum === quorum ? [] : [{ kind: 'quorum', quorum }];
 }
 
 /** Nodes that need the same delay and loss share an action. Only a running leader can take it. */
-function setNetwork(now: Condition, wanted: Condition): Action[] {
+function setNetwork(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   if (now.unavailable.has(now.leader)) return [];
-  const linkOf = ({ settings }: Condition, id: string): Link => settings.links.get(id) as Link;
+  const linkOf = ({ settings }: ClusterCondition, id: string): Link => settings.links.get(id) as Link;
   const ids = idsOf(wanted);
   const changed = ids.filter((id) => !isSameLink(linkOf(now, id), linkOf(wanted, id)));
   const groups = groupNodes(changed, (id) => linkOf(wanted, id), isSameLink);
@@ -123,7 +133,7 @@ function setNetwork(now: Condition, wanted: Condition): Action[] {
   });
 }
 
-function setDisks(now: Condition, wanted: Condition): Action[] {
+function setDisks(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   return idsOf(wanted).flatMap((id): Action[] => {
     const by = diskDelayOf(wanted.settings, id);
     if (isSameDelay(by, diskDelayOf(now.settings, id))) return [];
@@ -131,12 +141,12 @@ function setDisks(now: Condition, wanted: Condition): Action[] {
   });
 }
 
-function onNodes(kind: 'kill' | 'pause' | 'resume' | 'restart', condition: Condition, isMeant: (id: string) => boolean): Action[] {
+function onNodes(kind: 'kill' | 'pause' | 'resume' | 'restart', condition: ClusterCondition, isMeant: (id: string) => boolean): Action[] {
   const ids = idsOf(condition).filter(isMeant);
   return ids.length === 0 ? [] : [{ kind, nodes: ids.join(',') }];
 }
 
-function idsOf({ settings }: Condition): string[] {
+function idsOf({ settings }: ClusterCondition): string[] {
   return [...settings.links.keys()].sort(compareNodeIds);
 }
 

@@ -1,6 +1,8 @@
 /**
  * Describes the load of one row: how many requests are sent, how fast, and on how many keys.
  *
+ * In a *closed loop*, each client sends its next request when it has a response. In an *open loop*, requests start at a given rate.
+ *
  * The executors have the names and the behaviour of those of the load generator k6. What k6 calls virtual users are requests in flight
  * here (`concurrency`), and what it calls iterations are writes. Source: https://grafana.com/docs/k6/latest/using-k6/scenarios/executors/
  */
@@ -188,10 +190,6 @@ export function expectedRequests(load: LoadOptions, latencyMs: Ms): number {
 /** Returns a description for people, without a full stop. */
 export function describeLoad(load: LoadOptions): string {
   const { concurrency, rate, executor, durationMs, writes } = load;
-  const amount = [
-    ...(writes === null ? [] : [executor === 'per-vu-iterations' ? `${writes} writes of each client` : `${writes} writes`]),
-    ...(durationMs === null ? [] : [`${writes === null ? '' : 'at most '}${formatMs(durationMs)}`]),
-  ];
   const loop = {
     'shared-iterations': `${concurrency} at a time`,
     'per-vu-iterations': `${concurrency} at a time`,
@@ -200,12 +198,14 @@ export function describeLoad(load: LoadOptions): string {
     'constant-arrival-rate': `open loop, ${rate} requests/s, timed from the intended start`,
     'ramping-arrival-rate': `open loop, requests/s ${describeStages(load)}, timed from the intended start`,
   }[executor];
+  const parts: string[] = [];
+  if (writes !== null) parts.push(executor === 'per-vu-iterations' ? `${writes} writes of each client` : `${writes} writes`);
+  if (durationMs !== null) parts.push(writes === null ? formatMs(durationMs) : `at most ${formatMs(durationMs)}`);
+  parts.push(`${load.keys} keys`, `values of ${load.valueBytes} bytes`, loop);
   const place = load.readFrom === AT_LEADER ? '' : ` at ${load.readFrom}`;
-  const extras = [
-    ...(load.readShare === 0 ? [] : [`reads ${exactPercent(load.readShare)}${place}`]),
-    ...(load.warmup === 0 ? [] : [`after ${count(load.warmup, 'unmeasured write')}`]),
-  ];
-  return [...amount, `${load.keys} keys`, `values of ${load.valueBytes} bytes`, loop, ...extras].join(', ');
+  if (load.readShare !== 0) parts.push(`reads ${exactPercent(load.readShare)}${place}`);
+  if (load.warmup !== 0) parts.push(`after ${count(load.warmup, 'unmeasured write')}`);
+  return parts.join(', ');
 }
 
 /** Returns the course of a ramping load, like `from 0 to 10 within 2.00 s`; null for other loads. */

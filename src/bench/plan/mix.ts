@@ -16,13 +16,17 @@ interface MixSpec extends Pick<LoadOptions, 'keys' | 'valueBytes' | 'readShare'>
   readonly firstKey?: number | null;
 }
 
+/** `valueText` is JSON text. */
 type PlannedRequest =
-  { readonly op: 'put'; readonly key: string /** JSON text. */; readonly valueText: string } | { readonly op: 'get'; readonly key: string };
+  { readonly op: 'put'; readonly key: string; readonly valueText: string } | { readonly op: 'get'; readonly key: string };
 
 export class RequestMix {
   readonly #spec: MixSpec;
   readonly #keys: Prng;
-  /** Every load of a run has the same seed, so with the stream of the writes, reads would ask only for keys that were written before. */
+  /**
+   * Reads draw their keys from a stream of their own. Every load of a run has the same seed, so with the stream of the writes, a read would
+   * always ask for a key that an earlier load has written.
+   */
   readonly #readKeys: Prng;
   readonly #readTimes: Prng;
   readonly #ops: Prng;
@@ -40,8 +44,8 @@ export class RequestMix {
   }
 
   /**
-   * Returns the fraction of an interval by which a request of an open loop is early: 0 for a write, and random for a read. Reads on the
-   * grid of the writes would never meet a lag that is shorter than one interval.
+   * Returns the fraction of an interval by which a request of an open loop is early: 0 for a write, and random for a read. At 10 requests
+   * per second, a read would otherwise always come at least 100 ms after a write, and never see a lag of 50 ms.
    */
   advanceOf(index: number): number {
     return this.isWrite(index) ? 0 : this.#readTimes.fork(`${index}`).next();

@@ -174,7 +174,7 @@ export interface MeasureStep extends StepBase {
   readonly network?: { readonly delay: string; readonly loss: number };
   /** Mean latency that the simulated delays alone cause at this quorum while all followers are up. Null without the leader, or with too few followers. */
   readonly modelMs: Ms | null;
-  /** The share of the writes whose delays are longer than the quorum timeout, from 0 to 1; absent without a prediction. */
+  /** The fraction of the writes whose delays are longer than the quorum timeout, from 0 to 1; absent without a prediction. */
   readonly timeout?: { readonly afterMs: Ms; readonly share: number };
 }
 
@@ -240,7 +240,7 @@ export interface WaitStep extends StepBase {
   readonly kind: 'wait';
   /** The condition to wait for; null waits until `withinMs` has passed. */
   readonly until: Threshold | null;
-  /** Selects the followers whose figures the condition uses. */
+  /** Selects the followers whose metrics the condition uses. */
   readonly nodes: string;
   readonly withinMs: Ms;
 }
@@ -300,7 +300,7 @@ export type Step =
 
 /** A condition that the results of a run have to meet. */
 export interface Expectation {
-  /** Name of the row, of the point of stale reads, or of the step whose figures are judged. */
+  /** Name of the row, of the point of stale reads, or of the step whose metrics are judged. */
   readonly subject: string;
   readonly threshold: Threshold;
 }

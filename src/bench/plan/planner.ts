@@ -1,8 +1,9 @@
 /**
  * Collects the steps of a plan, checks them against the cluster, and estimates how long each takes.
  *
- * Mistakes in nodes, quorums and delays are refused here, before anything starts. The estimates use the delays, quorums and faults that the
- * plan itself sets. An action that cannot apply in the predicted condition gets a warning.
+ * Mistakes in nodes, quorums and delays are refused here, before anything starts. The planner applies each action to its own prediction of
+ * the cluster. So the estimate of a load knows the delays, quorums and faults of the earlier steps, and an action that cannot apply, such
+ * as `resume` of a node that is not paused, gets a warning.
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
@@ -19,7 +20,7 @@ import { formatMs, type Ms } from '../../lib/units.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import { quorumTimeoutMs } from '../analysis/quorums/quorum-timeout.ts';
 import { cdfKth, expectedKth, quantileKth } from '../stats/order-statistic.ts';
-import { type Condition, whyInapplicable } from './condition.ts';
+import { type ClusterCondition, whyInapplicable } from './condition.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from './load.ts';
 import {
   type ActStep,
@@ -71,7 +72,7 @@ export class Planner {
   /** False after a fault that may have caused an automatic failover. */
   #isLeaderKnown = true;
   /** The prediction for the moment at which the load of the last row began. */
-  #rowStart: { readonly condition: Condition; readonly isLeaderKnown: boolean } | null = null;
+  #rowStart: { readonly condition: ClusterCondition; readonly isLeaderKnown: boolean } | null = null;
   readonly #warnings: string[] = [];
   #store: MeasuredStore;
   /** The number of steps that only prepare the first cluster; null if that cluster must be started as it is. */
@@ -107,7 +108,7 @@ export class Planner {
   }
 
   /** The predicted condition when the next step begins. */
-  get condition(): Condition {
+  get condition(): ClusterCondition {
     return { settings: this.#settings, leader: this.#leader, unavailable: new Map(this.#unavailable) };
   }
 
@@ -158,14 +159,7 @@ export class Planner {
     const isPredictable = this.quorum <= this.#delays().length && !this.#unavailable.has(this.#leader);
     const prediction = { quorum: this.quorum, network: this.#network(), modelMs: isPredictable ? delayMs : null };
     const timeout = isPredictable ? { timeout: this.#timeout() } : {};
-    const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
-    const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
-    const settlingMs = Math.max(0, this.settlingMs() - delayMs);
-    const warmUpMs = load.warmup === 0 ? 0 : (load.warmup / load.concurrency) * latencyMs + settlingMs;
-    const untilLastActionMs = Math.max(loadMs, ...during.map(({ atMs }) => atMs));
-    const waitsForOlderMessages = traitsOf(this.#store).hasGateway && this.settlingMs() < earlierSettlingMs;
-    const olderMessagesMs = waitsForOlderMessages ? earlierSettlingMs : 0;
-    const expectedMs = ROW_OVERHEAD_MS + olderMessagesMs + warmUpMs + untilLastActionMs + settlingMs;
+    const { loadMs, expectedMs } = this.#estimateRow({ load, during }, delayMs, earlierSettlingMs);
     this.#rowStart = { condition: this.condition, isLeaderKnown: this.#isLeaderKnown };
     for (const { atMs, action } of during) {
       this.#warnIfInapplicable(action, ` at ${formatMs(atMs)}`);
@@ -175,6 +169,23 @@ export class Planner {
     const writes = totalWrites(load);
     const title = `${label}: ${writes === null ? formatMs(durationOf(load) ?? loadMs) : count(writes, 'write')}`;
     return this.add({ kind: 'measure', ...identity, label, set, load, during, ...prediction, ...timeout, title, expectedMs });
+  }
+
+  /**
+   * Estimates how long a row takes, and its load alone.
+   * @param delayMs what the simulated delays cost a write
+   * @param earlierSettlingMs the result of `settlingMs` before the row has changed the delays
+   */
+  #estimateRow({ load, during }: Pick<MeasureStep, 'load' | 'during'>, delayMs: Ms, earlierSettlingMs: Ms): { loadMs: Ms; expectedMs: Ms } {
+    const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
+    const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
+    const settlingMs = Math.max(0, this.settlingMs() - delayMs);
+    const warmUpMs = load.warmup === 0 ? 0 : (load.warmup / load.concurrency) * latencyMs + settlingMs;
+    const untilLastActionMs = Math.max(loadMs, ...during.map(({ atMs }) => atMs));
+    // The replication of a database keeps its order, so after a lower delay is set, a row waits for the messages with the old one.
+    const waitsForOlderMessages = traitsOf(this.#store).hasGateway && this.settlingMs() < earlierSettlingMs;
+    const olderMessagesMs = waitsForOlderMessages ? earlierSettlingMs : 0;
+    return { loadMs, expectedMs: ROW_OVERHEAD_MS + olderMessagesMs + warmUpMs + untilLastActionMs + settlingMs };
   }
 
   /** Adds a step with the name `step` that performs the action. `expected` is the outcome that a scenario expects of a promotion. */
@@ -223,15 +234,19 @@ export class Planner {
       );
     }
     const first = this.#cluster;
-    const { failoverMs = first.kind === 'temporary' ? specFailoverMs(first.spec) : 0 } = { ...this.#plannedFailover, ...replacement };
+    const firstFailoverMs = first.kind === 'temporary' ? specFailoverMs(first.spec) : 0;
+    const { failoverMs = firstFailoverMs } = { ...this.#plannedFailover, ...replacement };
     this.#resetCluster(followers, quorum, failoverMs);
     this.#store = store;
-    const isUnused = this.#steps.length === this.#setupSteps;
+    const isFirstUnused = this.#steps.length === this.#setupSteps;
     this.#setupSteps = null;
-    // Later clusters inherit the settings of the first one, which a database cannot have.
-    if (!isUnused || first.kind !== 'temporary' || traitsOf(store).hasGateway || traitsOf(first.spec.store).hasGateway)
+    // A scenario that begins with a sweep of followers would start a cluster only to replace it. It begins with the replacement instead.
+    // That is not possible with a database, because later clusters inherit the settings of the first one, and a database has none.
+    const beginsWithReplacement =
+      isFirstUnused && first.kind === 'temporary' && !traitsOf(store).hasGateway && !traitsOf(first.spec.store).hasGateway;
+    if (!beginsWithReplacement)
       return this.add({ kind: 'cluster', ...this.#plannedFailover, ...replacement, expectedMs: CLUSTER_SETUP_MS });
-    if (replacement.failoverMs !== undefined) this.#plannedFailover = { failoverMs: specFailoverMs(first.spec) };
+    if (replacement.failoverMs !== undefined) this.#plannedFailover = { failoverMs: firstFailoverMs };
     this.#cluster = { kind: 'temporary', spec: clusterAfter(first.spec, replacement) };
     this.#steps.length = 0;
     return ok(null);
@@ -281,7 +296,10 @@ export class Planner {
     }
   }
 
-  /** Earlier versions accept a file with any quorum up to the limit. So a quorum below it that the store refuses gets only a warning. */
+  /**
+   * Fails for a quorum above the store's limit. A store can also refuse a lower quorum, as etcd does with any but its majority. Released
+   * versions accept such a plan and measure its earlier rows, so it gets only a warning.
+   */
   checkQuorum(quorum: number): Result<number> {
     const refusal = whyQuorumRefused(this.#store, this.followers.length, quorum);
     if (refusal === null) return ok(quorum);
@@ -363,7 +381,7 @@ export class Planner {
     this.#warnings.push(`"${describeAction(action)}"${when} cuts no follower off from the leader; ${advice}`);
   }
 
-  /** What ends a fault may come after the load. */
+  /** Warns of a fault that begins after its load. An action that ends a fault, such as `restart`, may come later. */
   #warnIfLate({ atMs, action }: TimedAction, load: LoadOptions): void {
     const endMs = durationOf(load);
     if (endMs !== null && atMs > endMs && TRAITS[action.kind].endedBy.length > 0)

@@ -1,6 +1,7 @@
 /**
- * Plans the second part of the default warm-up. If kvctl's own cost dominates a row, the row shows how much code V8 has optimised so
- * far. So a temporary cluster rehearses the first such row in rounds, until its rate is steady (`npm run bench first-row`).
+ * Plans the *rehearsal*, which is the second part of the default warm-up. With delays near 0, the latency of a row is mostly kvctl's own
+ * processor time, which falls while V8 optimises the code. The first such row would then look slower than the others. So a temporary
+ * cluster repeats that row in unmeasured *rounds*, until its rate is steady (`npm run bench first-row`).
  *
  * A round is a whole row, with the change of the settings before it, and the comparison and the trace after it. When these happen for
  * the first time, V8 discards code that it has optimised for writes.
@@ -18,13 +19,13 @@ export interface Rehearsal {
 export const ROUND_WRITES = 5_000;
 const ROUND_TIMEOUT_MS: Ms = 10_000;
 const MAX_ROUNDS = 20;
-/** Of the values of all rounds. Values of 1 KiB still get every round. */
+/** The limit on the values of all rounds together. Values of 1 KiB still get every round. */
 const MAX_BYTES = 100 * 2 ** 20;
 /** More keys would leave more data than the first part of the warm-up does. */
 const MAX_KEYS = 100;
 /** A load that ends by time is assumed to send at most one request in this time, as on nodes that have just started. */
 const COLD_REQUEST_MS: Ms = 1;
-/** A rate is steady if this many rounds were not faster than the best round before them by MIN_GAIN. A single round varies too much. */
+/** A rate is steady if the last 3 rounds were at most 3 % faster than the best round before them. A single round varies too much. */
 const STEADY_ROUNDS = 3;
 const MIN_GAIN = 1.03;
 
@@ -33,13 +34,13 @@ const MIN_GAIN = 1.03;
  * @param keys of the first part of the warm-up
  */
 export function planRehearsal(rows: readonly MeasureStep[], keys: number): Rehearsal | null {
-  const dominated = rows.filter((row) => isDominatedByCost(row) && plannedWrites(row) > 0);
+  const dominated = rows.filter((row) => isDominatedByOverhead(row) && plannedWrites(row) > 0);
   const writes = dominated.reduce((sum, row) => sum + plannedWrites(row), 0);
   const [first] = dominated;
   if (first === undefined) return null;
   const maxWrites = Math.min(writes, MAX_BYTES / first.load.valueBytes);
   const maxRounds = Math.min(MAX_ROUNDS, Math.floor(maxWrites / ROUND_WRITES));
-  return maxRounds === 0 ? null : { round: roundOf(first, keys), maxRounds };
+  return maxRounds === 0 ? null : { round: toRound(first, keys), maxRounds };
 }
 
 /** `rates` are those of the rounds so far. */
@@ -58,14 +59,14 @@ function clientsOf({ load }: MeasureStep): number {
   return connectionsOf(load, REQUEST_OVERHEAD_MS);
 }
 
-/** A write waits for the processor time of all writes in flight. */
-function costOf(row: MeasureStep): Ms {
+/** Returns what kvctl itself adds to the latency of a write, which waits for the processor time of all writes in flight. */
+function overheadMs(row: MeasureStep): Ms {
   return Math.max(REQUEST_OVERHEAD_MS, clientsOf(row) * WRITE_COST_MS);
 }
 
-function isDominatedByCost(row: MeasureStep): boolean {
+function isDominatedByOverhead(row: MeasureStep): boolean {
   const hasLoss = (row.network?.loss ?? 0) > 0;
-  return row.modelMs !== null && row.modelMs < costOf(row) && !hasLoss;
+  return row.modelMs !== null && row.modelMs < overheadMs(row) && !hasLoss;
 }
 
 function plannedWrites(row: MeasureStep): number {
@@ -74,7 +75,7 @@ function plannedWrites(row: MeasureStep): number {
 }
 
 /** A round has no actions. It is a closed loop, because the rate of an open loop does not show how fast the nodes are. */
-function roundOf(row: MeasureStep, keys: number): MeasureStep {
+function toRound(row: MeasureStep, keys: number): MeasureStep {
   const { executor, rate, stages, start, warmup } = LAB_LOAD;
   const closedLoop = { executor, rate, stages, start, warmup, concurrency: clientsOf(row) };
   const size = { writes: ROUND_WRITES, durationMs: ROUND_TIMEOUT_MS, keys: Math.min(keys, MAX_KEYS) };
@@ -85,6 +86,6 @@ function roundOf(row: MeasureStep, keys: number): MeasureStep {
     set: { quorum: row.quorum, network },
     load: { ...row.load, ...closedLoop, ...size },
     during: [],
-    expectedMs: (ROUND_WRITES * costOf(row)) / clientsOf(row),
+    expectedMs: (ROUND_WRITES * overheadMs(row)) / clientsOf(row),
   };
 }

@@ -23,13 +23,13 @@ export function requestLimitOf(
   { label, load }: Pick<MeasureStep, 'label' | 'load'>,
 ): RequestLimit | null {
   if (durationOf(load) === null) return null;
-  const requests = shareOf(run.plan);
+  const requests = requestsPerTimedLoad(run.plan);
   return { requests, onReached: () => run.warn(`${label}: the load ended early, after ${requests} requests, because ${REASON}`) };
 }
 
 /** Returns a warning if a load is expected to reach its limit, and otherwise none. */
 export function requestLimitWarnings(plan: Steps): string[] {
-  const limit = shareOf(plan);
+  const limit = requestsPerTimedLoad(plan);
   const [first, ...others] = timedRowsOf(plan).filter(({ load, modelMs }) => expectedRequests(load, modelMs ?? 0) > limit);
   if (first === undefined) return [];
   const subject = others.length === 0 ? `the load of ${first.label}` : `each of ${others.length + 1} loads`;
@@ -38,7 +38,7 @@ export function requestLimitWarnings(plan: Steps): string[] {
 
 const REASON = `a run keeps all requests in memory, and all its timed loads together are limited to ${MAX_TIMED_REQUESTS}`;
 
-function shareOf(plan: Steps): number {
+function requestsPerTimedLoad(plan: Steps): number {
   return Math.floor(MAX_TIMED_REQUESTS / timedRowsOf(plan).length);
 }
 

@@ -2,7 +2,8 @@
  * Plans the initial warm-up: writes before the first step that are not measured. Without them, the first row is slower than the
  * others, because code is not yet compiled and pages of the store are not yet allocated (`npm run bench warm-up`).
  *
- * The same writes have a second job if a row reads: they fill its keys, so that its reads find values.
+ * The same writes have a second job if a row reads: they *fill* its keys, so that its reads find values. A sweep of the value size *refills*
+ * the keys before each row, so that the reads find values of that row's size. rehearsal.ts plans a second part of the warm-up.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -22,7 +23,7 @@ import { describeEnd, planRehearsal, type Rehearsal, ROUND_WRITES } from './rehe
 
 export interface WarmUpPlan {
   readonly writes: number;
-  /** The load whose values they have, and whose keys unless they fill some. */
+  /** The writes have the value size of this load. They also use its keys, unless they fill keys for reads. */
   readonly load: LoadOptions;
   /** The writes take this many keys in turn, so that reads find values; 0 if no row reads. */
   readonly filledKeys: number;
@@ -57,17 +58,22 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
   const byDefault = measuresTime ? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'] : 0;
   const rows = rowsOfCluster(plan, rebuild);
-  const load = (rows.some(reads) ? rows : rowsOf(plan))[0]?.load ?? LAB_LOAD;
+  // Reads need values of the size of this cluster's first row. Without reads, every cluster warms up as the first one does.
+  const [firstRow] = rows.some(reads) ? rows : rowsOf(plan);
+  const load = firstRow?.load ?? LAB_LOAD;
   const filledKeys = countFilledKeys(plan, rows, load);
   const warmingWrites = Math.min(byDefault, Math.ceil(MAX_DEFAULT_BYTES / load.valueBytes));
   const coldWrites = initialWarmUp ?? Math.max(warmingWrites, filledKeys);
-  // Each run has its own keys, and deletes them in the end.
+  // A cluster that an earlier run has warmed up still needs the keys filled, because each run deletes its keys in the end.
   const writes = plan.isWarm ? filledKeys : coldWrites;
   const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rows, load.keys);
   return { writes, load, filledKeys, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
 }
 
-/** The largest value that the keys will get limits their number, so that the order of a sweep does not decide which reads find a value. */
+/**
+ * Returns how many keys the warm-up fills. In a sweep of 16 bytes and 1 MiB, only 256 keys of 1 MiB fit into the limit. Both rows then get
+ * 256 filled keys, so that the order of the sweep does not decide which reads find a value.
+ */
 function countFilledKeys(plan: ClusterExperiment, rows: readonly MeasureStep[], ofWarmUp: LoadOptions): number {
   const { initialWarmUp } = plan;
   const readKeys = Math.max(0, ...rows.filter(reads).map(({ load }) => load.keys));

@@ -19,7 +19,7 @@ import { documentOf } from '../report/report.ts';
 import { cdfKth } from '../stats/order-statistic.ts';
 import type { RunDirectory } from './layout.ts';
 
-type Samples = ReadonlyMap<string, readonly Sample[]>;
+type SamplesByRow = ReadonlyMap<string, readonly Sample[]>;
 
 export interface WrittenReport {
   /** The result with the paths of its charts added. */
@@ -37,7 +37,7 @@ export interface WrittenReport {
 export async function writeReport(
   run: RunDirectory,
   about: Omit<ReportInput, 'requests' | 'distributions'>,
-  samples: Samples,
+  samples: SamplesByRow,
   isWide: boolean,
 ): Promise<WrittenReport> {
   const input = { ...about, ...rawInput(about.result, samples) };
@@ -98,7 +98,7 @@ export async function paintCharts(
  * Returns requests and latencies for the charts. Requests of rows that were interrupted are left out, because it is not known when the row
  * began.
  */
-export function rawInput(result: RunResult, samples: Samples): Pick<ReportInput, 'requests' | 'distributions'> {
+export function rawInput(result: RunResult, samples: SamplesByRow): Pick<ReportInput, 'requests' | 'distributions'> {
   const rows = result.sweeps.flatMap(({ results }) => results);
   // The samples of older versions name the quorum with which their load began.
   const requests = rows.flatMap(({ row, began_ms: beganMs }) =>

@@ -1,8 +1,9 @@
 /**
- * Keeps the thresholds valid that users wrote for `lab-4` when it had only its first sweep.
+ * Keeps `kvctl run lab-4 --set expect.all=…` working. Users wrote such thresholds when the scenario `lab-4` had only its first sweep.
  *
- * The second sweep sends fewer writes, one at a time, so its counts, its rate and its latencies are lower by design. Therefore a user's
- * `all` does not bind it with a lower limit, or with a limit on the amount of writes. All other limits, such as `ok==n`, bind both.
+ * The second sweep sends fewer writes, one at a time, so its counts, its rate and its latencies are lower by design. A user's `all`
+ * therefore does not apply a lower limit to it, such as `mean>100`, or a limit on the amount of writes, such as `n==100`. All other
+ * limits, such as `ok==n`, apply to both sweeps.
  */
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { judge, namesIn, type Threshold, termsIn } from '../analysis/metrics/threshold.ts';
@@ -15,6 +16,7 @@ export function isExemptFromAll(scenario: string, step: string, threshold: Thres
   if (!isAppended) return false;
   if (isMetWithoutFailures(threshold)) return false;
   const { left, operator } = threshold.comparison;
+  // In `100<mean`, the limit stands on the left.
   const isLimitOnLeft = namesIn(left).every((name) => name === 'model');
   const isLowerLimit = operator.startsWith(isLimitOnLeft ? '<' : '>');
   const limitsAmount = termsIn(threshold.text, ROW_METRICS).some(({ names }) => AMOUNTS.includes(names[0]));

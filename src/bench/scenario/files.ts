@@ -1,4 +1,4 @@
-/** Reads scenario files, which come with kvctl or belong to the user. scenario/ knows what stands in them. */
+/** Reads scenario files, which come with kvctl or belong to the user. loader.ts parses their text. */
 import { readdirSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { packageRoot } from '#entry';
@@ -39,25 +39,26 @@ export async function readScenario(nameOrPath: string, overrides: readonly strin
   const names = scenarioNames();
   const isFile = !names.includes(nameOrPath) && existsAsFile(nameOrPath);
   const isPath = nameOrPath.includes(sep) || nameOrPath.includes('/') || ENDING_OF_A_PATH.test(nameOrPath) || isFile;
-  if (!isPath && !names.includes(nameOrPath)) {
-    const own = ['yaml', 'yml', 'json'].map((ending) => `${nameOrPath}.${ending}`).find(existsAsFile);
-    if (own !== undefined)
-      throw new KvctlError(
-        'usage',
-        `no scenario is named ${JSON.stringify(nameOrPath)}: to run your file, type ${suggest(`run ${host.quoteForShell(own)}`)}`,
-      );
-    const meant = similarNames(nameOrPath, names);
-    const guess = meant.length === 0 ? '' : `. Did you mean ${list(meant, 'or')}?`;
-    throw new KvctlError(
-      'usage',
-      `expected a scenario among ${names.join(', ')}, ` +
-        `or the path of a file, got ${JSON.stringify(nameOrPath)}; ${suggest('scenarios')} says what they show${guess}`,
-    );
-  }
+  if (!isPath && !names.includes(nameOrPath)) throw unknownScenarioError(nameOrPath, names);
   const file = isPath ? nameOrPath : join(packageRoot, DIRECTORY, `${nameOrPath}.yaml`);
   const loaded = loadScenario(await readText(file, signal), overrides);
   if (!loaded.ok) throw new KvctlError('invalid_scenario', inFile(file, loaded.message), { file });
   return { file, ...loaded.value };
+}
+
+function unknownScenarioError(typed: string, names: readonly string[]): KvctlError {
+  const userFile = ['yaml', 'yml', 'json'].map((ending) => `${typed}.${ending}`).find(existsAsFile);
+  if (userFile !== undefined) {
+    const command = suggest(`run ${host.quoteForShell(userFile)}`);
+    return new KvctlError('usage', `no scenario is named ${JSON.stringify(typed)}: to run your file, type ${command}`);
+  }
+  const meant = similarNames(typed, names);
+  const guess = meant.length === 0 ? '' : `. Did you mean ${list(meant, 'or')}?`;
+  return new KvctlError(
+    'usage',
+    `expected a scenario among ${names.join(', ')}, ` +
+      `or the path of a file, got ${JSON.stringify(typed)}; ${suggest('scenarios')} says what they show${guess}`,
+  );
 }
 
 function existsAsFile(path: string): boolean {

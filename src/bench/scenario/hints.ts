@@ -1,4 +1,4 @@
-/** What the messages about a scenario file suggest instead of a wrong name or a value of the wrong form. */
+/** The hints in the errors of a scenario file: the field that a wrong name probably means, and an example of a valid value. */
 import type { STEP_KINDS } from './schema.ts';
 
 /** For each field, its names in k6, Docker Compose, the lab assignments, the HTTP API and the command line. */
@@ -27,6 +27,7 @@ const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
 
 /** Returns the allowed field that a wrong name stands for; null if there is none. */
 export function meantField(given: string, allowed: readonly string[]): string | null {
+  // Ignores case, separators and a plural, so that `Write-Quorums` is found as `write_quorum`.
   const stemOf = (name: string): string => name.toLowerCase().replace(/[-_ ]|s$/g, '');
   const isGiven = (name: string): boolean => stemOf(name) === stemOf(given);
   return allowed.find(isGiven) ?? allowed.find((field) => OTHER_NAMES[field]?.some(isGiven)) ?? null;

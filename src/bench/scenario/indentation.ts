@@ -1,4 +1,9 @@
-/** Finds fields that stand beside their section instead of within it. YAML accepts that, and reads the section as empty. */
+/**
+ * Finds fields that stand beside their section instead of within it. YAML accepts that, and reads the section as empty:
+ *
+ *     cluster:
+ *     followers: 3
+ */
 import { z } from 'zod';
 import type { Path } from '../../io/yaml.ts';
 
@@ -15,6 +20,7 @@ export function findUnindented(data: unknown, schema: Schema): UnindentedFields[
   return findWithin(data, formsOf(schema), []);
 }
 
+/** @param forms the alternatives that the schema allows at this place */
 function findWithin(data: unknown, forms: readonly Schema[], path: Path): UnindentedFields[] {
   if (typeof data !== 'object' || data === null || forms.length === 0) return [];
   if (Array.isArray(data)) {
@@ -29,9 +35,9 @@ function findWithin(data: unknown, forms: readonly Schema[], path: Path): Uninde
     // The section `expect` accepts any name, so its entries are recognised by their lists of thresholds.
     const acceptsAny = ofSection.some((form) => form instanceof z.ZodRecord);
     const isEntry = (field: string): boolean => Array.isArray(values[field]) && formsOfField(forms, field).length === 0;
-    const isOwn = (field: string): boolean => (acceptsAny ? isEntry(field) : formsOfField(ofSection, field).length > 0);
+    const belongsToSection = (field: string): boolean => (acceptsAny ? isEntry(field) : formsOfField(ofSection, field).length > 0);
     const following = names.slice(index + 1);
-    const end = following.findIndex((field) => !isOwn(field));
+    const end = following.findIndex((field) => !belongsToSection(field));
     const fields = end === -1 ? following : following.slice(0, end);
     return fields.length === 0 ? [] : [{ section: [...path, name], fields }];
   });

@@ -41,38 +41,57 @@ const WITH_FIELDS: z.core.ParseContext<Issue> = {
  * mistake.
  */
 export function loadScenario(text: string, overrides: readonly string[] = []): Result<LoadedScenario> {
-  // The file's leniency is for its own thresholds. It comes first, so that the user can turn it on again.
-  const strictness = overrides.some((override) => /^expect *[.=]/.test(override.trimStart())) ? ['accept_slow_machine=false'] : [];
-  const source = readSource(text, [...strictness, ...overrides]);
-  if (!source.ok) return source;
-  const where = (path: Path) => `${formatPath(path)} (${source.value.placeOf(path)})`;
-  const parsed = scenarioSchema.safeParse(
-    withUsualSpelling(withoutEmptySections(withoutExtensions(source.value.data), source.value)),
-    WITH_FIELDS,
+  // A file may excuse a slow machine for its own thresholds, but not for those that `--set` adds. This override comes first, so that the
+  // user can turn the excuse on again.
+  const setsThresholds = overrides.some((override) => /^expect *[.=]/.test(override.trimStart()));
+  const read = readSource(text, setsThresholds ? ['accept_slow_machine=false', ...overrides] : overrides);
+  if (!read.ok) return read;
+  const source = read.value;
+  const normalized = withUsualSpelling(withoutEmptySections(withoutExtensions(source.data), source));
+  const parsed = scenarioSchema.safeParse(normalized, WITH_FIELDS);
+  const ofSchema = parsed.success ? [] : explainIssues(parsed.error.issues, source);
+  const mistakes = [...ofSchema, ...lostSelectors(source)];
+  if (parsed.success && mistakes.length === 0) return toLoadedScenario(parsed.data, source);
+  return fail(formatMistakes(mistakes, source));
+}
+
+function describePlace(path: Path, source: YamlSource): string {
+  return `${formatPath(path)} (${source.placeOf(path)})`;
+}
+
+function toLoadedScenario(scenario: Scenario, source: YamlSource): Result<LoadedScenario> {
+  const where = (path: Path): string => describePlace(path, source);
+  const isInFile = (path: Path): boolean => Number.isFinite(source.offsetOf(path));
+  // `why` is another name for `description`. A value of --set replaces that of the file under either name.
+  const { why, description } = scenario;
+  if (why !== undefined && description !== '' && isInFile(['why']) === isInFile(['description']))
+    return fail(`${where(['why'])}: expected either description or why, got both`);
+  const usesWhy = why !== undefined && isInFile(['description']);
+  const changedValues = source.respelledNumbers().filter(({ path }) => path[0] === 'steps' && path.includes('value'));
+  const warnings = changedValues.map(
+    ({ path, source: text, value }) => `${where(path)}: ${text} is read as the number ${value}; write "${text}" to keep it as a text`,
   );
-  const unindented = parsed.success ? [] : findUnindented(source.value.data, scenarioSchema).map(indentationMistake);
-  // The other mistakes mostly follow from a wrong indentation.
-  const ofSchema = unindented.length > 0 ? unindented : explainAll(parsed.error?.issues ?? [], source.value, []);
-  const mistakes = [...ofSchema, ...lostSelectors(source.value)];
-  if (parsed.success && mistakes.length === 0) {
-    const { why, description } = parsed.data;
-    const isInFile = (path: Path): boolean => Number.isFinite(source.value.offsetOf(path));
-    if (why !== undefined && description !== '' && isInFile(['why']) === isInFile(['description']))
-      return fail(`${where(['why'])}: expected either description or why, got both`);
-    // A value of --set replaces that of the file under either name.
-    const scenario = { ...parsed.data, description: why !== undefined && isInFile(['description']) ? why : description };
-    const warnings = source.value
-      .respelledNumbers()
-      .filter(({ path }) => path[0] === 'steps' && path.includes('value'))
-      .map(
-        ({ path, source: text, value }) => `${where(path)}: ${text} is read as the number ${value}; write "${text}" to keep it as a text`,
-      );
-    return ok({ scenario, warnings, where, isInFile, fieldsAt: (path) => Object.keys(valueAt(source.value.data, path) ?? {}) });
-  }
-  mistakes.sort((a, b) => source.value.offsetOf(a.path) - source.value.offsetOf(b.path) || 0);
-  const told = mistakes.slice(0, MAX_MISTAKES).map(({ path, message }) => `${where(path)}: ${message}`);
-  const more = mistakes.length > MAX_MISTAKES ? [`and ${mistakes.length - MAX_MISTAKES} more mistakes`] : [];
-  return fail([...new Set(told), ...more].join('\n'));
+  return ok({
+    scenario: { ...scenario, description: usesWhy ? why : description },
+    warnings,
+    where,
+    isInFile,
+    fieldsAt: (path) => Object.keys(valueAt(source.data, path) ?? {}),
+  });
+}
+
+/** If a section is not indented, only that is reported, because the other issues mostly follow from it. */
+function explainIssues(issues: readonly Issue[], source: YamlSource): FileMistake[] {
+  const unindented = findUnindented(source.data, scenarioSchema);
+  return unindented.length > 0 ? unindented.map(indentationMistake) : explainAll(issues, source, []);
+}
+
+/** Returns one line for each mistake, in the order of the file. Those of `--set` have the offset Infinity, and keep their order. */
+function formatMistakes(mistakes: readonly FileMistake[], source: YamlSource): string {
+  const sorted = mistakes.toSorted((a, b) => source.offsetOf(a.path) - source.offsetOf(b.path) || 0);
+  const lines = new Set(sorted.slice(0, MAX_MISTAKES).map(({ path, message }) => `${describePlace(path, source)}: ${message}`));
+  if (mistakes.length > MAX_MISTAKES) lines.add(`and ${mistakes.length - MAX_MISTAKES} more mistakes`);
+  return [...lines].join('\n');
 }
 
 /** Leaves out fields like `x-load` at the top, which hold what is used elsewhere by an alias, as in Compose files. */
@@ -81,14 +100,14 @@ function withoutExtensions(data: unknown): unknown {
   return Object.fromEntries(Object.entries(data).filter(([name]) => !name.startsWith('x-')));
 }
 
-interface Mistake {
+interface FileMistake {
   readonly path: Path;
   readonly message: string;
   /** The fields that an unknown one may stand for. */
   readonly insteadOf?: readonly Path[];
 }
 
-function indentationMistake({ section, fields }: UnindentedFields): Mistake {
+function indentationMistake({ section, fields }: UnindentedFields): FileMistake {
   const pronoun = fields.length === 1 ? 'it' : 'them';
   const finding = `${list(fields)} ${fields.length === 1 ? 'is' : 'are'} not indented`;
   return { path: section, message: `${finding}: move ${pronoun} two spaces further to the right than \`${section.at(-1)}:\`` };
@@ -98,25 +117,23 @@ type Issue = z.core.$ZodIssue;
 type UnionIssue = Extract<Issue, { code: 'invalid_union' }>;
 
 /** Leaves out a missing field if an unknown one stands in its place, because that is one mistake. */
-function explainAll(issues: readonly Issue[], source: YamlSource, base: Path): Mistake[] {
+function explainAll(issues: readonly Issue[], source: YamlSource, base: Path): FileMistake[] {
   const mistakes = issues.flatMap((issue) => explain(issue, source, base));
   const replaced = new Set(mistakes.flatMap(({ insteadOf = [] }) => insteadOf.map((path) => formatPath(path))));
   return mistakes.filter(({ path }) => valueAt(source.data, path) !== undefined || !replaced.has(formatPath(path)));
 }
 
-function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
+function explain(issue: Issue, source: YamlSource, base: Path): FileMistake[] {
   const path = [...base, ...(issue.path as (string | number)[])];
   const got = valueAt(source.data, path);
   if (issue.code === 'unrecognized_keys') {
-    // The step is a sweep with a mistake in it. Because a sweep has the member `load`, too, zod reports it as a load with an unknown
-    // member.
+    // The step is a sweep with a mistake in it. Because a sweep has the field `load`, too, zod reports it as a load with an unknown
+    // field.
     const isSweep = isStep(path) && issue.keys.includes('sweep');
-    if (isSweep)
-      return explainAll(
-        STEPS.sweep.safeParse(withUsualSpelling(withoutEmptySections(got, source, path)), WITH_FIELDS).error?.issues ?? [],
-        source,
-        path,
-      );
+    if (isSweep) {
+      const asSweep = STEPS.sweep.safeParse(withUsualSpelling(withoutEmptySections(got, source, path)), WITH_FIELDS);
+      return explainAll(asSweep.error?.issues ?? [], source, path);
+    }
     // With a database, the list of kvctl's own settings would offer names that are refused, too.
     const engine = ENGINES.find((name) => name === valueAt(source.data, ['cluster', 'store']));
     if (engine !== undefined && path.join('.') === 'cluster.settings') return [{ path, message: explainRefusedSettings(traitsOf(engine)) }];
@@ -124,15 +141,15 @@ function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
   }
   if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);
   if (got === undefined && path.at(-1) === 'load' && isStep(path.slice(0, -1))) return [{ path, message: SWEEP_WITHOUT_LOAD }];
+  let hint = issue.code === 'invalid_type' ? exampleAt(path) : '';
   // YAML ends an item of a list at the comma of `mean<0,5`.
-  const hint = path[0] === 'expect' && typeof got === 'number' ? '; a fraction is written with a point, as in mean<0.5' : '';
-  return [
-    { path, message: `expected ${expectedBy(issue)}, got ${show(got)}${hint || (issue.code === 'invalid_type' ? exampleAt(path) : '')}` },
-  ];
+  if (path[0] === 'expect' && typeof got === 'number') hint = '; a fraction is written with a point, as in mean<0.5';
+  return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${hint}` }];
 }
 
-function unknownField(path: Path, key: string, holder: unknown, allowed: readonly string[]): Mistake {
-  const mistake = (hint: string, insteadOf: readonly string[] = []): Mistake => ({
+/** Explains the unknown field `key` of the mapping `holder`. It tries the most specific hint first, and lists the allowed fields last. */
+function unknownField(path: Path, key: string, holder: unknown, allowed: readonly string[]): FileMistake {
+  const mistake = (hint: string, insteadOf: readonly string[] = []): FileMistake => ({
     path: [...path, key],
     message: `unknown field ${JSON.stringify(key)}: ${hint}`,
     insteadOf: insteadOf.map((field) => [...path, field]),
@@ -157,44 +174,43 @@ function unknownField(path: Path, key: string, holder: unknown, allowed: readonl
 }
 
 /** Returns the mistake of a step or an action whose kind has another name, or lacks its value; null if it is not recognised. */
-function renamedMember(path: Path, got: unknown, members: readonly string[]): Mistake | null {
+function renamedKind(path: Path, got: unknown, kinds: readonly string[]): FileMistake | null {
   if (typeof got === 'string') {
-    const meant = meantField(got.split(' ')[0] ?? '', members);
+    const meant = meantField(got.split(' ')[0] ?? '', kinds);
     return meant === null ? null : { path, message: `expected a field with a value, got ${show(got)}${exampleAt([...path, meant])}` };
   }
-  const key = Object.keys(got ?? {}).find((name) => meantField(name, members) !== null);
-  return key === undefined ? null : unknownField(path, key, got, members);
+  const key = Object.keys(got ?? {}).find((name) => meantField(name, kinds) !== null);
+  return key === undefined ? null : unknownField(path, key, got, kinds);
 }
 
 /**
- * Explains why a value has none of the forms that are allowed at its place. The form that was meant is the one that a member names, or
+ * Explains why a value has none of the forms that are allowed at its place. The form that was meant is the one that a field names, or
  * otherwise the one that fits best.
  */
-function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: unknown): Mistake[] {
-  const members = decidingMembers(path);
-  if (members !== null) {
-    const found = typeof got === 'object' && got !== null ? members.filter((member) => Object.hasOwn(got, member)) : [];
-    // A sweep has the member `load`, too.
+function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: unknown): FileMistake[] {
+  const kinds = kindsAt(path);
+  if (kinds !== null) {
+    const found = typeof got === 'object' && got !== null ? kinds.filter((field) => Object.hasOwn(got, field)) : [];
+    // A sweep has the field `load`, too.
     const meant = found.length === 2 && found.includes('sweep') && found.includes('load') ? 'sweep' : found[0];
     const action = found.includes('load') ? ACTION_KINDS.find((kind) => kind !== 'quorum' && found.includes(kind)) : undefined;
     if (action !== undefined)
       return [{ path: [...path, action], message: `${action} cannot be in the same step as load: ${duringHint(action)}` }];
-    const renamed = meant === undefined ? renamedMember(path, got, members) : null;
+    const renamed = meant === undefined ? renamedKind(path, got, kinds) : null;
     if (renamed !== null) return [renamed];
-    if (meant === undefined || (found.length > 1 && meant !== 'sweep')) {
-      const [one, given] = found.length === 0 ? ['one', show(got)] : ['exactly one', found.join(' and ')];
-      return [{ path, message: `expected ${one} of ${members.join(', ')}, got ${given}` }];
-    }
-    // The forms in the schema have the same order as these members.
-    return explainAll(issue.errors[members.indexOf(meant)] ?? [], source, path);
+    if (meant === undefined) return [{ path, message: `expected one of ${kinds.join(', ')}, got ${show(got)}` }];
+    if (found.length > 1 && meant !== 'sweep')
+      return [{ path, message: `expected exactly one of ${kinds.join(', ')}, got ${found.join(' and ')}` }];
+    // The forms in the schema have the same order as these kinds.
+    return explainAll(issue.errors[kinds.indexOf(meant)] ?? [], source, path);
   }
   const best = issue.errors.toSorted((a, b) => misfit(a) - misfit(b))[0] ?? [];
   if (misfit(best) >= NO_FIT) return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${exampleAt(path)}` }];
   return explainAll(best, source, path);
 }
 
-/** Returns the members of which exactly one must be present and decides what the others may be; null if there are none at this place. */
-function decidingMembers(path: Path): readonly string[] | null {
+/** Returns the fields of which a step or an action must have exactly one, such as `load` or `kill`; null at any other place. */
+function kindsAt(path: Path): readonly string[] | null {
   if (isStep(path)) return STEP_KINDS;
   if (path[0] !== 'steps') return null;
   return path.length === 4 && path[2] === 'during' ? ACTION_KINDS : null;
@@ -207,8 +223,8 @@ function isStep(path: Path): boolean {
 const NO_FIT = 1000;
 
 /**
- * Returns how badly a value fits a form. A value of another type does not fit at all, and an unknown or missing member is worse than a
- * mistake within a member.
+ * Returns how badly a value fits a form. A value of another type does not fit at all, and an unknown or missing field is worse than a
+ * mistake within a field.
  */
 function misfit(branch: readonly Issue[]): number {
   return branch.reduce((sum, { path, code }) => {
@@ -218,7 +234,7 @@ function misfit(branch: readonly Issue[]): number {
 }
 
 /** Finds an expectation named `__proto__`. zod drops this name silently, and an expectation that is never judged would seem to be met. */
-function lostSelectors({ data }: YamlSource): Mistake[] {
+function lostSelectors({ data }: YamlSource): FileMistake[] {
   const expect = valueAt(data, ['expect']);
   const isLost = typeof expect === 'object' && expect !== null && Object.hasOwn(expect, '__proto__');
   return isLost ? [{ path: ['expect', '__proto__'], message: 'expected a selector, got "__proto__"' }] : [];
@@ -226,7 +242,7 @@ function lostSelectors({ data }: YamlSource): Mistake[] {
 
 function valueAt(data: unknown, path: Path): unknown {
   return path.reduce<unknown>(
-    (place, member) => (typeof place === 'object' && place !== null ? (place as Record<string | number, unknown>)[member] : undefined),
+    (place, field) => (typeof place === 'object' && place !== null ? (place as Record<string | number, unknown>)[field] : undefined),
     data,
   );
 }

@@ -1,7 +1,7 @@
 /** Accepts the usual other spellings of a scenario file: numbers in quotes, words with capital letters, and empty sections. */
 import type { Path, YamlSource } from '../../io/yaml.ts';
 
-/** Members whose values are numbers. */
+/** Fields whose values are numbers. */
 const NUMBERS: ReadonlySet<string> = new Set([
   'seed',
   'followers',
@@ -17,19 +17,19 @@ const NUMBERS: ReadonlySet<string> = new Set([
   'target',
   'warmup',
 ]);
-/** Members whose values are one of a few words. */
+/** Fields whose values are one of a few words. */
 const WORDS: ReadonlySet<string> = new Set(['target', 'executor', 'read']);
-/** Members with data of the user, and with texts that have their own rules. */
+/** Fields with data of the user, and with texts that have their own rules. */
 const AS_THEY_ARE: ReadonlySet<string> = new Set(['value', 'key', 'expect', 'name', 'description', 'why', 'shows', 'sweep', 'settings']);
 
 /** Returns the data with numbers and words as the schema has them. */
 export function withUsualSpelling(data: unknown): unknown {
   if (Array.isArray(data)) return data.map(withUsualSpelling);
   if (typeof data !== 'object' || data === null) return data;
-  return Object.fromEntries(Object.entries(data).map(([name, value]) => [name, AS_THEY_ARE.has(name) ? value : spelled(name, value)]));
+  return Object.fromEntries(Object.entries(data).map(([name, value]) => [name, AS_THEY_ARE.has(name) ? value : respell(name, value)]));
 }
 
-function spelled(name: string, value: unknown): unknown {
+function respell(name: string, value: unknown): unknown {
   if (typeof value !== 'string') return withUsualSpelling(value);
   if (NUMBERS.has(name) && /^ *\d+(\.\d+)? *$/.test(value)) return Number(value);
   if (name === 'store') return storeNamed(value);

@@ -1,4 +1,4 @@
-/** The text of a scenario file with what `--set` changes in it, and the names of its steps. */
+/** Parses the text of a scenario file, and applies `--set` to it. It also names the steps, because `--set` can refer to a step by its name. */
 import { type Document, isCollection, isScalar, isSeq, type Node, visit } from 'yaml';
 import { formatPath, parseYaml, readYaml, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -43,18 +43,18 @@ function applyOverrides(document: Document, overrides: readonly string[]): Resul
 function applyOverride(document: Document, text: string): Result<null> {
   const expected = (why: string) =>
     fail(`--set: expected a path and a value like steps.0.load.writes=20, got ${JSON.stringify(text)} (${why})`);
-  const [members, valueText] = splitOverride(document.toJS(), text);
-  if (members.some((member) => member === '')) return expected('no path');
+  const [segments, valueText] = splitOverride(document.toJS(), text);
+  if (segments.some((segment) => segment === '')) return expected('no path');
   const value = parseYaml(valueText);
   if (!value.ok) return expected('no YAML value');
-  const [top = ''] = members;
+  const [top = ''] = segments;
   if (top.startsWith('x-') && !document.has(top)) return expected(`no ${top} in the file`);
   const path: (string | number)[] = [];
-  for (const member of members) {
+  for (const segment of segments) {
     const holder = document.getIn(path, true);
     if (holder !== undefined && !isCollection(holder)) return expected(`nothing is below ${formatPath(path)}`);
-    const place = isSeq(holder) ? indexIn(holder.toJS(document) as unknown[], member) : member;
-    if (place === null) return expected(`no ${member} among ${formatPath(path)}`);
+    const place = isSeq(holder) ? indexIn(holder.toJS(document) as unknown[], segment) : segment;
+    if (place === null) return expected(`no ${segment} among ${formatPath(path)}`);
     path.push(place);
   }
   const node = document.createNode(value.value.toJS());
@@ -76,30 +76,30 @@ function hasLostAlias(document: Document): boolean {
 }
 
 /**
- * Splits the text into the members of its path and the value. Names of rows contain `=`, as in `expect.quorum=5=[med>200]`, so the split
+ * Splits the text into the segments of its path and the value. Names of rows contain `=`, as in `expect.quorum=5=[med>200]`, so the split
  * is at the first `=` after an existing path, or else at the first of all.
  */
-function splitOverride(data: unknown, text: string): [members: string[], valueText: string] {
+function splitOverride(data: unknown, text: string): [segments: string[], valueText: string] {
   const cuts = [...text.matchAll(/=/g)].map(({ index }) => index);
-  const membersUntil = (cut: number) => text.slice(0, cut).trim().split('.');
-  const cut = cuts.find((at) => isThere(data, membersUntil(at))) ?? cuts[0];
-  return cut === undefined ? [[''], ''] : [membersUntil(cut), text.slice(cut + 1)];
+  const segmentsUntil = (cut: number) => text.slice(0, cut).trim().split('.');
+  const cut = cuts.find((at) => hasPath(data, segmentsUntil(at))) ?? cuts[0];
+  return cut === undefined ? [[''], ''] : [segmentsUntil(cut), text.slice(cut + 1)];
 }
 
-function isThere(data: unknown, members: readonly string[]): boolean {
+function hasPath(data: unknown, segments: readonly string[]): boolean {
   let place = data;
-  for (const member of members) {
+  for (const segment of segments) {
     if (typeof place !== 'object' || place === null) return false;
-    const key = Array.isArray(place) ? indexIn(place, member) : member;
+    const key = Array.isArray(place) ? indexIn(place, segment) : segment;
     if (key === null || !Object.hasOwn(place, key)) return false;
     place = (place as Record<string | number, unknown>)[key];
   }
   return true;
 }
 
-/** Returns the index of the item that `member` names by its index or, for a step, by its name. Returns null if there is none. */
-function indexIn(items: readonly unknown[], member: string): number | null {
-  const index = /^\d+$/.test(member) ? Number(member) : stepNames(items).indexOf(member);
+/** Returns the index of the item that `field` names by its index or, for a step, by its name. Returns null if there is none. */
+function indexIn(items: readonly unknown[], segment: string): number | null {
+  const index = /^\d+$/.test(segment) ? Number(segment) : stepNames(items).indexOf(segment);
   return index >= 0 && index < items.length ? index : null;
 }
 
@@ -129,7 +129,7 @@ function givenName(step: unknown): string | null {
   return typeof name === 'string' ? name : null;
 }
 
-/** Returns the kind of a step, or null if it has none. A sweep has the member `load`, too. */
+/** Returns the kind of a step, or null if it has none. A sweep has the field `load`, too. */
 function kindOf(step: unknown): string | null {
   if (!isObject(step)) return step === 'parity' ? step : null;
   return Object.hasOwn(step, 'sweep') ? 'sweep' : (STEP_KINDS.find((kind) => Object.hasOwn(step, kind)) ?? null);

@@ -3,7 +3,7 @@
  * results that they are about. What the scenario's cluster does not have, such as a node or enough followers for a quorum, is refused
  * with its place in the file.
  *
- * In a plan, the member `step` is the name of a step. An expectation target is a result that thresholds can refer to: its `subject` is the
+ * In a plan, the field `step` is the name of a step. An expectation target is a result that thresholds can refer to: its `subject` is the
  * name of the result (`latency quorum=3`), made of the name of its step (`latency`) and the swept value (`quorum=3`).
  */
 
@@ -18,7 +18,7 @@ import { expectedOfSetting } from '../../store/api/settings.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThresholdWithUnits } from '../analysis/metrics/threshold-units.ts';
-import { type Condition, kindsBetween } from '../plan/condition.ts';
+import { type ClusterCondition, kindsBetween } from '../plan/condition.ts';
 import { isOpenLoop, type LoadOptions, sharedClientWarnings, unreachedConcurrencyWarnings, WHY_NO_CONCURRENCY } from '../plan/load.ts';
 import {
   type ClusterExperiment,
@@ -94,7 +94,7 @@ class ScenarioPlanner {
   readonly #warnings: string[] = [];
   #store: StoreName;
   /** The condition in which the present cluster began, and the steps whose actions have changed it since. */
-  #initial: Condition;
+  #initial: ClusterCondition;
   #actionSteps: { readonly name: string; readonly kind: Action['kind'] }[] = [];
   /** Names the step that has set the quorum in force; empty for the first quorum of a cluster. */
   #inherited: Pick<MeasureStep, 'quorumFrom'> = {};
@@ -163,19 +163,19 @@ class ScenarioPlanner {
     if ('sweep' in step) return this.#planSweep(step, name, path);
     if ('load' in step) return this.#planLoad(step, name, path);
     const kind = Object.keys(step).find((key) => key !== 'name') as Exclude<keyof typeof step, 'name'>;
-    const memberPath: Path = [...path, kind];
+    const fieldPath: Path = [...path, kind];
     if (isActionKind(kind)) {
       const action = actionOf(step as Partial<Record<ActionKind, unknown>>, kind);
       const expected = 'promote' in step && typeof step.promote === 'object' ? step.promote.expect : undefined;
       this.#actionSteps.push({ name, kind });
-      return this.#requireOk(memberPath, this.#planner.act(name, action, expected));
+      return this.#requireOk(fieldPath, this.#planner.act(name, action, expected));
     }
-    if ('stale-reads' in step) this.#planStaleReads(step['stale-reads'], name, memberPath);
-    else if ('parity' in step) this.#planParity(step.parity, name, memberPath);
-    else if ('wait' in step) this.#planWait(step.wait, name, memberPath);
-    else if ('put' in step) this.#planRequest('put', step.put, name, memberPath);
-    else if ('get' in step) this.#planRequest('get', step.get, name, memberPath);
-    else if ('del' in step) this.#planRequest('del', step.del, name, memberPath);
+    if ('stale-reads' in step) this.#planStaleReads(step['stale-reads'], name, fieldPath);
+    else if ('parity' in step) this.#planParity(step.parity, name, fieldPath);
+    else if ('wait' in step) this.#planWait(step.wait, name, fieldPath);
+    else if ('put' in step) this.#planRequest('put', step.put, name, fieldPath);
+    else if ('get' in step) this.#planRequest('get', step.get, name, fieldPath);
+    else if ('del' in step) this.#planRequest('del', step.del, name, fieldPath);
     else throw new Error(`expected a kind of step that has a plan, got ${kind}`);
   }
 
@@ -271,7 +271,7 @@ class ScenarioPlanner {
     return load;
   }
 
-  /** A sweep of the share of reads may begin without reads. */
+  /** `read_from` needs reads, except in a sweep of `read_share`, which may begin with 0. */
   #checkReadNodes({ read_from: selector, read_share: share }: ScenarioLoad, stepPath: Path, swept: SweptValues = {}): void {
     if (selector === undefined) return;
     const path = [...stepPath, 'load', 'read_from'];
@@ -304,21 +304,19 @@ class ScenarioPlanner {
     const configuredQuorum = this.#scenario.cluster.quorum;
     const wanted = Math.min(configuredQuorum ?? DEFAULT_QUORUM, quorumLimit(store, followers).most);
     const quorum = traitsOf(store).onlyQuorum?.(followers) ?? wanted;
-    const title = [
-      'another cluster',
-      values.followers !== undefined && `of ${count(followers, 'follower')}`,
-      values.store !== undefined && `with store ${store}`,
-      values.failover !== undefined && `with failover ${values.failover}`,
-      (configuredQuorum ?? 0) > quorum && `quorum ${quorum} instead of ${configuredQuorum}`,
-    ];
+    const title = ['another cluster'];
+    if (values.followers !== undefined) title.push(`of ${count(followers, 'follower')}`);
+    if (values.store !== undefined) title.push(`with store ${store}`);
+    if (values.failover !== undefined) title.push(`with failover ${values.failover}`);
+    if ((configuredQuorum ?? 0) > quorum) title.push(`quorum ${quorum} instead of ${configuredQuorum}`);
     if (values.failover !== undefined) this.#warnOfRefusedFailover(values.failover, path);
     const failover = values.failover === undefined ? {} : { failoverMs: msOf(values.failover) };
-    this.#requireOk(path, this.#planner.rebuild({ step, title: title.filter(Boolean).join(', '), followers, store, quorum, ...failover }));
+    this.#requireOk(path, this.#planner.rebuild({ step, title: title.join(', '), followers, store, quorum, ...failover }));
     this.#initial = this.#planner.condition;
     this.#setLoss(path);
   }
 
-  /** Earlier versions accept such a file, and measure the rows before this value. */
+  /** Only warns of a failover time that the nodes refuse, because released versions accept the file, and measure the rows before it. */
   #warnOfRefusedFailover(failover: string, path: Path): void {
     if (expectedOfSetting('FAILOVER_MS', `${msOf(failover)}`) === null) return;
     this.#warn(path, `the run will fail: expected a failover from 100ms to 10m, or off, got ${failover}`);
@@ -418,9 +416,9 @@ class ScenarioPlanner {
     const timed = (entries ?? []).map((entry, index): TimedAction => {
       const config = entry as { at: string } & Partial<Record<ActionKind, unknown>>;
       const kind = ACTION_KINDS.find((each) => each in config) as ActionKind;
-      const memberPath: Path = [...path, 'during', index];
+      const fieldPath: Path = [...path, 'during', index];
       const action = actionOf(config, kind);
-      this.#requireOk([...memberPath, kind], this.#planner.check(action));
+      this.#requireOk([...fieldPath, kind], this.#planner.check(action));
       return { atMs: msOf(config.at), action };
     });
     return timed.sort((a, b) => a.atMs - b.atMs);
@@ -450,8 +448,9 @@ function selectorsOf(values: SweptValues): string[] {
 }
 
 function setsQuorum(step: StepConfig): boolean {
-  const parts = [step, ...('sweep' in step ? [step.sweep] : []), ...('during' in step ? (step.during ?? []) : [])];
-  return parts.some((part) => 'quorum' in part);
+  if ('quorum' in step) return true;
+  if ('sweep' in step && 'quorum' in step.sweep) return true;
+  return 'during' in step && (step.during ?? []).some((action) => 'quorum' in action);
 }
 
 function isActionKind(kind: string): kind is ActionKind {

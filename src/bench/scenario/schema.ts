@@ -2,7 +2,7 @@
  * Defines what a scenario file may contain, as zod schemas. The checks, the JSON Schema for editors (scenarios/scenario.schema.json) and
  * the types that the planner reads all come from here.
  *
- * Unknown members are refused everywhere: a misspelt one that is ignored would run another experiment than the file seems to describe.
+ * Unknown fields are refused everywhere: a misspelt one that is ignored would run another experiment than the file seems to describe.
  */
 import { z } from 'zod';
 import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
@@ -148,7 +148,7 @@ export type ScenarioPromotion = string | z.infer<typeof promotionStep>;
 /** Actions that only `kvctl chaos` performs, and that scenarios cannot contain. */
 type ChaosOnlyAction = 'one-way' | 'disk' | 'clock';
 
-/** The actions on a cluster. A step of this kind, and each entry of `during`, has exactly one of these members. */
+/** The actions on a cluster. A step of this kind, and each entry of `during`, has exactly one of these fields. */
 const ACTIONS = {
   quorum: quorum.describe('Sets the write quorum.'),
   network: network.describe('Sets `delay` or `loss` for the followers in `nodes` (default: all).'),
@@ -200,7 +200,7 @@ const key = z
   .string()
   .refine(isKey, `expected a key of 1 to ${MAX_KEY_BYTES} bytes of UTF-8`)
   .describe(`The key, of 1 to ${MAX_KEY_BYTES} bytes.`);
-/** z.json() cannot be used, because it drops members named `__proto__`. */
+/** z.json() cannot be used, because it drops fields named `__proto__`. */
 const json = z.unknown().refine(isJson, { message: 'expected a JSON value', abort: true }).describe('Any JSON value.');
 const errorCode = z.enum([...(Object.keys(API_ERRORS) as (keyof typeof API_ERRORS)[]), 'unreachable']);
 const refusal = z.strictObject({ error: z.union([errorCode, z.array(errorCode).min(1).max(MAX_ENTRIES)]) });
@@ -261,7 +261,7 @@ const parity = z.union([
   z.null().transform(() => 'now' as const),
 ]);
 
-/** The kinds of steps, by the member that distinguishes each. Every action is one. */
+/** The kinds of steps, by the field that distinguishes each. Every action is one. */
 export const STEPS = {
   load: z.strictObject({ name: name.optional(), quorum: quorum.optional(), load, during: during.optional() }),
   sweep: z.strictObject({ name: name.optional(), sweep, load, during: during.optional() }),

@@ -71,12 +71,10 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
   if (isInjecting && settings['FAULT_INJECTION'] === 'off') {
     throw new ScenarioMistake(['cluster', 'settings', 'FAULT_INJECTION'], 'expected on, or nothing, because a step needs it, got "off"');
   }
-  const all = {
-    ...settings,
-    ...(failover === undefined ? {} : { FAILOVER_MS: msOf(failover) }),
-    // A database has no settings of nodes. The planner says why it refuses the step.
-    ...(isInjecting && !isEngine(store ?? '') ? { FAULT_INJECTION: 'on' } : {}),
-  };
+  const nodeSettings = { ...settings };
+  if (failover !== undefined) nodeSettings['FAILOVER_MS'] = msOf(failover);
+  // A database has no settings of nodes. The planner says why it refuses the step.
+  if (isInjecting && !isEngine(store ?? '')) nodeSettings['FAULT_INJECTION'] = 'on';
   const input: ClusterSpecInput = {
     name: clusterName,
     followers,
@@ -85,7 +83,7 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
     delay: delay === undefined ? undefined : `${delay}`,
     seed: seed ?? scenario.seed,
     target: target ?? scenario.target,
-    settings: Object.fromEntries(Object.entries(all).map(([name, value]) => [name, `${value}`])),
+    settings: Object.fromEntries(Object.entries(nodeSettings).map(([name, value]) => [name, `${value}`])),
   };
   try {
     const comparesStores = scenario.steps.some((step) => 'sweep' in step && step.sweep?.store !== undefined);
@@ -154,7 +152,7 @@ export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
   return load;
 }
 
-/** Returns the action that the member `kind` of a step, or of an entry of `during`, describes. */
+/** Returns the action that the field `kind` of a step, or of an entry of `during`, describes. */
 export function actionOf(config: Partial<Record<ActionKind, unknown>>, kind: ActionKind): Action {
   switch (kind) {
     case 'quorum':
@@ -204,9 +202,10 @@ type SweepInput = string | number | readonly (string | number)[];
 
 /** Returns the values of a sweep in their order, with ranges like `1-5` written out. Fails if a value is wrong or occurs twice. */
 export function sweepValues(parameter: SweepParameter, given: SweepInput): Result<string[]> {
-  const isText = parameter === 'delay' || parameter === 'failover';
-  const single = (text: string) => (isText ? [text] : expandValues(text));
-  const values = Array.isArray(given) ? given.map(String) : single(`${given}`);
+  // A delay such as `0-100` is one value, and not a range of values.
+  const isOneValue = parameter === 'delay' || parameter === 'failover';
+  const expand = (text: string) => (isOneValue ? [text] : expandValues(text));
+  const values = Array.isArray(given) ? given.map(String) : expand(`${given}`);
   if (values === null) return fail(`expected values like 1-5 or [1, 3, 5], got ${JSON.stringify(given)}`);
   if (values.length > MAX_STEPS) return fail(`expected at most ${MAX_STEPS} values, got more`);
   const normalized: string[] = [];
@@ -253,7 +252,7 @@ export interface ExpectationTarget {
   readonly subject: string;
   readonly step: string;
   /** `part` is the period between two changes of the settings during a load. */
-  readonly kind: 'row' | 'part' | 'stale' | 'parity' | 'account';
+  readonly kind: 'row' | 'part' | 'stale' | 'parity' | 'lossTotal';
   /** The values that distinguish it within its step, for example `quorum=3` and `after=50ms`; none if the step has only one result. */
   readonly valueSelectors: readonly string[];
 }
@@ -269,12 +268,12 @@ const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
   part: ROW_METRICS,
   stale: STALE_METRICS,
   parity: PARITY_METRICS,
-  account: LOSS_TOTAL_METRICS,
+  lossTotal: LOSS_TOTAL_METRICS,
 };
 
-const ACCOUNT: ExpectationTarget = { subject: WHOLE_RUN, step: WHOLE_RUN, kind: 'account', valueSelectors: [] };
+const LOSS_TOTAL: ExpectationTarget = { subject: WHOLE_RUN, step: WHOLE_RUN, kind: 'lossTotal', valueSelectors: [] };
 
-function isOnAccount(threshold: string): boolean {
+function isOnLossTotal(threshold: string): boolean {
   return /\blost_total\b/.test(threshold);
 }
 
@@ -289,17 +288,17 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
   const warnings = new Set<string>();
   for (const [selector, thresholds] of Object.entries(file.scenario.expect ?? {})) {
     const matching = targets.filter((subject) => matches(selector.trim(), subject));
-    if (matching.length === 0 && !thresholds.every(isOnAccount))
+    if (matching.length === 0 && !thresholds.every(isOnLossTotal))
       return { ok: false, path: ['expect', selector], message: whyUnmatched(selector.trim(), targets, file) };
     for (const [index, text] of thresholds.entries()) {
       const isSetForAll = selector.trim() === ALL_ROWS && !file.isInFile(['expect', selector, index]);
-      if (isOnAccount(text) && selector.trim() !== ALL_ROWS)
+      if (isOnLossTotal(text) && selector.trim() !== ALL_ROWS)
         return {
           ok: false,
           path: ['expect', selector, index],
           message: `lost_total counts the writes of all steps: put it under "${ALL_ROWS}"`,
         };
-      for (const { subject, step, kind } of isOnAccount(text) ? [ACCOUNT] : matching) {
+      for (const { subject, step, kind } of isOnLossTotal(text) ? [LOSS_TOTAL] : matching) {
         const threshold = parseThresholdWithUnits(text, VOCABULARIES[kind]);
         if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
         const { value } = threshold;

@@ -1,16 +1,20 @@
 /** The stages lead from any condition of a cluster to any other one. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type Condition, FAULT_STAGES, LEADER_STAGES, REPAIR_STAGES } from '../../../src/bench/plan/condition.ts';
+import { type ClusterCondition, FAULT_STAGES, LEADER_STAGES, REPAIR_STAGES } from '../../../src/bench/plan/condition.ts';
 import type { Action } from '../../../src/cluster/model/action.ts';
 import { applyAction, settingsWith } from '../../../src/cluster/spec/runtime-settings.ts';
 import { type Distribution, parseDistribution } from '../../../src/lib/distribution.ts';
 
 const IDS = ['n1', 'n2', 'n3', 'n4'];
 const delayOf = (text: string): Distribution => (parseDistribution(text) as { value: Distribution }).value;
-const FRESH: Condition = { settings: settingsWith(2, new Map(IDS.map((id) => [id, delayOf('5')]))), leader: 'n1', unavailable: new Map() };
+const FRESH: ClusterCondition = {
+  settings: settingsWith(2, new Map(IDS.map((id) => [id, delayOf('5')]))),
+  leader: 'n1',
+  unavailable: new Map(),
+};
 
-function after({ settings, leader, unavailable: before }: Condition, action: Action): Condition {
+function after({ settings, leader, unavailable: before }: ClusterCondition, action: Action): ClusterCondition {
   const unavailable = new Map(before);
   for (const id of 'nodes' in action ? action.nodes.split(',') : []) {
     if (action.kind === 'kill') unavailable.set(id, 'down');
@@ -22,7 +26,7 @@ function after({ settings, leader, unavailable: before }: Condition, action: Act
 }
 
 /** A link that was healed equals one that was never cut, and likewise for disks. */
-function plain({ settings: { quorum, links, cut, faults }, leader, unavailable }: Condition): object {
+function plain({ settings: { quorum, links, cut, faults }, leader, unavailable }: ClusterCondition): object {
   const [cutLinks, disks] = [[...cut].filter(([, isCut]) => isCut), [...faults].filter(([, { diskDelay }]) => diskDelay)];
   return { quorum, links, leader, unavailable, cut: new Map(cutLinks), disks: new Map(disks) };
 }

@@ -16,7 +16,7 @@ import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { formatMs } from '../../../lib/units.ts';
 import type { ChaosFault } from '../../analysis/schemas/result-schema.ts';
-import { type ChaosSchedule, type Episode, type Fault, retargetFault } from '../../plan/chaos-schedule.ts';
+import { type ChaosSchedule, type Episode, retargetFault, type ScheduledFault } from '../../plan/chaos-schedule.ts';
 
 interface NemesisOptions {
   readonly cluster: ControlledCluster;
@@ -139,7 +139,7 @@ export class Nemesis {
   }
 
   /** Waits until the fault is possible and returns null, or returns at the deadline what prevents it. */
-  async #untilPossible(fault: Fault, deadlineMs: number): Promise<string | null> {
+  async #untilPossible(fault: ScheduledFault, deadlineMs: number): Promise<string | null> {
     const { nowMs, signal } = this.#options;
     let obstacle: string | null = null;
     const isPossible = () => {
@@ -151,7 +151,7 @@ export class Nemesis {
   }
 
   /** Returns why the fault cannot begin now, or null if it can. Never more nodes are away than the schedule allows. */
-  #obstacleTo(fault: Fault): string | null {
+  #obstacleTo(fault: ScheduledFault): string | null {
     const { cluster, control, schedule } = this.#options;
     const { begin, victims } = fault;
     const { needs } = TRAITS[begin.kind];
@@ -174,7 +174,7 @@ export class Nemesis {
 }
 
 /** Returns the links that the fault cuts, in one direction or both, each with its nodes in the order of their names. */
-function linksOf({ end }: Fault): string[] {
+function linksOf({ end }: ScheduledFault): string[] {
   if (end?.kind !== 'heal') return [];
   const [some = [], others = []] = end.groups.map((group) => group.split(','));
   return some.flatMap((node) => others.map((other) => [node, other].sort().join(' ')));

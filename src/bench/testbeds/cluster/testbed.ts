@@ -11,7 +11,7 @@ import { isEngine } from '../../../store/api/store.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import type { Audit } from '../../analysis/writes/loss-total.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
-import type { Condition } from '../../plan/condition.ts';
+import type { ClusterCondition } from '../../plan/condition.ts';
 import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
 import { fillingOf, warmUpOf } from '../../plan/warm-up.ts';
 import { runChaosStep } from './chaos-step.ts';
@@ -44,7 +44,7 @@ export class ClusterTestbed implements Testbed {
   #otherClients: OtherClients | null = null;
   #run: PlanRun | null = null;
   /** The condition in which the load of the last row began. */
-  #rowStart: Condition | null = null;
+  #rowStart: ClusterCondition | null = null;
   /** The delays before each change that a sweep has made since its last row. */
   readonly #earlierDelays: Delays[] = [];
   /** What could not be removed of clusters that were replaced. */
@@ -136,7 +136,7 @@ export class ClusterTestbed implements Testbed {
       }
       case 'undo':
         await this.#rememberDelays(context);
-        return done(await runUndoStep(context, this.#rowStart as Condition));
+        return done(await runUndoStep(context, this.#rowStart as ClusterCondition));
       case 'stale-reads':
         return done(await runStaleStep(context, step));
       case 'durability':

@@ -1,20 +1,20 @@
 /** Undoes the actions of a row, so that the next row of the sweep begins in the same condition. The data stay. */
 import { describeAction } from '../../../cluster/model/action.ts';
-import { type Condition, FAULT_STAGES, LEADER_STAGES, REPAIR_STAGES, type Stage } from '../../plan/condition.ts';
+import { type ClusterCondition, FAULT_STAGES, LEADER_STAGES, REPAIR_STAGES, type RestoreStage } from '../../plan/condition.ts';
 import { readWhenInSync } from './row-parity.ts';
 import { perform, type StepContext } from './step-context.ts';
 
 /** A node that has diverged from its primary counts as down, because it also needs a restart. */
-export function conditionOf({ cluster, control: { settings, faults } }: StepContext): Condition {
+export function conditionOf({ cluster, control: { settings, faults } }: StepContext): ClusterCondition {
   const unavailable = [...faults.unableToFollow].map((id) => [id, faults.isPaused(id) ? 'paused' : 'down'] as const);
   return { settings: settings.current, leader: cluster.leader.id, unavailable: new Map(unavailable) };
 }
 
 /** Returns the actions that were needed, for people. Throws the error of an action that fails. */
-export async function runUndoStep(context: StepContext, wanted: Condition): Promise<string> {
+export async function runUndoStep(context: StepContext, wanted: ClusterCondition): Promise<string> {
   const { control, signal } = context;
   const performed: string[] = [];
-  const run = async (stages: readonly Stage[]): Promise<void> => {
+  const run = async (stages: readonly RestoreStage[]): Promise<void> => {
     for (const stage of stages) {
       for (const action of stage(conditionOf(context), wanted)) {
         signal.throwIfAborted();
