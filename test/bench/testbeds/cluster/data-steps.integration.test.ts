@@ -35,6 +35,7 @@ async function run(text: string, script: Script, isClosed = false) {
     settings: { quorum: 1 } as Partial<ClusterControl['settings']>,
   } as Partial<ClusterControl> as ClusterControl;
   const context = {
+    plan: plan.value,
     cluster,
     control,
     recorder,
@@ -42,7 +43,7 @@ async function run(text: string, script: Script, isClosed = false) {
     nowMs: () => 0,
     signal: controller.signal,
   } as Partial<StepContext> as StepContext;
-  context.audit.open(context);
+  await context.audit.open(context);
   if (isClosed) await peer.close();
   const [step] = plan.value.steps as [DataStep | WaitStep];
   const outcome = step.kind === 'wait' ? runWaitStep(context, step) : runDataStep(context, step);
