@@ -22,6 +22,7 @@ import { notRunningError } from '../inspect/liveness.ts';
 import { DEFAULT_WAIT_MS } from '../lifecycle/options.ts';
 import { restart } from '../lifecycle/restart.ts';
 import { type Action, describeAction } from '../model/action.ts';
+import { stateName } from '../model/diagnosis.ts';
 import { cutChangeOf, type Pair, pairsOf } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
@@ -369,7 +370,7 @@ function isLinkAction(action: Action): action is LinkAction {
 }
 
 function describeOutcome({ node, before, after }: FaultOutcome): string {
-  return before === after ? `${node} was ${after} already` : `${node} ${before} → ${after}`;
+  return before === after ? `${node} was ${stateName(after)} already` : `${node} ${stateName(before)} → ${stateName(after)}`;
 }
 
 function crashError(id: string): KvctlError {

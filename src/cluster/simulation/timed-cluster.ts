@@ -15,7 +15,7 @@ import type { LinkSetting } from '../../store/core/network.ts';
 import { formatVersion, isNewer, type Version, ZERO } from '../../store/core/version.ts';
 import { namedNodes, nodesOf, type PageAction } from '../model/action.ts';
 import type { RefusedWrite } from '../model/dashboard-protocol.ts';
-import { type Candidacy, conditionOf, refinePlans } from '../model/diagnosis.ts';
+import { type Candidacy, conditionOf, refinePlans, stateName } from '../model/diagnosis.ts';
 import { EventQueue } from './event-queue.ts';
 import { CoreCluster, type CoreClusterOptions, type CoreNode, type Message, processOf } from './stepped-cluster.ts';
 
@@ -193,7 +193,7 @@ export class TimedCluster {
     const node = this.core.node(nodesOf(action) ?? '');
     switch (action.kind) {
       case 'read':
-        if (processOf(node) !== 'running') return refuse(`${node.id} is ${processOf(node)}, so it does not respond to a read`);
+        if (processOf(node) !== 'running') return refuse(`${node.id} is ${stateName(processOf(node))}, so it does not respond to a read`);
         this.reading = this.#read(node);
         return this.reading === null ? refuse('There is no key to read, because no write was acknowledged yet. Write once.') : succeed();
       case 'kill':

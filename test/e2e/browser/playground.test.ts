@@ -73,7 +73,7 @@ test('the space bar pauses after any click, and “Continue” is there in each 
   await says(page, /^n4 is down/);
   await page.keyboard.press('Space');
   await button(page, 'Continue').waitFor();
-  expect(await page.locator('[data-node=n4]').getAttribute('aria-label')).toBe('n4, stopped');
+  expect(await page.locator('[data-node=n4]').getAttribute('aria-label')).toBe('n4, down');
   const before = await squares(page);
   await button(page, 'Projector').click();
   await button(page, 'Normal view').waitFor();
