@@ -85,7 +85,10 @@ function bodyOf(input: RunInput, database: DatabaseResult, advice: Advice | unde
 
 function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[] {
   if (sweep.results.every(hasOnlyReads)) return [];
-  const marking = estimated.length === 0 ? '' : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts, so they can differ from the measured latency of the present setting.`;
+  const marking =
+    estimated.length === 0
+      ? ''
+      : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts, so they can differ from the measured latency of the present setting.`;
   const { title, table } = latencyTable(sweep, { showsProtection: false, legend: sweep.answer === undefined ? [] : [LEGEND + marking] });
   const mean = table.columns.findIndex(({ heading }) => heading === 'mean');
   const rows = table.rows.map((row) => (estimated.includes(Number(row[0])) ? row.with(mean, `${ESTIMATE_MARK}${row[mean]}`) : row));
