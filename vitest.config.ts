@@ -3,6 +3,7 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { findChangedFiles } from './test/support/datadriven/changed.ts';
 import { ownersOf } from './test/support/datadriven/owner.ts';
+import { EXTENDED_TESTS } from './test/support/extended-tests.ts';
 import SummaryReporter from './test/support/summary-reporter.ts';
 
 // The directory of a test says what it needs, and `.slow` in its name that only `.ci/run --full` runs it. CONTRIBUTING.md has the table.
@@ -17,15 +18,21 @@ const testsIn = (directory: string): string[] => [`test/e2e/${directory}/**/*.te
 const FIRST_GROUP = { maxWorkers: availableParallelism() + 2, sequence: { groupOrder: 1 } };
 const SECOND_GROUP = { maxWorkers: 4, sequence: { groupOrder: 2 } };
 // The timeout is long enough for a busy machine, because it only has to end a test that hangs.
-const OF_NPM_TEST = { ...FIRST_GROUP, setupFiles: ['test/support/only-node.ts'], testTimeout: 120_000 };
+const WITH_ONLY_NODE = { ...FIRST_GROUP, setupFiles: ['test/support/only-node.ts'], testTimeout: 120_000 };
 const ON_CLUSTERS = { ...SECOND_GROUP, env: { KVCTL_WARM_UP_WRITES: '100' }, testTimeout: 180_000 };
 
 /** In each group, the projects with the longest files come first, so that in the end no core idles until one of them is done. */
 export const PROJECTS = [
   { ...FIRST_GROUP, name: 'slow', include: [SLOW], exclude: [END_TO_END, PRERELEASE], testTimeout: 180_000 },
   { ...FIRST_GROUP, name: 'browser', include: testsIn('browser'), testTimeout: 180_000 },
-  { ...OF_NPM_TEST, name: 'integration', include: [INTEGRATION], exclude: [END_TO_END, PRERELEASE] },
-  { ...OF_NPM_TEST, name: 'unit', include: ['test/**/*.test.ts'], exclude: [INTEGRATION, SLOW, END_TO_END, PRERELEASE] },
+  { ...WITH_ONLY_NODE, name: 'extended', include: [...EXTENDED_TESTS] },
+  { ...WITH_ONLY_NODE, name: 'integration', include: [INTEGRATION], exclude: [...EXTENDED_TESTS, END_TO_END, PRERELEASE] },
+  {
+    ...WITH_ONLY_NODE,
+    name: 'unit',
+    include: ['test/**/*.test.ts'],
+    exclude: [...EXTENDED_TESTS, INTEGRATION, SLOW, END_TO_END, PRERELEASE],
+  },
   // A whole grading takes minutes, and several times that on a busy machine.
   { ...SECOND_GROUP, name: 'grading', include: testsIn('containers/grading'), maxConcurrency: 4, testTimeout: 900_000 },
   { ...ON_CLUSTERS, name: 'containers', include: ['test/e2e/containers/*.test.ts'] },

@@ -30,6 +30,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: npm ci
       - run: npm test
+      - run: npm run test:extended
       - run: npx vitest run test/e2e/processes/every-system
 
   kind:

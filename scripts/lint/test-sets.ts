@@ -1,5 +1,6 @@
 /** Finds files of tests that no part of .ci/run would run, because of their directory or their name. */
 import { basename, matchesGlob } from 'node:path';
+import { EXTENDED_TESTS } from '../../test/support/extended-tests.ts';
 import { PROJECTS } from '../../vitest.config.ts';
 import { filesLike, textOf } from './project-files.ts';
 
@@ -16,9 +17,13 @@ export function testsThatNeverRun(): string[] {
   const filters = (textOf('.ci/run').match(PRERELEASE_FILTERS) ?? []).flatMap((words) => words.split(' '));
   const isOfRelease = (file: string): boolean =>
     matchesGlob(file, 'test/prerelease/*.test.ts') && filters.some((filter) => basename(file).includes(filter));
-  return tests
-    .filter((file) => !file.endsWith('.snap') && !isOfProject(file) && !isOfRelease(file))
-    .map((file) => `${file}: no part of .ci/run runs this file; see "Where a test belongs" in CONTRIBUTING.md`);
+  const neverRun = tests.filter((file) => !file.endsWith('.snap') && !isOfProject(file) && !isOfRelease(file));
+  // A file that was renamed would return to `npm test` unnoticed.
+  const missing = EXTENDED_TESTS.filter((file) => !tests.includes(file));
+  return [
+    ...neverRun.map((file) => `${file}: no part of .ci/run runs this file; see "Where a test belongs" in CONTRIBUTING.md`),
+    ...missing.map((file) => `test/support/extended-tests.ts: ${file} does not exist`),
+  ];
 }
 
 function isOfProject(file: string): boolean {

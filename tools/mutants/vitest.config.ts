@@ -17,7 +17,7 @@ class QuickestFirst extends BaseSequencer {
   }
 }
 
-/** The tests of `npm test` without those that only start programs: a program of its own does not have the mistake. */
+/** The tests of `npm test` and `npm run test:extended`, without those that only start programs: a program of its own does not have the mistake. */
 export default defineConfig({
   test: {
     deps: { interopDefault: false },

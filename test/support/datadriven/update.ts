@@ -1,4 +1,4 @@
-/** `npm run test:update [PATH…]`: runs `vitest -u`. A path is that of a test file, a directory or a golden file. Without one it runs the tests of `npm test`. */
+/** `npm run test:update [PATH…]`: runs `vitest -u`. A path is that of a test file, a directory or a golden file. Without one it runs the tests that need only Node. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -13,7 +13,7 @@ const isGoldenTest = (path: string): boolean =>
 const titles = paths.map((path) => `(^|/)${RegExp.escape(basename(path))}`).join('|');
 const selection =
   paths.length === 0
-    ? ['--project', 'unit', '--project', 'integration']
+    ? ['--project', 'unit', '--project', 'integration', '--project', 'extended']
     : [...filters, ...(paths.every(isGoldenTest) ? ['-t', titles] : [])];
 const vitest = join(packageRoot, 'node_modules', 'vitest', 'vitest.mjs');
 process.exitCode = spawnSync(process.execPath, [vitest, 'run', ...selection, '--update'], { stdio: 'inherit' }).status ?? 1;
