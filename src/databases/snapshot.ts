@@ -1,4 +1,6 @@
 /** How an engine shows what a promoted node had before its first write (gateway/promotion-snapshots.ts). The numbers are `EngineRow.seq`. */
+import { sleep } from '../io/wait.ts';
+import type { Ms } from '../lib/units.ts';
 
 export type SnapshotContents =
   /** For an engine that logs its writes in the order of their numbers: the node had this write and all before it in its log. */
@@ -17,3 +19,22 @@ export interface SnapshotReader {
 
 /** How many keys are asked of an engine at once. A snapshot has no values, so this can be more than `SCAN_ROWS`. */
 export const SNAPSHOT_ROWS = 1_000;
+
+/** A long scan competes with the first writes of the new primary for the processors, which would lengthen the outage. So it waits first. */
+const BEFORE_LONG_SCAN_MS: Ms = 500;
+
+export interface SnapshotRow {
+  readonly key: string;
+  readonly seq: number;
+}
+
+/** @param nextBatch returns the next `SNAPSHOT_ROWS` keys, and fewer at the end */
+export async function readInBatches(nextBatch: () => Promise<readonly SnapshotRow[]>): Promise<SnapshotContents> {
+  const seqByKey = new Map<string, number>();
+  for (let isFirst = true; ; isFirst = false) {
+    const rows = await nextBatch();
+    for (const { key, seq } of rows) seqByKey.set(key, seq);
+    if (rows.length < SNAPSHOT_ROWS) return { seqByKey };
+    if (isFirst) await sleep(BEFORE_LONG_SCAN_MS);
+  }
+}

@@ -1,5 +1,5 @@
 /** Reads the versions of all keys in one transaction, which does not see the writes that follow its start. */
-import { SNAPSHOT_ROWS, type SnapshotContents, type SnapshotReader } from '../snapshot.ts';
+import { readInBatches, SNAPSHOT_ROWS, type SnapshotContents, type SnapshotReader } from '../snapshot.ts';
 import type { Connection } from './connection.ts';
 
 const NEXT_VERSIONS = `select name, seq from kv where name >= ? order by name limit ${SNAPSHOT_ROWS}`;
@@ -17,18 +17,16 @@ export class MariadbSnapshotReader implements SnapshotReader {
   }
 
   async read(): Promise<SnapshotContents> {
-    const seqByKey = new Map<string, number>();
     let from = Buffer.of();
-    for (;;) {
+    const contents = await readInBatches(async () => {
       const rows = await this.#client.execute<{ name: Buffer; seq: number }>(NEXT_VERSIONS, [from]);
       const last = rows.at(-1);
-      if (last === undefined) break;
-      for (const { name, seq } of rows) seqByKey.set(name.toString(), seq);
       // This is the smallest name after the last one.
-      from = Buffer.concat([last.name, Buffer.of(0)]);
-    }
+      if (last !== undefined) from = Buffer.concat([last.name, Buffer.of(0)]);
+      return rows.map(({ name, seq }) => ({ key: name.toString(), seq }));
+    });
     await this.#client.query('commit');
-    return { seqByKey };
+    return contents;
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 /** Reads the versions of all keys in one transaction, which does not see the writes that follow its first query. */
 import type { Client } from 'pg';
-import { SNAPSHOT_ROWS, type SnapshotContents, type SnapshotReader } from '../snapshot.ts';
+import { readInBatches, SNAPSHOT_ROWS, type SnapshotContents, type SnapshotReader, type SnapshotRow } from '../snapshot.ts';
 
 export class PostgresSnapshotReader implements SnapshotReader {
   readonly #client: Client;
@@ -16,15 +16,13 @@ export class PostgresSnapshotReader implements SnapshotReader {
   }
 
   async read(): Promise<SnapshotContents> {
-    const seqByKey = new Map<string, number>();
     await this.#client.query('declare versions cursor for select key, seq::float8 from kv');
-    for (;;) {
-      const { rows } = await this.#client.query<{ key: string; seq: number }>(`fetch ${SNAPSHOT_ROWS} from versions`);
-      if (rows.length === 0) break;
-      for (const { key, seq } of rows) seqByKey.set(key, seq);
-    }
+    const contents = await readInBatches(async () => {
+      const { rows } = await this.#client.query<SnapshotRow>(`fetch ${SNAPSHOT_ROWS} from versions`);
+      return rows;
+    });
     await this.#client.query('commit');
-    return { seqByKey };
+    return contents;
   }
 
   close(): void {
