@@ -1,39 +1,50 @@
 /**
  * Decides which connections reach a server: those of replicas through their links, and those of applications through the role ports.
  *
- * Invariant: a replica connects only to an incarnation of the source with which it was compared or assessed.
+ * A primary that has restarted may have lost data, and a replica that connected at once could be overwritten with that older state. So the
+ * connection of a replica waits until the gateway has compared the two logs. The *source* is the node whose log the replicas get: the
+ * primary, or during a promotion the node from which the candidate catches up.
+ *
+ * Invariant: a replica connects only to a start (*incarnation*) of the source with which it was compared or assessed.
  */
 import { tryWithin, until } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import type { Opening } from './opening.ts';
 
 /** How long a connection waits for the primary to open. After a refusal, some replicas try again only a second later. */
 const WAIT_MS: Ms = 1_000;
 const POLL_MS: Ms = 5;
 
-export async function admitsReplica(context: Context, opening: Opening, node: number): Promise<boolean> {
+export async function admitsReplica(context: GatewayContext, opening: Opening, node: number): Promise<boolean> {
   const { leadership, replicas, servers, time } = context;
   if (node === leadership.roles.source) return false;
-  const isServed = (): boolean => leadership.transfer?.receivers.includes(node) ?? leadership.phase.name === 'open';
-  await awaitDecision(context, isServed);
+  // During a promotion only the receivers of its transfer get the log. Otherwise all replicas get it from an open primary.
+  const mayReceiveLog = (): boolean => leadership.transfer?.receivers.includes(node) ?? leadership.phase.name === 'open';
+  await awaitDecision(context, mayReceiveLog);
   const { phase, roles, transfer } = leadership;
-  if (!isServed() || node === roles.primary || node === roles.source) return false;
-  const isSameSource = async (): Promise<boolean> =>
-    (await tryWithin(WAIT_MS, servers.incarnationOf(roles.source), time)) === (transfer ?? phase).incarnation;
+  if (!mayReceiveLog() || node === roles.primary || node === roles.source) return false;
+
+  const comparedIncarnation = (transfer ?? phase).incarnation;
+  const isSameSource = async (): Promise<boolean> => {
+    const incarnation = await tryWithin(WAIT_MS, servers.incarnationOf(roles.source), time);
+    return incarnation === comparedIncarnation;
+  };
   await opening.compare(node);
-  if ((transfer === null && !replicas.mayFollow(node)) || !(await isSameSource())) return false;
-  const isPrepared = prepareToFollow(context, node, roles.source);
-  // A frozen source does not respond, and a replica that waits here makes no connection to the next source.
+  if (transfer === null && !replicas.mayFollow(node)) return false;
+  if (!(await isSameSource())) return false;
+
+  // Preparing can hang on a frozen source. The wait ends when the phase changes, so that the replica can connect to the next source.
+  const preparing = prepareToFollow(context, node, roles.source);
   while (phase === leadership.phase) {
-    const result = await tryWithin(WAIT_MS, isPrepared, time);
-    if (result !== null) return result && (await isSameSource()) && phase === leadership.phase;
+    const isPrepared = await tryWithin(WAIT_MS, preparing, time);
+    if (isPrepared !== null) return isPrepared && (await isSameSource()) && phase === leadership.phase;
   }
   return false;
 }
 
 /** Returns false if the replica cannot follow the source, or if the data that the source would overwrite could not be set aside. */
-async function prepareToFollow({ engine: { control } }: Context, node: number, source: number): Promise<boolean> {
+async function prepareToFollow({ engine: { control } }: GatewayContext, node: number, source: number): Promise<boolean> {
   try {
     if ((await control?.canFollow?.(node, source)) === false) return false;
     await control?.keepData?.(node, source);
@@ -43,7 +54,8 @@ async function prepareToFollow({ engine: { control } }: Context, node: number, s
   }
 }
 
-export async function admitsClient(context: Context, opening: Opening, node: number): Promise<boolean> {
+/** An application may always connect to a replica, but to the primary only while that is open for writes. */
+export async function admitsClient(context: GatewayContext, opening: Opening, node: number): Promise<boolean> {
   const { leadership, time } = context;
   if (node !== leadership.roles.primary) return true;
   if ((await tryWithin(WAIT_MS, opening.detectStart(), time)) === null) return false;
@@ -52,7 +64,8 @@ export async function admitsClient(context: Context, opening: Opening, node: num
   return isOpen() && node === leadership.roles.primary;
 }
 
-async function awaitDecision({ leadership, time }: Context, isMet: () => boolean): Promise<void> {
+/** Waits briefly for the condition. An outdated primary will not open by itself, so that ends the wait, too. */
+async function awaitDecision({ leadership, time }: GatewayContext, isMet: () => boolean): Promise<void> {
   await until(() => isMet() || leadership.phase.name === 'outdated', {
     withinMs: WAIT_MS,
     everyMs: POLL_MS,

@@ -1,23 +1,30 @@
-/** Decides what a promotion would keep, from the observations of one moment. A log has no holes, so the longest one contains all others. */
+/**
+ * Decides whether a promotion would keep all acknowledged writes, from one observation of each node. The log of a database has no holes,
+ * so the longest log contains all others.
+ *
+ * For example, at quorum 2 each acknowledged write is on two replicas. If the primary and one replica are unreachable, another replica
+ * still has each write, and the promotion is lossless once the candidate has caught up from the longest log. With two replicas unreachable,
+ * it is not.
+ */
 import { KvctlError } from '../../lib/errors.ts';
 import type { Plans } from '../../lib/next-step.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import type { Observation } from './servers.ts';
 import type { GatewayState } from './state.ts';
 
 /** By node; null for one that does not respond, or that the candidate does not reach. */
 export type Observations = readonly (Observation | null)[];
 
-export interface Candidacy {
+export interface PromotionChoice {
   readonly candidate: number;
   /** With `none`, the candidate leads with its own data. */
   readonly gather: 'all' | 'none';
 }
 
 export interface Assessment {
-  /** They have only what each node can pass on. */
+  /** The observations, reduced to what each node can pass on to the candidate. */
   readonly observations: Observations;
   readonly unreachable: readonly number[];
   /** The nodes that respond, but may lack writes that they have acknowledged. */
@@ -26,22 +33,27 @@ export interface Assessment {
   readonly diverged: readonly number[];
   /** The node from which the candidate catches up: the primary if it is open, else the replica with the longest log. */
   readonly source: number;
-  /** The smallest write quorum at which every acknowledged write is on a node that counts. */
+  /** The smallest write quorum at which every acknowledged write is on a node that responds and is complete. */
   readonly minSafeQuorum: number;
-  /** The smallest quorum that a write beyond the source's log may have used. */
+  /** The smallest quorum that a write beyond the source's log may have used. After a raise of the quorum, that is the earlier one. */
   readonly kMin: number;
   readonly isLossless: boolean;
 }
 
-export function assess(state: GatewayState, { candidate, gather }: Candidacy, seen: Observations, diverged: readonly number[]): Assessment {
+export function assess(
+  state: GatewayState,
+  { candidate, gather }: PromotionChoice,
+  seen: Observations,
+  diverged: readonly number[],
+): Assessment {
   const { primary } = state.leadership.roles;
-  const observations = seen.map((each) => each && asEvidence(each));
+  const observations = seen.map((observation) => observation && asEvidence(observation));
   const all = [...observations.keys()];
   const unreachable = all.filter((node) => observations[node] === null);
   const incomplete = all.filter((node) => observations[node]?.isComplete === false);
   const hasPrimary = observations[primary]?.isComplete === true;
-  const replicas = observations.map((each, node) => (node === primary || diverged.includes(node) ? null : each));
-  const longest = hasPrimary ? primary : nodeWithLongestLog(replicas, candidate);
+  const possibleSources = observations.map((observation, node) => (node === primary || diverged.includes(node) ? null : observation));
+  const longest = hasPrimary ? primary : nodeWithLongestLog(possibleSources, candidate);
   const source = gather === 'none' || diverged.includes(candidate) ? candidate : longest;
   const minSafeQuorum = losslessQuorum(unreachable.length + incomplete.length, hasPrimary);
   const kMin = state.quorums.kMinAfter(observations[source]?.received ?? UNKNOWN_POSITION);
@@ -63,7 +75,11 @@ export function nodeWithLongestLog(observations: Observations, preferred: number
 
 type IdsOf = (nodes: readonly number[]) => string[];
 
-export function notLosslessError({ leadership, servers }: Context, { candidate, gather }: Candidacy, assessment: Assessment): KvctlError {
+export function notLosslessError(
+  { leadership, servers }: GatewayContext,
+  { candidate, gather }: PromotionChoice,
+  assessment: Assessment,
+): KvctlError {
   const { quorum, roles } = leadership;
   const idsOf: IdsOf = (nodes) => servers.idsOf(nodes);
   const why = gather === 'none' ? 'other nodes may have more writes' : describeRisk(assessment, quorum, idsOf);
@@ -82,7 +98,7 @@ export function notLosslessError({ leadership, servers }: Context, { candidate, 
   return new KvctlError('not_lossless', { finding, next }, { missing, complete });
 }
 
-/** A diverged replica gathers nothing, so the one with the longest log keeps the most. */
+/** Returns the node to suggest for `--force`. A diverged replica cannot catch up from another node, so the longest log keeps the most. */
 function nodeToForce(candidate: number, { observations, diverged }: Assessment): number {
   if (!diverged.includes(candidate) || observations[candidate]?.received === UNKNOWN_POSITION) return candidate;
   const rivals = observations.map((seen, node) => (diverged.includes(node) ? seen : null));

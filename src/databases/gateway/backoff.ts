@@ -4,8 +4,8 @@
  */
 import { until } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Context } from './context.ts';
-import type { Phase } from './leadership.ts';
+import type { GatewayContext } from './context.ts';
+import type { PrimaryPhase } from './leadership.ts';
 import type { Opening } from './opening.ts';
 
 const FIRST_MS: Ms = 100;
@@ -14,12 +14,12 @@ const LONGEST_MS: Ms = 45_000;
 const POLL_MS: Ms = 25;
 
 export class Backoff {
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   readonly #opening: Opening;
-  /** By node: how long its next connection in this phase waits, if that is futile. */
-  readonly #next = new Map<number, { readonly phase: Phase; readonly waitMs: Ms }>();
+  /** By node: how long its next futile connection waits. The time doubles with each connection, and begins again in a new phase. */
+  readonly #next = new Map<number, { readonly phase: PrimaryPhase; readonly waitMs: Ms }>();
 
-  constructor(context: Context, opening: Opening) {
+  constructor(context: GatewayContext, opening: Opening) {
     this.#context = context;
     this.#opening = opening;
   }
@@ -32,6 +32,7 @@ export class Backoff {
     const waitMs = next?.phase === phase ? next.waitMs : 0;
     this.#next.set(node, { phase, waitMs: Math.min(LONGEST_MS, Math.max(FIRST_MS, 2 * waitMs)) });
     if (waitMs === 0 || phase.name === 'promoting') return;
+    // Only a futile connection waits: there is no primary to follow, or the replica cannot catch up with it.
     const lacksPrimary = (): boolean => this.#opening.obstacle !== null;
     const isStuck = !lacksPrimary() && (await servers.whyReplicaIsStuck(node)) !== null;
     await until(() => phase !== leadership.phase || !(isStuck || lacksPrimary()), { withinMs: waitMs, everyMs: POLL_MS, time });

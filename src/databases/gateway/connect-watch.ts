@@ -1,10 +1,13 @@
-/** Measures how long a replica has failed to connect. Only reports read it. */
+/**
+ * Measures how long a replica has been trying to connect to the primary without progress. `status` uses the time to tell a replica that is
+ * stuck from one that is only starting. No decision of the gateway depends on it.
+ */
 import type { Ms } from '../../lib/units.ts';
-import type { Phase } from './leadership.ts';
+import type { PrimaryPhase } from './leadership.ts';
 
 /** The time begins again when one of these changes, so that neither a restart nor a long catch-up counts. */
 interface Situation {
-  readonly phase: Phase;
+  readonly phase: PrimaryPhase;
   readonly incarnation: string;
   readonly position: number;
 }
@@ -12,6 +15,7 @@ interface Situation {
 export class ConnectWatch {
   readonly #waits = new Map<number, Situation & { readonly since: Ms }>();
 
+  /** Records that the replica is still not connected. */
   waits(node: number, seen: Situation, now: Ms): void {
     const known = this.#waits.get(node);
     const isSame = known?.phase === seen.phase && known.incarnation === seen.incarnation && known.position === seen.position;

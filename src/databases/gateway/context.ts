@@ -4,14 +4,14 @@ import type { Ms } from '../../lib/units.ts';
 import type { EngineName } from '../../store/api/store.ts';
 import type { Engine } from '../engine.ts';
 import type { Link } from './link.ts';
-import type { Processes } from './owners.ts';
+import type { ServerProcesses } from './owners.ts';
 import type { PromotionSnapshots } from './promotion-snapshots.ts';
 import type { Reconciler } from './reconciler.ts';
 import type { Records } from './records.ts';
 import type { Servers } from './servers.ts';
 import type { GatewayState } from './state.ts';
 
-export interface Member {
+export interface GatewayNode {
   readonly id: string;
   readonly url: string;
 }
@@ -19,7 +19,7 @@ export interface Member {
 export interface GatewayConfig {
   readonly engine: EngineName;
   /** All nodes of the cluster, n1 first. */
-  readonly members: readonly Member[];
+  readonly members: readonly GatewayNode[];
   /** Identifies the cluster, and stays the same when the gateway is started again. */
   readonly lineage: string;
   readonly quorumTimeoutMs: Ms;
@@ -31,19 +31,19 @@ export interface GatewayConfig {
 }
 
 /** All that the gateway uses of its machine. The simulation (test/sim/gateway) has a model of each part. */
-export interface Host {
+export interface GatewayHost {
   readonly engine: Engine;
   /** By node. The primary's link is not in use. */
   readonly links: readonly Link[];
   readonly time: Time;
   readonly records: Records;
-  readonly processes: Processes;
+  readonly processes: ServerProcesses;
   readonly log: Record<'info' | 'warn', (fields: object, message: string) => void>;
   /** Ends the gateway's process at once. */
   readonly halt: (error: Error) => never;
 }
 
-export interface Context extends GatewayState, Omit<Host, 'records' | 'halt'> {
+export interface GatewayContext extends GatewayState, Omit<GatewayHost, 'records' | 'halt'> {
   readonly config: GatewayConfig;
   readonly servers: Servers;
   readonly reconciler: Reconciler;

@@ -1,5 +1,9 @@
 /**
- * Counts the copies of a write by the positions of the cluster's replicas, because the primary counts external replicas, too.
+ * Counts how many of kvctl's replicas have received a write, by polling their positions in the log. The primary's own acknowledgement is
+ * not enough if a user has attached an external replica, because the primary counts that one for its quorum, too.
+ *
+ * Writes are numbered as they begin to wait. An observation counts for a write only if it began after that write, so all waiting writes
+ * share the same polls.
  *
  * Invariant: at most one observation of a node is under way, however many writes wait.
  */
@@ -7,27 +11,27 @@ import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { hasErrantTransaction, UNKNOWN_POSITION } from '../engine.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 
 const POLL_MS: Ms = 5;
 /** These writes keep their values in memory, and no longer count for the engine's limit of connections. */
 const MAX_WAITING = 5_000;
 
-interface Sighting {
+interface NumberedObservation {
   /** The number of writes that had begun to wait when the observation began. */
   readonly afterWrites: number;
   readonly seen: Observation;
 }
 
 export class CopyCounter {
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   readonly #observing = new Set<number>();
-  readonly #sightings = new Map<number, Sighting>();
+  readonly #latest = new Map<number, NumberedObservation>();
   #writes = 0;
   #waiting = 0;
 
-  constructor(context: Context) {
+  constructor(context: GatewayContext) {
     this.#context = context;
   }
 
@@ -45,6 +49,7 @@ export class CopyCounter {
     const { leadership, servers, replicas, time } = this.#context;
     const { primary } = leadership.roles;
     const write = ++this.#writes;
+    // The first observation of the primary after the write. A replica that has reached its position has the write.
     let goal: Observation | null = null;
     const hasWrite = (node: number): boolean => {
       const seen = this.#seenAfter(write, node);
@@ -59,7 +64,8 @@ export class CopyCounter {
     const poll = (): number => {
       goal ??= this.#seenAfter(write, primary);
       const copies = servers.except(primary).filter(hasWrite).length;
-      return goal?.incarnation === incarnation && leadership.phase.incarnation === incarnation ? copies : 0;
+      const isSamePrimary = goal?.incarnation === incarnation && leadership.phase.incarnation === incarnation;
+      return isSamePrimary ? copies : 0;
     };
     const polling = { withinMs: Math.max(POLL_TIMEOUT_MS, deadline - time.now()), everyMs: POLL_MS, slowingToMs: 4 * POLL_MS, time };
     this.#waiting += 1;
@@ -73,15 +79,15 @@ export class CopyCounter {
   /** Returns the newest observation since this write, and begins the next. */
   #seenAfter(write: number, node: number): Observation | null {
     if (!this.#observing.has(node)) void this.#observe(node);
-    const sighting = this.#sightings.get(node);
-    return sighting !== undefined && sighting.afterWrites >= write ? sighting.seen : null;
+    const latest = this.#latest.get(node);
+    return latest !== undefined && latest.afterWrites >= write ? latest.seen : null;
   }
 
   async #observe(node: number): Promise<void> {
     const afterWrites = this.#writes;
     this.#observing.add(node);
     const seen = await this.#context.servers.observeWithoutLimit(node).catch(() => null);
-    if (seen !== null) this.#sightings.set(node, { afterWrites, seen });
+    if (seen !== null) this.#latest.set(node, { afterWrites, seen });
     this.#observing.delete(node);
   }
 }

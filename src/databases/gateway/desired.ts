@@ -1,4 +1,7 @@
-/** Derives what each server and link should do from the state of the gateway. reconciler.ts carries it out. */
+/**
+ * Derives what each server and link should do from the state of the gateway, and especially from the phase of the primary (leadership.ts).
+ * It calls no server: reconciler.ts carries the result out.
+ */
 import type { Ms } from '../../lib/units.ts';
 import type { Roles } from '../engine.ts';
 import type { GatewayState } from './state.ts';
@@ -6,11 +9,12 @@ import type { GatewayState } from './state.ts';
 export type ServerRole =
   /** Only this incarnation may take writes, because another one may have older data. */
   | { readonly name: 'primary'; readonly incarnation: string | null; readonly epoch: number; readonly quorum: number }
+  /** A fenced server refuses writes. A retired one is stopped, because it can follow again only with a new copy of the data. */
   | { readonly name: 'fenced' | 'retired' }
   /** `isHeld` is null in a cluster that never had a hold. */
   | { readonly name: 'replica'; readonly roles: Roles; readonly isHeld: boolean | null };
 
-export interface LinkState {
+export interface DesiredLink {
   readonly delayMs: Ms;
   readonly loss: number;
   readonly isCut: boolean;
@@ -23,6 +27,7 @@ export function desiredRole(state: GatewayState, node: number): ServerRole | nul
   const quorum = change?.kind === 'quorum' ? change.quorum : state.leadership.quorum;
   const primary = { name: 'primary', incarnation: phase.incarnation, epoch: roles.epoch, quorum } as const;
   const step = phase.name === 'promoting' ? phase.step : null;
+  // etcd moves the leadership itself, as soon as the candidate is told to be the primary.
   if (step?.name === 'handing over' && node === step.candidate) return { ...primary, incarnation: null, epoch: roles.epoch + 1 };
   if (node !== roles.primary) return { name: 'replica', roles, isHeld: state.hold.wasEverOn ? shouldBeHeld(state, node) : null };
   switch (step?.name ?? phase.name) {
@@ -41,13 +46,13 @@ export function desiredRole(state: GatewayState, node: number): ServerRole | nul
   }
 }
 
-/** A replica that has to connect is released, because a paused standby does not connect, and counts only once it has caught up. */
+/** During a hold, a replica that still has to connect is not held, because a paused standby of PostgreSQL never connects. */
 export function shouldBeHeld({ hold, replicas, leadership }: GatewayState, node: number): boolean {
   return hold.isOn && !hold.isReleased && node !== leadership.roles.primary && !replicas.isConnecting(node);
 }
 
 /** A link gets its delay when its replica first streams from a primary, so that no delay makes `up` or a promotion time out. */
-export function desiredLink({ leadership, network, replicas, hold }: GatewayState, node: number): LinkState {
+export function desiredLink({ leadership, network, replicas, hold }: GatewayState, node: number): DesiredLink {
   const { primary, source } = leadership.roles;
   return {
     delayMs: replicas.hasStreamed(node, leadership.linkGeneration) ? network.delayOf(node, primary) : 0,

@@ -1,16 +1,16 @@
 /**
- * An assessment (assessment.ts) takes equal positions for equal data. This finds the promotions for which that may be wrong, because of
- * a setting of a replica (data-settings.ts). It only reads.
+ * Finds reasons to doubt that a promotion keeps all writes. An assessment (assessment.ts) assumes that equal positions in the log mean equal
+ * data. A setting of a replica can break that, such as a replication filter that skips some writes (data-settings.ts). This file only reads.
  */
 import { tryWithin } from '../../io/wait.ts';
 import type { Doubt } from '../../store/api/api.ts';
 import { hasApplied } from '../engine.ts';
 import type { Assessment } from './assessment.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 
 /** Looks at the replicas whose data the new primary would have: the candidate, and the source from which it catches up. */
-export async function findDoubts(context: Context, candidate: number, { source, observations }: Assessment): Promise<Doubt[]> {
+export async function findDoubts(context: GatewayContext, candidate: number, { source, observations }: Assessment): Promise<Doubt[]> {
   const { engine, leadership, readings, servers, time } = context;
   const doubts: Doubt[] = [];
   for (const node of new Set([candidate, source])) {
@@ -31,19 +31,20 @@ export async function findDoubts(context: Context, candidate: number, { source, 
  * than the one before, and a write that arrives meanwhile cannot look skipped.
  */
 export async function findHolderOfSkippedWrite(
-  { servers }: Context,
+  { servers }: GatewayContext,
   candidate: number,
   { observations }: Assessment,
 ): Promise<number | null> {
   const observe = (node: number): Promise<Observation | null> => servers.tryObserve(node, NODE_STATUS_TIMEOUT_MS);
-  const own = observations[candidate] as Observation;
-  for (const [other, withWrite] of observations.entries()) {
-    if (!withWrite?.isComplete || withWrite.head <= own.head) continue;
+  const ofCandidate = observations[candidate] as Observation;
+  for (const [other, ofOther] of observations.entries()) {
+    if (!ofOther?.isComplete || ofOther.head <= ofCandidate.head) continue;
+    // The other node has a newer write of kvctl. If the candidate has applied the log up to there and still lacks it, it was skipped.
     const goal = await observe(other);
     const progress = await observe(candidate);
     if (goal === null || progress === null || !hasApplied(progress, goal)) continue;
     const result = await observe(candidate);
-    if (result !== null && result.head < withWrite.head) return other;
+    if (result !== null && result.head < ofOther.head) return other;
   }
   return null;
 }

@@ -15,6 +15,7 @@ import type { Gateway } from './gateway.ts';
 
 /** How long rows are worked on before everything else that waits gets its turn. */
 const TURN_MS: Ms = 4;
+/** The interval of the blank lines. */
 const BEAT_MS: Ms = 1_000;
 /** How long a database may take for the next rows. Redis gives all of them at once. */
 const SILENCE_MS: Ms = 20_000;
@@ -22,14 +23,17 @@ const PIECE_CHARACTERS = 64 * 1024;
 /** Largest size of the values in one page of a list, unless its first one is larger. */
 const PAGE_BYTES = 1024 * 1024;
 
-/** `none`: only the first line. */
+/** The rows that a dump has after its first line, the header. */
 export type DumpedParts = 'none' | 'values' | 'values and tombstones';
 
 /** Yields the lines of a dump, after blank ones while the rows are being read. Throws what `scan` throws. */
 export async function* dumpText(gateway: Gateway, node: number, shown: DumpedParts, isOwnOnly: boolean): AsyncGenerator<string> {
   const { epoch } = gateway.roles;
   const rows: EngineRow[] = [];
-  let [seen, count, digest, isWanted] = [0, 0, 0n, true];
+  let seen = 0;
+  let count = 0;
+  let digest = 0n;
+  let isWanted = true;
   const scanned = scan(gateway, node, isOwnOnly, (row) => {
     if (!isWanted) throw new Error('the client no longer reads this dump');
     seen += 1;
@@ -41,9 +45,11 @@ export async function* dumpText(gateway: Gateway, node: number, shown: DumpedPar
   });
   try {
     let extent = await within(BEAT_MS, scanned);
-    for (let before = 0; extent === null; extent = await within(BEAT_MS, scanned)) {
-      if (seen > before) yield '\n';
-      before = seen;
+    let seenAtLastBeat = 0;
+    while (extent === null) {
+      if (seen > seenAtLastBeat) yield '\n';
+      seenAtLastBeat = seen;
+      extent = await within(BEAT_MS, scanned);
     }
     const head = formatSeq(extent.head);
     const header: DumpHeader = {
@@ -95,7 +101,9 @@ export function itemText({ key, value, seq }: EngineRow): string {
 
 /** Gives each row to `visit`. Throws `storage_failed` if the database stops answering. */
 async function scan(gateway: Gateway, node: number, isOwnOnly: boolean, visit: (row: EngineRow) => void): Promise<ScanResult> {
-  let [turnedAt, heardAt] = [0, performance.now()];
+  // When the event loop last had its turn, and when the last row arrived.
+  let turnedAt = 0;
+  let heardAt = performance.now();
   const scanned = gateway.engine.scan(
     node,
     async (rows) => {

@@ -15,7 +15,7 @@ import type { Engine, EngineStatus, Roles } from '../engine.ts';
 import { traitsOf } from '../traits.ts';
 import { admitsClient, admitsReplica } from './admission.ts';
 import { Backoff } from './backoff.ts';
-import type { Context, GatewayConfig, Host } from './context.ts';
+import type { GatewayConfig, GatewayContext, GatewayHost } from './context.ts';
 import { type EndRequest, Hold } from './hold.ts';
 import { Leadership } from './leadership.ts';
 import { catchUp, logStatusOf } from './log-status.ts';
@@ -26,7 +26,7 @@ import { promote } from './promotion.ts';
 import { PromotionSnapshots } from './promotion-snapshots.ts';
 import { EarlierQuorums } from './quorum.ts';
 import { changeQuorum } from './quorum-change.ts';
-import { Readings } from './readings.ts';
+import { SettingsReadings } from './readings.ts';
 import { Reconciler } from './reconciler.ts';
 import { RefillWatch } from './refill-watch.ts';
 import { requireLeader } from './refusals.ts';
@@ -50,14 +50,14 @@ export class Gateway {
   readonly snapshots: Pick<PromotionSnapshots, 'turnOn' | 'collect'>;
   /** Called when a replica has started and accepts connections. */
   onReplicaStart: () => void = () => undefined;
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   readonly #opening: Opening;
   readonly #monitor: Monitor;
   readonly #backoff: Backoff;
   readonly #writer: Writer;
   readonly #reporter: Reporter;
 
-  constructor(config: GatewayConfig, { records, halt, ...host }: Host) {
+  constructor(config: GatewayConfig, { records, halt, ...host }: GatewayHost) {
     const { engine, links, time, processes } = host;
     const ids = config.members.map(({ id }) => id);
     const leadership = new Leadership(new TermStore(records.term, halt), config.quorum, () => this.#onChange());
@@ -69,7 +69,7 @@ export class Gateway {
       refills: new RefillWatch(records.refills),
       rewinds: new RewindWatch(leadership),
       quorums: new EarlierQuorums(records.quorums, leadership.quorum),
-      readings: new Readings(leadership),
+      readings: new SettingsReadings(leadership),
       network: new GatewayNetwork(ids, config.delay, config.seed),
       hold: new Hold(records.hold),
     };

@@ -1,9 +1,12 @@
-/** `kvctl exec --hold`: the replicas apply nothing, except during `POST /catch-up` and during a promotion. */
+/**
+ * The state of a *hold*. With `kvctl exec --hold`, the replicas apply nothing, so that an application's tests always meet stale reads. A
+ * *release* lifts the hold for a while: during `POST /catch-up`, during a promotion, and while the hold is being ended.
+ */
 import type { Stored } from '../record-file.ts';
 
 export interface Release {
   readonly reason: 'catch-up' | 'promotion' | 'end';
-  /** This also applies to a cluster without a hold. */
+  /** True if the simulated delays are skipped meanwhile. That also applies to a cluster without a hold. */
   readonly skipsDelays: boolean;
 }
 
@@ -44,7 +47,10 @@ export class Hold {
     return this.#overlaps;
   }
 
-  /** Requests may overlap, so a new hold is undone only when all requests for it have failed. */
+  /**
+   * Begins a request for the hold, and returns the function that ends the request. Requests may overlap, so a new hold is undone only when
+   * all requests for it have failed.
+   */
   turnOn(): EndRequest {
     if (!this.isOn) {
       this.#file.save(true);
@@ -65,8 +71,8 @@ export class Hold {
 
   /** Returns the function that ends this release. */
   release(release: Release): () => void {
-    const counts = ({ reason, skipsDelays }: Release): boolean => reason === 'catch-up' && (skipsDelays || this.isOn);
-    if (counts(release) && this.#releases.some(counts)) this.#overlaps += 1;
+    const isRealCatchUp = ({ reason, skipsDelays }: Release): boolean => reason === 'catch-up' && (skipsDelays || this.isOn);
+    if (isRealCatchUp(release) && this.#releases.some(isRealCatchUp)) this.#overlaps += 1;
     this.#releases.push(release);
     return () => void this.#releases.splice(this.#releases.indexOf(release), 1);
   }

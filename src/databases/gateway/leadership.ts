@@ -21,7 +21,8 @@
  * - The quorum is stored with the term, before its change is acknowledged.
  * - A promotion takes place when its term is durable. Until then epoch, primary and quorum stay, and afterwards it is never undone.
  *   A primary that has retired before an abort stays down until it is restarted.
- * - A verdict counts only for the phase object in which its observation began.
+ * - An observation takes time, and the phase may change meanwhile. So a transition gets the phase object `seen` in which its observation
+ *   began, and does nothing if that is no longer the present one.
  */
 import { assert } from '../../lib/assert.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -30,7 +31,7 @@ import type { Stored } from '../record-file.ts';
 import type { Term } from './term.ts';
 
 /** `incarnation` identifies the start of the primary's server. It is null until the server's first response, whose time is `since`. */
-export type Phase =
+export type PrimaryPhase =
   | { readonly name: 'opening'; readonly incarnation: string | null; readonly since: Ms }
   | { readonly name: 'outdated' | 'installing' | 'open'; readonly incarnation: string }
   /** `incarnation` is null unless the primary was installing or open. */
@@ -58,15 +59,15 @@ export interface Transfer {
   readonly receivers: readonly number[];
 }
 
-export type Change = { readonly kind: 'promotion' } | { readonly kind: 'quorum'; readonly quorum: number };
+export type LeadershipChange = { readonly kind: 'promotion' } | { readonly kind: 'quorum'; readonly quorum: number };
 
 export class Leadership {
   readonly #file: Stored<Term>;
   readonly #onChange: () => void;
   #term: Term;
   readonly #initialQuorum: number;
-  #phase: Phase = { name: 'opening', incarnation: null, since: 0 };
-  #change: Change | null = null;
+  #phase: PrimaryPhase = { name: 'opening', incarnation: null, since: 0 };
+  #change: LeadershipChange | null = null;
   #linkGeneration = 0;
   /** The highest term of etcd that was seen. A deposed leader claims an earlier one until it hears of its successor. */
   #raftTerm = 0;
@@ -78,7 +79,7 @@ export class Leadership {
     this.#onChange = onChange;
   }
 
-  get phase(): Phase {
+  get phase(): PrimaryPhase {
     return this.#phase;
   }
 
@@ -101,7 +102,7 @@ export class Leadership {
     return this.#term.quorum ?? this.#initialQuorum;
   }
 
-  get change(): Change | null {
+  get change(): LeadershipChange | null {
     return this.#change;
   }
 
@@ -111,27 +112,27 @@ export class Leadership {
   }
 
   /** Returns false if another change is under way. A promotion displaces a change of the quorum, which may wait for a dead primary. */
-  claim(change: Change): boolean {
+  claim(change: LeadershipChange): boolean {
     if (this.#change !== null && !(this.#change.kind === 'quorum' && change.kind === 'promotion')) return false;
     this.#change = change;
     this.#onChange();
     return true;
   }
 
-  release(change: Change): void {
+  release(change: LeadershipChange): void {
     if (this.#change !== change) return;
     this.#change = null;
     this.#onChange();
   }
 
   /** Returns false if the change was displaced. */
-  commitQuorum(change: Extract<Change, { kind: 'quorum' }>): boolean {
+  commitQuorum(change: Extract<LeadershipChange, { kind: 'quorum' }>): boolean {
     if (this.#change !== change) return false;
     if (change.quorum !== this.quorum) this.#save({ ...this.#term, quorum: change.quorum });
     return true;
   }
 
-  primaryStarted(seen: Phase, incarnation: string, now: Ms): boolean {
+  primaryStarted(seen: PrimaryPhase, incarnation: string, now: Ms): boolean {
     if (seen !== this.#phase || seen.name === 'promoting' || seen.incarnation === incarnation) return false;
     this.#enter({ name: 'opening', incarnation, since: now });
     return true;
@@ -142,22 +143,22 @@ export class Leadership {
     this.#onChange();
   }
 
-  foundOutdated(seen: Phase): void {
+  foundOutdated(seen: PrimaryPhase): void {
     this.#move(seen, ['opening'], 'outdated');
   }
 
-  foundCurrent(seen: Phase): void {
+  foundCurrent(seen: PrimaryPhase): void {
     this.#move(seen, ['opening', 'outdated'], 'installing');
   }
 
-  installed(seen: Phase): void {
+  installed(seen: PrimaryPhase): void {
     const { promotedAtPosition, ...term } = this.#term;
     if (seen === this.#phase && promotedAtPosition !== undefined) this.#save(term);
     this.#move(seen, ['installing'], 'open');
   }
 
   /** The file keeps the node that was promoted last, which leads again after the next start. */
-  elected(seen: Phase, primary: number, raftTerm: number): void {
+  elected(seen: PrimaryPhase, primary: number, raftTerm: number): void {
     if (seen !== this.#phase || seen.name === 'promoting' || raftTerm < this.#raftTerm) return;
     this.#raftTerm = raftTerm;
     if (primary === this.#term.primary) return;
@@ -168,7 +169,8 @@ export class Leadership {
   advancePromotion(step: PromotionStep): void {
     assert(this.#change?.kind === 'promotion', 'a promotion claims the leadership first');
     const { name, incarnation } = this.#phase;
-    if (step.name === 'detaching' || ('source' in step && step.source !== this.roles.source)) this.#linkGeneration += 1;
+    const changesSource = 'source' in step && step.source !== this.roles.source;
+    if (step.name === 'detaching' || changesSource) this.#linkGeneration += 1;
     this.#enter({ name: 'promoting', step, incarnation: name === 'opening' || name === 'outdated' ? null : incarnation });
   }
 
@@ -192,7 +194,7 @@ export class Leadership {
     this.#enter(incarnation === null ? { name: 'opening', incarnation, since: 0 } : { name: 'installing', incarnation });
   }
 
-  #move(seen: Phase, from: readonly Phase['name'][], name: 'outdated' | 'installing' | 'open'): void {
+  #move(seen: PrimaryPhase, from: readonly PrimaryPhase['name'][], name: 'outdated' | 'installing' | 'open'): void {
     if (seen === this.#phase && from.includes(seen.name) && seen.incarnation !== null) this.#enter({ name, incarnation: seen.incarnation });
   }
 
@@ -201,7 +203,7 @@ export class Leadership {
     this.#term = term;
   }
 
-  #enter(phase: Phase): void {
+  #enter(phase: PrimaryPhase): void {
     this.#phase = phase;
     this.#onChange();
   }

@@ -75,9 +75,9 @@ export class ProxyLink {
   readonly #isManagedServer: (port: number) => boolean;
   readonly #server = createServer({ noDelay: true }, (replica) => void this.#admit(replica));
   /** The connections that have the delay and the cuts of this link. In etcd's cluster they may have been made through another link. */
-  readonly #controlled = new Set<Connection>();
+  readonly #controlled = new Set<ProxiedConnection>();
   /** The connections that were made through the port of this link. */
-  readonly #acceptedOnPort = new Set<Connection>();
+  readonly #acceptedOnPort = new Set<ProxiedConnection>();
   #prng = new Prng(1);
   #isCut = false;
   #isDelaySkipped = false;
@@ -181,7 +181,7 @@ export class ProxyLink {
       const owner = resolveOwner();
       return owner === null ? false : owner.#drawLoss();
     };
-    const connection = new Connection(replica, this.#upstream(), { drawDelay, drawLoss }, this.#isManagedServer);
+    const connection = new ProxiedConnection(replica, this.#upstream(), { drawDelay, drawLoss }, this.#isManagedServer);
     this.#addControlled(connection, replica);
     this.#acceptedOnPort.add(connection);
     replica.once('close', () => {
@@ -194,7 +194,7 @@ export class ProxyLink {
   }
 
   /** Subjects a connection to the cuts and resets of this link. */
-  #addControlled(connection: Connection, replica: Socket): void {
+  #addControlled(connection: ProxiedConnection, replica: Socket): void {
     this.#controlled.add(connection);
     replica.once('close', () => this.#controlled.delete(connection));
     if (this.#isCut) connection.setCut(true);
@@ -213,7 +213,7 @@ export class ProxyLink {
 }
 
 /** One connection of a replica, and the one to the primary that belongs to it. */
-class Connection {
+class ProxiedConnection {
   readonly #replica: Socket;
   readonly #primary: Socket;
   readonly #drawLoss: Chance['drawLoss'];

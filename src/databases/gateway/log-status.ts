@@ -11,7 +11,7 @@ import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
 import { hasApplied, isRefused } from '../engine.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import { whileReleased } from './release.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation, type Servers } from './servers.ts';
 
@@ -22,7 +22,7 @@ const FLUSH_MS: Ms = 5_000;
 /** How long a server may take to respond during a catch-up with a shorter timeout. */
 const MIN_RESPONSE_MS: Ms = 1_000;
 
-interface Waiting {
+interface CatchUpWait {
   /** How long to wait for a follower that is behind. */
   readonly waitMs: Ms;
   /** Shortens the timeout of each call to a server. */
@@ -32,7 +32,7 @@ interface Waiting {
 }
 
 /** Returns when the followers have what was committed before the call. Stopped ones serve no reads. Throws `not_caught_up`. */
-export function catchUp(context: Context, waitMs: Ms, signal: AbortSignal, skipsDelays: boolean): Promise<FollowerLog[]> {
+export function catchUp(context: GatewayContext, waitMs: Ms, signal: AbortSignal, skipsDelays: boolean): Promise<FollowerLog[]> {
   const responseMs = Math.max(waitMs, MIN_RESPONSE_MS);
   return whileReleased(context, { reason: 'catch-up', skipsDelays }, async () => {
     const followers = await logStatusOf(context, { waitMs, responseMs, waitsForStopped: false, signal });
@@ -45,15 +45,16 @@ export function catchUp(context: Context, waitMs: Ms, signal: AbortSignal, skips
   });
 }
 
-export async function logStatusOf(context: Context, waiting: Waiting): Promise<FollowerLog[]> {
+export async function logStatusOf(context: GatewayContext, waiting: CatchUpWait): Promise<FollowerLog[]> {
   const { waitMs, responseMs = FLUSH_MS, waitsForStopped, signal } = waiting;
   const { engine, servers, leadership, time } = context;
   const { primary } = leadership.roles;
   const statusMs = Math.min(responseMs, NODE_STATUS_TIMEOUT_MS);
   if (engine.flush !== undefined) await servers.awaitResponse(primary, Math.min(responseMs, FLUSH_MS), engine.flush(primary));
+  // The position that the followers have to reach.
   let goal = await servers.observe(primary, statusMs);
   const look = async (node: number): Promise<FollowerLog> => {
-    goal = await renewed(servers, primary, goal);
+    goal = await renewGoal(servers, primary, goal);
     return followerLogOf(context, node, goal, statusMs);
   };
   const pollOptions = { withinMs: waitMs, everyMs: POLL_MS, slowingToMs: SLOWEST_POLL_MS, signal, time };
@@ -67,20 +68,28 @@ export async function logStatusOf(context: Context, waiting: Waiting): Promise<F
 }
 
 /** Returns the goal, or the present status of its server if that has begun another log, as Redis does when its first replica connects. */
-export async function renewed(servers: Servers, node: number, goal: Observation): Promise<Observation> {
-  const now = goal.log === undefined ? goal : await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
-  return now.log === goal.log || now.incarnation !== goal.incarnation ? goal : now;
+export async function renewGoal(servers: Servers, node: number, goal: Observation): Promise<Observation> {
+  if (goal.log === undefined) return goal;
+  const present = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
+  const hasBegunAnotherLog = present.log !== goal.log && present.incarnation === goal.incarnation;
+  return hasBegunAnotherLog ? present : goal;
 }
 
-async function followerLogOf({ servers, replicas, hold }: Context, index: number, goal: Observation, timeoutMs: Ms): Promise<FollowerLog> {
+async function followerLogOf(
+  { servers, replicas, hold }: GatewayContext,
+  index: number,
+  goal: Observation,
+  timeoutMs: Ms,
+): Promise<FollowerLog> {
   const node = servers.idOf(index);
   const seen = await servers.observe(index, timeoutMs).catch((error: Error) => error);
-  const stranded = servers.whyNeverOpens(index);
-  if (stranded !== null) return { node, state: 'failed', error: formatAdvice(stranded, currentCluster()) };
+  const whyNeverOpens = servers.whyNeverOpens(index);
+  if (whyNeverOpens !== null) return { node, state: 'failed', error: formatAdvice(whyNeverOpens, currentCluster()) };
   if (seen instanceof Error) return { node, state: isRefused(seen.cause) ? 'stopped' : 'unknown', error: null };
-  // A replica that still connects would not be held afterwards.
-  const counts = seen.isComplete && !(hold.isOn && replicas.isConnecting(index));
-  if (counts && hasApplied(seen, goal) && (await servers.sharesLog(index, seen, goal))) return { node, state: 'applied', error: null };
-  const stuck = await servers.whyReplicaIsStuck(index, goal.position - seen.position);
-  return { node, state: stuck === null ? 'behind' : 'failed', error: stuck && formatAdvice(stuck, currentCluster()) };
+  // During a hold, a replica that still connects is not held yet. A catch-up that ended now would let later writes reach it.
+  const isReady = seen.isComplete && !(hold.isOn && replicas.isConnecting(index));
+  if (isReady && hasApplied(seen, goal) && (await servers.sharesLog(index, seen, goal))) return { node, state: 'applied', error: null };
+  const whyStuck = await servers.whyReplicaIsStuck(index, goal.position - seen.position);
+  if (whyStuck === null) return { node, state: 'behind', error: null };
+  return { node, state: 'failed', error: formatAdvice(whyStuck, currentCluster()) };
 }

@@ -22,7 +22,10 @@ import { createLinks } from './wiring.ts';
 const HOST = '127.0.0.1';
 const LOG_POLL_MS = 50;
 
-/** The replica's port leads to the first follower that runs, or else to the primary. */
+/**
+ * Makes the two ports for applications, which follow the roles. One leads to the present primary. The other leads to the first follower
+ * that runs, or else to the primary.
+ */
 function rolePortsOf(
   roles: () => Roles,
   { ports }: EngineOptions,
@@ -86,14 +89,12 @@ async function main(): Promise<void> {
     await port.open();
   }
   const servers = createServers(gateway, { token, log, rolePorts, cluster: process.env['MANAGED_CLUSTER'] ?? null });
-  await Promise.all(
-    servers.map(
-      (server, index) =>
-        new Promise<void>((resolve, reject) => {
-          server.once('error', reject).listen(Number(new URL(members[index]?.url ?? '').port), HOST, resolve);
-        }),
-    ),
-  );
+  const listen = (server: (typeof servers)[number], index: number): Promise<void> =>
+    new Promise((resolve, reject) => {
+      const port = Number(new URL(members[index]?.url ?? '').port);
+      server.once('error', reject).listen(port, HOST, resolve);
+    });
+  await Promise.all(servers.map(listen));
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
   log.info({ engine: config.engine, url: members[0]?.url }, 'listening');
   gateway.start();

@@ -2,13 +2,15 @@
  * Watches each node in a loop of its own, so that a frozen one delays no other. It records what it observes in the gateway's state, and
  * calls the reconciler. No progress depends on a request for the status.
  *
- * A node that has settled gets a few cheap calls a second, because polls would distort measurements.
+ * A node has *settled* if nothing is left to do for it, as for a replica that streams from an open primary. It then gets only a few cheap
+ * calls a second, because polls would distort measurements. After an event, such as a restart or a new phase, it is polled often, and
+ * then less and less. `engine.control` is null for etcd, whose members elect their leader themselves.
  */
 
 import type { Ms } from '../../lib/units.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
-import type { Context } from './context.ts';
-import type { Phase } from './leadership.ts';
+import type { GatewayContext } from './context.ts';
+import type { PrimaryPhase } from './leadership.ts';
 import type { Opening } from './opening.ts';
 import { forgetReplicatedQuorums, recordQuorumInForce } from './quorum-change.ts';
 import { readBack } from './read-back.ts';
@@ -20,7 +22,7 @@ import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 const TICK_MS: Ms = 100;
 const SETTLED_MS: Ms = 1_000;
 const HELD_MS: Ms = 200;
-/** A node that has not settled is polled after this share of the time since the last event, and at least after the shortest pause. */
+/** A node that has not settled is polled after this fraction of the time since its last event: 1.6 s after the event, after 100 ms. */
 const BACKOFF = 1 / 16;
 const SHORTEST_PAUSE_MS: Ms = 5;
 /** During this time after the gateway's start, servers that do not respond are tried more often, because `up` and `exec` wait for them. */
@@ -35,16 +37,17 @@ interface Watch {
   incarnation: string | null;
   /** When something last happened that the node has to follow. */
   eventAt: Ms;
+  /** When the node is polled next. */
   dueAt: Ms;
   /** Since when the server has rejected all connections; null if it has not rejected the last one. */
   rejectsSince: Ms | null;
   /** The phase in which the primary has made an empty commit for this incarnation; null if it has made none. */
-  committedIn: Phase | null;
+  committedIn: PrimaryPhase | null;
   endPause: () => void;
 }
 
 export class Monitor {
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   readonly #opening: Opening;
   readonly #onReplicaStart: () => void;
   readonly #replicaLog: ReplicaLog;
@@ -52,12 +55,12 @@ export class Monitor {
   readonly #watches: readonly Watch[];
   readonly #startedAt: Ms;
   /** When another member of etcd was first seen to lead, in a phase in which the primary is not open. */
-  #rivalSeen: { readonly phase: Phase; readonly at: Ms } | null = null;
+  #rivalSeen: { readonly phase: PrimaryPhase; readonly at: Ms } | null = null;
   /** The position at which the primary was first seen in this phase. */
-  #primarySeen: { readonly phase: Phase; readonly position: number } | null = null;
+  #primarySeen: { readonly phase: PrimaryPhase; readonly position: number } | null = null;
   #isStopped = false;
 
-  constructor(context: Context, opening: Opening, onReplicaStart: () => void) {
+  constructor(context: GatewayContext, opening: Opening, onReplicaStart: () => void) {
     this.#context = context;
     this.#opening = opening;
     this.#onReplicaStart = onReplicaStart;
@@ -87,7 +90,12 @@ export class Monitor {
 
   /** Has the nodes polled at once, and then often. */
   wake(nodes = this.#context.servers.all): void {
-    for (const node of nodes) Object.assign(this.#watches[node] as Watch, { eventAt: this.#context.time.now(), dueAt: 0 }).endPause();
+    for (const node of nodes) {
+      const watch = this.#watches[node] as Watch;
+      watch.eventAt = this.#context.time.now();
+      watch.dueAt = 0;
+      watch.endPause();
+    }
   }
 
   async #run(node: number, watch: Watch): Promise<void> {
@@ -97,6 +105,7 @@ export class Monitor {
       if (isConnected) this.#sampler.tick(node);
       if (!isConnected) watch.dueAt = time.now() + this.#retryMs(watch);
       else if (watch.dueAt <= time.now()) {
+        // If `wake` is called during the poll, it lowers this time, and the next poll follows at once.
         watch.dueAt = Number.POSITIVE_INFINITY;
         // A request that needs this server reports its error.
         const isSettled = await this.#poll(node).catch(() => false);
@@ -213,7 +222,7 @@ export class Monitor {
    * A standby of PostgreSQL first streams the rest of the old timeline. It needs four more exchanges to change to the new one, and may
    * fail at that.
    */
-  async #hasPassedPromotion(node: number, { position }: Observation, phase: Phase): Promise<boolean> {
+  async #hasPassedPromotion(node: number, { position }: Observation, phase: PrimaryPhase): Promise<boolean> {
     const { leadership, servers, replicas } = this.#context;
     if (!replicas.missedPromotion.includes(node)) return true;
     if (this.#primarySeen?.phase !== phase)
@@ -221,8 +230,11 @@ export class Monitor {
     return position >= this.#primarySeen.position;
   }
 
-  /** One commit is enough, so a replica that is slow to apply it causes no more. */
-  async #revealCommits(node: number, phase: Phase): Promise<void> {
+  /**
+   * A replica can have received commits that it shows only after the next one (`mayHideCommits`), so the primary commits an empty
+   * transaction. One is enough, so a replica that is slow to apply it causes no more.
+   */
+  async #revealCommits(node: number, phase: PrimaryPhase): Promise<void> {
     const { leadership, servers, engine } = this.#context;
     const watch = this.#watches[node] as Watch;
     if (engine.commitNothing === undefined || phase !== leadership.phase || watch.committedIn === phase) return;
@@ -231,7 +243,10 @@ export class Monitor {
     watch.committedIn = phase;
   }
 
-  /** Returns true if the replica is complete (refill-watch.ts). */
+  /**
+   * Returns true if the replica is complete. After a restart, a replica may lack writes that it has acknowledged. It is complete again when
+   * it has received what the primary had at that time (refill-watch.ts).
+   */
   async #recordRefill(node: number, { incarnation, received, mayHaveLostWrites }: Observation): Promise<boolean> {
     const { leadership, servers, replicas, refills } = this.#context;
     const { phase, roles } = leadership;

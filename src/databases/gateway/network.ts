@@ -47,8 +47,8 @@ export class GatewayNetwork {
   }
 
   delayOf(node: number, primary: number): Ms {
-    // The first leader has a delay, too, for when it follows another one: that of the follower that would lead then.
-    const rank = node === 0 ? primary || 1 : node;
+    // n1 has no rank of its own among the followers. When it follows n3, it takes the rank that n3 had; while it leads, that of n2.
+    const rank = node === 0 ? Math.max(primary, 1) : node;
     const exact = quantileOf(this.#delays[node] as Distribution, rank / this.#ids.length);
     return Math.round(exact * 1000) / 1000;
   }
@@ -63,7 +63,8 @@ export class GatewayNetwork {
       const other = this.#ids.indexOf(id);
       if (delay !== undefined) this.#delays[other] = delay;
       if (loss !== undefined) this.#losses.set(other, loss);
-      if (cut !== undefined) this.#cuts[cut === null ? 'delete' : 'add'](pairOf(node, other));
+      if (cut === null) this.#cuts.delete(pairOf(node, other));
+      else if (cut !== undefined) this.#cuts.add(pairOf(node, other));
     }
     if (seed !== undefined) this.#seeding = { seed, writes: 0 };
   }

@@ -1,14 +1,21 @@
 /**
  * Takes the primary from `opening` to `open` (leadership.ts), and compares the logs of the replicas with its own.
  *
+ * A primary can come back from a start with less data than it had, for example from a backup. If it took writes at once, the replicas that
+ * still have the lost writes would diverge from it. So after each start (a new *incarnation*) it stays closed until each replica that
+ * responds has been compared with it. The same holds after a *rewind*, in which its position goes backwards without a restart
+ * (rewind-watch.ts).
+ *
+ * Every call to a server takes time. After each one, `phase === leadership.phase` checks that no restart or promotion came in between.
+ *
  * Invariant: a primary opens after each of its starts, and only if no replica that responds has records that it lacks.
  */
 import { within } from '../../io/wait.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
-import type { Context } from './context.ts';
-import type { Phase } from './leadership.ts';
+import type { GatewayContext } from './context.ts';
+import type { PrimaryPhase } from './leadership.ts';
 import type { WatchedLog } from './rewind-watch.ts';
 
 /** How long a caller waits for a comparison. One of long logs goes on, and a later call gets its result. */
@@ -17,8 +24,8 @@ const COMPARE_MS: Ms = 2_000;
 const REPLICAS_MS: Ms = 20_000;
 
 export class Opening {
-  readonly #context: Context;
-  readonly #comparisons = new Map<number, { readonly phase: Phase; readonly done: Promise<void> }>();
+  readonly #context: GatewayContext;
+  readonly #comparisons = new Map<number, { readonly phase: PrimaryPhase; readonly done: Promise<void> }>();
   /** By node: the error of its last comparison. */
   readonly #failures = new Map<number, string>();
   /** The primary's log before its first comparison. A primary that has outlived a gateway can be reset while it is opening. */
@@ -26,7 +33,7 @@ export class Opening {
   #obstacle: string | null = null;
   #version = { incarnation: null as string | null, text: '' };
 
-  constructor(context: Context) {
+  constructor(context: GatewayContext) {
     this.#context = context;
   }
 
@@ -60,7 +67,7 @@ export class Opening {
     }
   }
 
-  /** Records the error of a server as the obstacle, if it is the primary. A rewind may have been its last response. */
+  /** Records the error of the primary as the obstacle. If its last response before the error showed a rewind, that is recorded, too. */
   failed(node: number, { message }: Error): void {
     const { phase, roles } = this.#context.leadership;
     if (node !== roles.primary) return;
@@ -131,26 +138,32 @@ export class Opening {
     await within(COMPARE_MS, comparison.done, time);
   }
 
-  async #compare(node: number, phase: Phase): Promise<void> {
+  async #compare(node: number, phase: PrimaryPhase): Promise<void> {
     const { engine, leadership, replicas, servers } = this.#context;
     const { primary } = leadership.roles;
-    const compared = await servers.incarnationOf(node).catch(() => null);
+    const replicaIncarnation = await servers.incarnationOf(node).catch(() => null);
+    // etcd compares the logs of its members itself.
     const relation = await (engine.control?.compareLog(node, primary).catch((error: Error) => error) ?? 'contained');
     const incarnation = await servers.incarnationOf(primary).catch(() => null);
     if (phase !== leadership.phase) return;
     this.#comparisons.delete(node);
     this.#failures.delete(node);
-    if (relation instanceof Error) this.#failures.set(node, relation.message);
-    else if (incarnation === phase.incarnation) replicas.compared(node, compared, this.#explained(node, relation), phase.name === 'open');
+    if (relation instanceof Error) {
+      this.#failures.set(node, relation.message);
+      return;
+    }
+    // If the primary has restarted meanwhile, the result is about a log that may no longer exist.
+    if (incarnation !== phase.incarnation) return;
+    replicas.compared(node, replicaIncarnation, this.#discountOwnWrites(node, relation), phase.name === 'open');
   }
 
-  /** The writes of a replica's own clients make its log longer, so that the comparison says nothing about the primary. */
-  #explained(node: number, relation: LogRelation): LogRelation {
+  /** If clients have written directly to a replica, its log is longer although the primary has lost nothing. */
+  #discountOwnWrites(node: number, relation: LogRelation): LogRelation {
     return relation === 'ahead' && this.#context.readings.mayHaveOwnWrites(node) ? 'unknown' : relation;
   }
 
-  /** Returns what the primary waits for; null if it does not. */
-  async #examine(phase: Phase): Promise<string | null> {
+  /** Compares the replicas, and moves the primary on to `outdated` or `installing`. Returns what it waits for; null if nothing. */
+  async #examine(phase: PrimaryPhase): Promise<string | null> {
     if (phase.name !== 'opening' && phase.name !== 'outdated') return null;
     const { leadership, replicas, servers, processes, time } = this.#context;
     if (await this.#hasPromotedLog(phase)) {
@@ -175,7 +188,7 @@ export class Opening {
     return null;
   }
 
-  async #noteComparedLog(phase: Phase): Promise<void> {
+  async #noteComparedLog(phase: PrimaryPhase): Promise<void> {
     const { engine, leadership } = this.#context;
     const { epoch, primary } = leadership.roles;
     const { incarnation } = phase;
@@ -184,13 +197,13 @@ export class Opening {
     if (phase === leadership.phase) this.#comparedLog = this.#comparedLogOf(phase) ?? { epoch, incarnation, highest };
   }
 
-  #comparedLogOf({ incarnation }: Phase): WatchedLog | null {
+  #comparedLogOf({ incarnation }: PrimaryPhase): WatchedLog | null {
     const log = this.#comparedLog;
     return log?.epoch === this.#context.leadership.roles.epoch && log.incarnation === incarnation ? log : null;
   }
 
   /** Returns true if the primary has gone backwards since its comparisons began. */
-  async #detectEarlyRewind(phase: Phase): Promise<boolean> {
+  async #detectEarlyRewind(phase: PrimaryPhase): Promise<boolean> {
     const { leadership, rewinds, servers } = this.#context;
     const log = this.#comparedLogOf(phase);
     if (log === null || phase !== leadership.phase) return false;
@@ -200,7 +213,7 @@ export class Opening {
   }
 
   /** Returns true if a crash has interrupted the promotion of the primary, and the primary still has what it was promoted with. */
-  async #hasPromotedLog(phase: Phase): Promise<boolean> {
+  async #hasPromotedLog(phase: PrimaryPhase): Promise<boolean> {
     const { leadership, servers } = this.#context;
     const { promotedAtPosition, roles } = leadership;
     if (promotedAtPosition === null) return false;
@@ -208,7 +221,8 @@ export class Opening {
     return phase === leadership.phase && incarnation === phase.incarnation && received >= promotedAtPosition;
   }
 
-  async #install(phase: Phase): Promise<void> {
+  /** Makes the server take writes with the quorum, and opens it. */
+  async #install(phase: PrimaryPhase): Promise<void> {
     if (phase.name !== 'installing') return;
     const { leadership, reconciler, refills, rewinds, snapshots, engine } = this.#context;
     const { primary, epoch } = leadership.roles;
@@ -228,6 +242,6 @@ export class Opening {
   }
 }
 
-export function whyOutdated({ servers, replicas }: Context): string {
+export function whyOutdated({ servers, replicas }: GatewayContext): string {
   return `it lacks writes that are on ${list(servers.idsOf(replicas.ahead))}`;
 }

@@ -17,14 +17,14 @@ export function ownersIn(stateFile: string): OwnsPort {
   };
 }
 
-export interface Processes {
+export interface ServerProcesses {
   /** Null for a container. */
   pidOf(node: number): number | null;
   /** False also for a paused process, and for a container. */
   isRunning(node: number): boolean;
 }
 
-export function processesIn(stateFile: string): Processes {
+export function processesIn(stateFile: string): ServerProcesses {
   return {
     pidOf: (node) => pidIn(stateFile, node),
     isRunning: (node) => {

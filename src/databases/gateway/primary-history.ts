@@ -1,5 +1,6 @@
 /**
- * The positions of the primary over time, from which the age of a replica's oldest missing write follows.
+ * The positions of the primary over time, from which the lag of a replica follows. If a replica is at position 100, and the primary was
+ * first seen beyond 100 two seconds ago, the replica's oldest missing write is two seconds old.
  *
  * Invariants: the positions ascend, and there are at most `CAPACITY` of them. The time of an entry is that of the first sample in which
  * the primary was beyond the entry before.
@@ -10,13 +11,13 @@ import { type LogSample, UNKNOWN_POSITION } from '../engine.ts';
 /** Ten minutes of samples. Beyond that, the older half loses resolution. */
 export const CAPACITY = 6_000;
 
-interface Entry {
+interface PositionSample {
   readonly at: Ms;
   position: number;
 }
 
 export class PrimaryHistory {
-  #entries: Entry[] = [];
+  #entries: PositionSample[] = [];
   #source = '';
   #writeMark: string | undefined;
   readonly #pinned: () => readonly number[];
@@ -35,7 +36,10 @@ export class PrimaryHistory {
     return this.#entries.at(-1)?.at ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** @param source identifies the primary's process and log. Another one may have less than the one before. */
+  /**
+   * Adds a sample. Its `writeMark` changes only when the primary takes a write, so a position that grows by itself adds no entry.
+   * @param source identifies the primary's process and log. After a change, the entries beyond the new position are dropped.
+   */
   record(source: string, { position, writeMark }: LogSample, at: Ms): void {
     if (position === UNKNOWN_POSITION) return;
     if (source !== this.#source) {
@@ -61,10 +65,10 @@ export class PrimaryHistory {
   /** Merges each second entry of the older half into the one before, so an age can only become too high. */
   #thin(): void {
     const pinned = new Set(this.#pinned().map((position) => this.#indexAfter(position)));
-    const kept: Entry[] = [];
+    const kept: PositionSample[] = [];
     for (const [index, entry] of this.#entries.entries()) {
       if (index % 2 === 0 || index >= CAPACITY / 2 || pinned.has(index)) kept.push(entry);
-      else (kept.at(-1) as Entry).position = entry.position;
+      else (kept.at(-1) as PositionSample).position = entry.position;
     }
     this.#entries = kept;
   }

@@ -6,7 +6,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { EPOCH_SIZE, UNKNOWN_POSITION } from '../engine.ts';
 import type { Assessment } from './assessment.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import type { Opening } from './opening.ts';
 import { changeQuorum } from './quorum-change.ts';
 import { requireQuorumInRange } from './refusals.ts';
@@ -23,7 +23,7 @@ const OPEN_MS: Ms = 2_000;
 const FOLLOW_MS: Ms = 3_000;
 const POLL_MS: Ms = 5;
 
-interface Outcome {
+interface PromotionOutcome {
   readonly verdict: PromotionVerdict;
   readonly assessment: Assessment;
   /** How many of kvctl's writes the candidate received. */
@@ -35,7 +35,12 @@ interface Outcome {
 }
 
 /** Throws `not_lossless` if acknowledged writes could be lost and `force` is not set. */
-export async function promote(context: Context, opening: Opening, candidate: number, request: PromoteRequest): Promise<PromoteResponse> {
+export async function promote(
+  context: GatewayContext,
+  opening: Opening,
+  candidate: number,
+  request: PromoteRequest,
+): Promise<PromoteResponse> {
   const { leadership, servers, engine, time } = context;
   const {
     dry_run: isDryRun = false,
@@ -47,7 +52,9 @@ export async function promote(context: Context, opening: Opening, candidate: num
   requireQuorumInRange(context, quorum);
   engine.requireClusterQuorum?.(quorum);
   const claim = { kind: 'promotion' } as const;
-  if (isDryRun ? leadership.change?.kind === 'promotion' : !leadership.claim(claim))
+  // A dry run changes nothing, so it claims nothing.
+  const isAnotherUnderWay = isDryRun ? leadership.change?.kind === 'promotion' : !leadership.claim(claim);
+  if (isAnotherUnderWay)
     throw new KvctlError('not_open', {
       finding: 'expected one promotion at a time, but another one is under way',
       next: [[{ kind: 'status' }]],
@@ -55,11 +62,12 @@ export async function promote(context: Context, opening: Opening, candidate: num
   try {
     const before = await judge(context, { candidate, force, gather, timeoutMs });
     const order = { candidate, force, gather, timeoutMs, quorum, deadline: time.now() + timeoutMs };
+    // Promoting the present primary only sets the quorum.
     const isLeading = candidate === leadership.roles.primary && !before.incomplete.includes(candidate);
     const unchanged = { verdict: before, assessment: before, recovered: 0, missing: before.unreachable, needingCopy: [] };
     if (isDryRun) {
       const obstacle = await whyCannotCatchUp(context, candidate, before);
-      if (obstacle === null) return responseOf(context, order, unchanged, true);
+      if (obstacle === null) return toResponse(context, order, unchanged, true);
       const detail = { missing: servers.idsOf(before.unreachable) };
       throw new KvctlError('not_open', `${servers.idOf(candidate)} would not be promoted, because ${obstacle}`, detail);
     }
@@ -71,14 +79,19 @@ export async function promote(context: Context, opening: Opening, candidate: num
       if (isLeading) await changeQuorum(context, quorum);
       const others = servers.except(candidate).filter((node) => !outcome.missing.includes(node));
       const missing = [...outcome.missing, ...(await awaitFollowers(context, others))];
-      return { ...responseOf(context, order, { ...outcome, missing }, false), epoch };
+      return { ...toResponse(context, order, { ...outcome, missing }, false), epoch };
     });
   } finally {
     leadership.release(claim);
   }
 }
 
-async function replacePrimary(context: Context, opening: Opening, order: TakeoverOrder, before: PromotionVerdict): Promise<Outcome> {
+async function replacePrimary(
+  context: GatewayContext,
+  opening: Opening,
+  order: TakeoverOrder,
+  before: PromotionVerdict,
+): Promise<PromotionOutcome> {
   const { leadership, servers, engine, time } = context;
   const { candidate, gather, deadline } = order;
   const { primary: oldPrimary } = leadership.roles;
@@ -93,7 +106,10 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
     throw new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]] }, { goes_on: true });
   }
   const promoted = engine.appliesLogOnPromotion ? await servers.tryObserve(candidate, NODE_STATUS_TIMEOUT_MS) : null;
-  const recovered = ((promoted ?? atCommit).head % EPOCH_SIZE) - ((before.observations[candidate]?.head ?? 0) % EPOCH_SIZE);
+  // `head` is the version of kvctl's newest write. Its remainder is the number of that write, without the epoch.
+  const writesBefore = (before.observations[candidate]?.head ?? 0) % EPOCH_SIZE;
+  const writesAfter = (promoted ?? atCommit).head % EPOCH_SIZE;
+  const recovered = writesAfter - writesBefore;
   // A primary that was replaced, or a replica that has more than the new one, needs a new copy of the data.
   const needsCopy = (node: number): boolean => {
     const isAhead = gather === 'none' && (assessment.observations[node]?.received ?? UNKNOWN_POSITION) > atCommit.received;
@@ -105,7 +121,7 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
 }
 
 /** Returns the nodes that do not follow the primary in time. */
-async function awaitFollowers({ leadership, replicas, servers, network, time }: Context, nodes: number[]): Promise<number[]> {
+async function awaitFollowers({ leadership, replicas, servers, network, time }: GatewayContext, nodes: number[]): Promise<number[]> {
   const { roles, linkGeneration } = leadership;
   const withinMs = FOLLOW_MS + Math.max(0, ...nodes.map((node) => network.delayOf(node, roles.primary)));
   const follows = async (node: number): Promise<boolean> => {
@@ -117,7 +133,12 @@ async function awaitFollowers({ leadership, replicas, servers, network, time }: 
   return nodes.filter((_, index) => results[index] === null);
 }
 
-function responseOf({ servers, leadership, engine }: Context, order: TakeoverOrder, outcome: Outcome, isDryRun: boolean): PromoteResponse {
+function toResponse(
+  { servers, leadership, engine }: GatewayContext,
+  order: TakeoverOrder,
+  outcome: PromotionOutcome,
+  isDryRun: boolean,
+): PromoteResponse {
   const { verdict, assessment, missing, recovered } = outcome;
   const compared = servers.idsOf(servers.all.filter((node) => assessment.observations[node]?.isComplete));
   return {

@@ -6,7 +6,7 @@
 import { tryWithin, until } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import { readBack } from './read-back.ts';
 import { notOpenError, requireQuorumInRange } from './refusals.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
@@ -17,7 +17,7 @@ const DRAIN_MS: Ms = 1_000;
 const POLL_MS: Ms = 5;
 
 /** Returns the quorum before, when the new one is in force. After an error, the reconciler gives the server the old one again. */
-export async function changeQuorum(context: Context, quorum: number): Promise<number> {
+export async function changeQuorum(context: GatewayContext, quorum: number): Promise<number> {
   const { leadership, engine, quorums, readings, servers, reconciler, time } = context;
   requireQuorumInRange(context, quorum);
   engine.requireClusterQuorum?.(quorum);
@@ -47,7 +47,7 @@ export async function changeQuorum(context: Context, quorum: number): Promise<nu
   return previous;
 }
 
-async function recordAfterEarlierWrites(context: Context, primary: number, quorum: number): Promise<void> {
+async function recordAfterEarlierWrites(context: GatewayContext, primary: number, quorum: number): Promise<void> {
   const { reconciler, time } = context;
   await until(() => !hasWritesBelow(context, quorum), { withinMs: DRAIN_MS, everyMs: POLL_MS, time });
   await reconciler.reconcile(primary);
@@ -58,7 +58,7 @@ async function recordAfterEarlierWrites(context: Context, primary: number, quoru
  * Reads the primary's settings, and records the position from which a raised quorum holds. Until that succeeds, the lower one counts for
  * all writes, which is safe.
  */
-export async function recordQuorumInForce(context: Context): Promise<void> {
+export async function recordQuorumInForce(context: GatewayContext): Promise<void> {
   const { leadership, quorums, servers, readings } = context;
   const { primary } = leadership.roles;
   const usesBefore = quorums.uses;
@@ -76,7 +76,7 @@ export async function recordQuorumInForce(context: Context): Promise<void> {
 }
 
 /** Returns true if a write after the primary's present position could still get a lower quorum. */
-function mayStillAcknowledgeBelow(context: Context, primary: number, quorum: number): boolean {
+function mayStillAcknowledgeBelow(context: GatewayContext, primary: number, quorum: number): boolean {
   const { leadership, reconciler } = context;
   const isAnotherChangeUnderWay = leadership.change !== null;
   // After a change that failed, the server has that change's quorum until the reconciler restores the cluster's.
@@ -86,7 +86,7 @@ function mayStillAcknowledgeBelow(context: Context, primary: number, quorum: num
 }
 
 /** Forgets the lower quorums whose writes are on all nodes. Returns true if there was none to forget. */
-export async function forgetReplicatedQuorums({ leadership, quorums, servers, replicas, readings }: Context): Promise<boolean> {
+export async function forgetReplicatedQuorums({ leadership, quorums, servers, replicas, readings }: GatewayContext): Promise<boolean> {
   const { phase, roles } = leadership;
   if (quorums.kMin >= readings.effectiveQuorum(leadership.quorum)) return true;
   const observations = await Promise.all(servers.all.map((node) => servers.tryObserve(node)));
@@ -101,6 +101,6 @@ export async function forgetReplicatedQuorums({ leadership, quorums, servers, re
   return false;
 }
 
-function hasWritesBelow({ quorums }: Context, quorum: number): boolean {
+function hasWritesBelow({ quorums }: GatewayContext, quorum: number): boolean {
   return [...quorums.pending].some(({ lowest }) => lowest < quorum);
 }

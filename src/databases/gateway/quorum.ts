@@ -1,6 +1,7 @@
 /**
- * The quorums with which writes were acknowledged that some node may still lack. They decide whether a promotion is safe
- * (store/core/durability.ts), and are kept in a file, because a replica can stay behind for longer than the gateway runs.
+ * Remembers the lower quorums of the past. After a raise from 1 to 3, a write from before the raise may still be on only one replica, so a
+ * promotion must assume quorum 1 until all nodes have these writes. That smallest quorum is called `kMin`, and decides whether a promotion
+ * is safe (store/core/durability.ts). The quorums are kept in a file, because a replica can stay behind for longer than the gateway runs.
  */
 import { QuorumHistory } from '../../store/core/durability.ts';
 import type { Records } from './records.ts';

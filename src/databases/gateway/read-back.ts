@@ -1,9 +1,12 @@
-/** Reads the settings of a server into the gateway's state (readings.ts). */
-import type { Context } from './context.ts';
+/**
+ * Reads the settings of a server into the gateway's state (readings.ts), to detect a *drift*: a setting that an administrator has changed
+ * outside kvctl.
+ */
+import type { GatewayContext } from './context.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 
 /** Returns false, and records nothing, if the gateway was changing the server meanwhile. Throws if the server does not respond. */
-export async function readBack(context: Context, node: number): Promise<boolean> {
+export async function readBack(context: GatewayContext, node: number): Promise<boolean> {
   const { engine, leadership, reconciler, readings, quorums, servers, tracker, time, log } = context;
   if (engine.readSettings === undefined) return true;
   const { phase, roles } = leadership;
@@ -21,7 +24,7 @@ export async function readBack(context: Context, node: number): Promise<boolean>
     if (known.some((drift) => drift.name === name && drift.value === value)) continue;
     log.warn({ setting: name, found: value, expected }, `a setting of ${servers.idOf(node)} was changed outside kvctl`);
   }
-  // It counts for all writes since the last raise, and so also for those before this reading.
+  // A drift can lower the quorum. Its time is unknown, so the lower quorum counts for all writes since the last raise.
   const effective = readings.effectiveQuorum(leadership.quorum);
   if (effective < quorums.recent) quorums.willUse(effective);
   return true;

@@ -1,6 +1,7 @@
 /**
- * The settings that were last read from each server. An administrator may change them on purpose, so the gateway reports a drift, and
- * does not undo it.
+ * The settings that were last read from each server. A *drift* is a setting that differs from what the gateway has set. An administrator
+ * may have changed it on purpose, so the gateway reports a drift, and does not undo it. A *data setting* is one with which a replica can
+ * get other data than the primary, such as a replication filter (data-settings.ts).
  *
  * Invariant: a reading counts until the next one, or until the server has started again or has another role. A failed poll changes nothing.
  */
@@ -13,7 +14,7 @@ interface ServerSettings extends SettingsReading {
   readonly incarnation: string;
 }
 
-export class Readings {
+export class SettingsReadings {
   readonly #leadership: Leadership;
   readonly #byNode = new Map<number, ServerSettings>();
   /** By node: the last reading that had a setting of data-settings.ts. */
@@ -37,7 +38,7 @@ export class Readings {
     return incarnation !== null && this.#writableUnder.get(node) === incarnation;
   }
 
-  /** Restoring such a setting does not restore the data, so it counts until they are replaced. */
+  /** Returns a data setting that the node has had. Resetting it does not restore the data, so it counts until they are replaced. */
   earlierDataSetting(node: number, incarnation: string): SettingDrift | undefined {
     const reading = this.#withDataSetting.get(node);
     const setting = reading?.drifts.find(isDataSetting);

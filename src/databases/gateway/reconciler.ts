@@ -1,6 +1,9 @@
 /**
  * Brings servers and links to their desired state (desired.ts). No other code of the gateway changes a role, a setting or a link.
  *
+ * One *pass* first gives a server its role, then lets the engine repair its replication (maintenance), and last sets what can change
+ * within a role: the quorum of a primary, or the hold of a replica.
+ *
  * Invariant: a server gets one change at a time, however long it takes. So a call that takes effect after its caller has given up is
  * followed by the one that corrects it.
  */
@@ -11,7 +14,7 @@ import { desiredLink, desiredRole, type ServerRole, shouldBeHeld } from './desir
 import type { Link } from './link.ts';
 import type { GatewayState } from './state.ts';
 
-interface Progress {
+interface ServerProgress {
   readonly passes: SingleFlight<void>;
   /** The last role that this incarnation has taken completely; null after an attempt to give it another one. */
   role: ServerRole | null;
@@ -25,7 +28,7 @@ export class Reconciler {
   readonly #state: GatewayState;
   readonly #engine: Engine;
   readonly #links: readonly Link[];
-  readonly #servers: readonly Progress[];
+  readonly #servers: readonly ServerProgress[];
   #linkGeneration: number;
   #seeding: object | null = null;
 
@@ -53,7 +56,8 @@ export class Reconciler {
       if (link.isCut !== isCut) link.isCut = isCut;
       if (this.#engine.control?.pausesReplay === false) link.setHeld(shouldBeHeld(this.#state, node));
     }
-    [this.#linkGeneration, this.#seeding] = [linkGeneration, seeding];
+    this.#linkGeneration = linkGeneration;
+    this.#seeding = seeding;
   }
 
   /** Returns when the server has a role that was desired after this call. Waits for a frozen server without limit. */
@@ -89,36 +93,37 @@ export class Reconciler {
     const throwIfSuperseded = (): void => {
       if (!isSameRole(desiredRole(this.#state, node), role)) throw new Error('its role has changed');
     };
-    const isNew = !isSameRole(server.role, role);
-    const isMaintained = (isNew && role.name === 'replica') || server.isMaintenanceDue;
+    const isNewRole = !isSameRole(server.role, role);
+    const needsMaintenance = (isNewRole && role.name === 'replica') || server.isMaintenanceDue;
     server.isMaintenanceDue = false;
-    if (isNew) {
+    if (isNewRole) {
       server.role = null;
-      await this.#take(node, role, throwIfSuperseded);
+      await this.#takeRole(node, role, throwIfSuperseded);
     }
-    if (isMaintained && role.name !== 'retired') {
+    if (needsMaintenance && role.name !== 'retired') {
       throwIfSuperseded();
       const onDiscard = (): void => this.#state.refills.forget(node);
       const onEmpty = (): void => this.#state.readings.emptied(node);
       await this.#engine.control?.maintain(node, this.#state.leadership.roles, { throwIfSuperseded, onDiscard, onEmpty });
     }
-    if (!isNew && !server.isUncertain && settingOf(server.role) === settingOf(role)) {
+    if (!isNewRole && !server.isUncertain && settingOf(server.role) === settingOf(role)) {
       // Repairing the replication may have started a replay.
-      if (isMaintained && role.name === 'replica') await this.#set(node, role);
+      if (needsMaintenance && role.name === 'replica') await this.#applySetting(node, role);
       return;
     }
     server.isUncertain = true;
     // A new primary has its quorum already.
-    if (!isNew || role.name !== 'primary') await this.#set(node, role);
+    if (!isNewRole || role.name !== 'primary') await this.#applySetting(node, role);
     Object.assign(server, { role, isUncertain: false });
   }
 
-  async #take(node: number, role: ServerRole, throwIfSuperseded: () => void): Promise<void> {
+  async #takeRole(node: number, role: ServerRole, throwIfSuperseded: () => void): Promise<void> {
     const { control } = this.#engine;
     if (role.name === 'fenced') await control?.fence(node, this.#state.leadership.phase.name === 'promoting');
     if (role.name === 'retired') await control?.retire?.(node);
-    // A member that the others have elected leads already.
-    if (role.name !== 'primary' || (control === null && this.#state.leadership.phase.name === 'open')) return;
+    if (role.name !== 'primary') return;
+    // A member of etcd that the others have elected leads already.
+    if (control === null && this.#state.leadership.phase.name === 'open') return;
     if (control !== null && role.incarnation !== this.#progressOf(node).incarnation) throw new Error('it has started again');
     this.#state.quorums.willUse(role.quorum);
     const { rewoundFrom, log } = this.#state.rewinds;
@@ -126,13 +131,13 @@ export class Reconciler {
     await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, rewoundFrom, minPosition, throwIfSuperseded });
   }
 
-  async #set(node: number, role: ServerRole): Promise<void> {
+  async #applySetting(node: number, role: ServerRole): Promise<void> {
     if (role.name === 'primary') await this.#engine.setQuorum?.(node, role.quorum);
     if (role.name === 'replica' && role.isHeld !== null) await this.#engine.control?.setHeld(node, role.isHeld);
   }
 
-  #progressOf(node: number): Progress {
-    return this.#servers[node] as Progress;
+  #progressOf(node: number): ServerProgress {
+    return this.#servers[node] as ServerProgress;
   }
 }
 

@@ -14,6 +14,7 @@ export interface Records {
   readonly term: Stored<Term>;
   readonly quorums: Stored<z.infer<typeof quorumsSchema>>;
   readonly refills: Stored<z.infer<typeof refillsSchema>>;
+  /** The replicas that have writes which the primary has lost. */
   readonly diverged: Stored<number[]>;
   readonly hold: Stored<boolean>;
 }
@@ -23,7 +24,8 @@ export function openRecords(termFile: string, nodes: number, quorum: number): Re
   const directory = dirname(termFile);
   const term = readTerm(termFile, nodes);
   markTerm(termFile, term);
-  // A new cluster and one of an earlier version have no file. If it is damaged, any quorum may have been in force.
+  // This default applies if quorums.json cannot be read. If the file exists, it is damaged, and any quorum may have been in force, even 0.
+  // A new cluster and one of an earlier version have no such file.
   const recent = existsSync(join(directory, 'quorums.json')) ? 0 : (term.quorum ?? quorum);
   const holdFile = join(directory, 'hold');
   return {
@@ -46,6 +48,7 @@ export function openDiverged(directory: string): Records['diverged'] {
   return new RecordFile(directory, 'diverged.json', z.array(z.number()), []);
 }
 
+/** Caches the value. If a write fails, it is unknown what the file has, so the next access reads it again. */
 function storedBy<T>(read: () => T, write: (value: T) => void): Stored<T> {
   let known: T | null = read();
   return {

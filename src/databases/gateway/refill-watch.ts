@@ -1,10 +1,11 @@
 /**
  * Finds the replicas that may lack writes which they have acknowledged. A server that starts may have an older copy of its data, or none,
- * and cannot detect that. So it counts only after it has received what the primary had after that start.
+ * and cannot detect that. So it is *complete*, and counts for a promotion, only when it has reached its *goal*: the position that the
+ * primary had after that start. An *incarnation* identifies one start of a server.
  */
 import type { Records } from './records.ts';
 
-type Entry = Records['refills']['value'][number];
+type Refill = Records['refills']['value'][number];
 
 export class RefillWatch {
   readonly #file: Records['refills'];
@@ -23,7 +24,7 @@ export class RefillWatch {
     return this.#entryOf(node, incarnation)?.goal ?? null;
   }
 
-  record(entry: Entry): void {
+  record(entry: Refill): void {
     this.#save([...this.#file.value.filter(({ node }) => node !== entry.node), entry]);
   }
 
@@ -38,11 +39,11 @@ export class RefillWatch {
     this.#save([...others, { node, incarnation, goal: 0, isComplete: true }]);
   }
 
-  #entryOf(node: number, incarnation: string): Entry | undefined {
+  #entryOf(node: number, incarnation: string): Refill | undefined {
     return this.#file.value.find((entry) => entry.node === node && entry.incarnation === incarnation);
   }
 
-  #save(entries: Entry[]): void {
+  #save(entries: Refill[]): void {
     entries.sort((a, b) => a.node - b.node);
     if (JSON.stringify(entries) !== JSON.stringify(this.#file.value)) this.#file.save(entries, false);
   }

@@ -1,19 +1,19 @@
 /** The reasons for which several kinds of requests are refused before they change anything. */
 import { KvctlError } from '../../lib/errors.ts';
 import { quorumLimit } from '../traits.ts';
-import type { Context, Member } from './context.ts';
+import type { GatewayContext, GatewayNode } from './context.ts';
 import { whyOutdated } from './opening.ts';
 
 /** Throws `not_leader`, naming the leader. */
-export function requireLeader({ leadership, config, servers }: Context, node: number): void {
+export function requireLeader({ leadership, config, servers }: GatewayContext, node: number): void {
   const { primary } = leadership.roles;
   if (node === primary) return;
-  const { id, url } = config.members[primary] as Member;
+  const { id, url } = config.members[primary] as GatewayNode;
   const message = `expected a call to the leader ${id}, got one to ${servers.idOf(node)}`;
   throw new KvctlError('not_leader', message, { leader: id, leader_url: url });
 }
 
-export function notOpenError(context: Context): KvctlError {
+export function notOpenError(context: GatewayContext): KvctlError {
   const expected = 'expected a primary that takes writes, but';
   if (context.leadership.phase.name !== 'outdated')
     return new KvctlError('not_open', `${expected} ${context.servers.title} is changing it: ask again`);
@@ -22,7 +22,7 @@ export function notOpenError(context: Context): KvctlError {
 }
 
 /** Throws `invalid_quorum`. */
-export function requireQuorumInRange({ config }: Context, quorum: number): void {
+export function requireQuorumInRange({ config }: GatewayContext, quorum: number): void {
   const { most, why } = quorumLimit(config.engine, config.members.length - 1);
   if (quorum >= 0 && quorum <= most) return;
   throw new KvctlError('invalid_quorum', `expected a quorum from 0 to ${most} ${why}, got ${quorum}`, { got: quorum });

@@ -1,15 +1,21 @@
-/** Releases the hold (hold.ts) for the time of a request, or for good. */
+/**
+ * With `kvctl exec --hold`, the replicas apply nothing (hold.ts). This file lets them apply the log for the time of one request, such as
+ * `POST /catch-up`, and ends a hold for good.
+ */
 import type { Ms } from '../../lib/units.ts';
 import { isRefused } from '../engine.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import type { Release } from './hold.ts';
 import { POLL_TIMEOUT_MS } from './servers.ts';
 
 /** How long a replica may take to stop applying. MariaDB first completes the transactions that it has begun. */
 const PAUSE_MS: Ms = 10_000;
 
-/** A catch-up throws `storage_failed` if a replica that runs could not be held again. A promotion has taken place even then. */
-export async function whileReleased<T>(context: Context, release: Release, work: () => Promise<T>): Promise<T> {
+/**
+ * Releases the replicas, does the work, and holds them again. If a replica that runs could not be held again, a catch-up throws
+ * `storage_failed`. A promotion does not, because it has taken place even then.
+ */
+export async function whileReleased<T>(context: GatewayContext, release: Release, work: () => Promise<T>): Promise<T> {
   const endRelease = context.hold.release(release);
   await reconcileReplicas(context, POLL_TIMEOUT_MS);
   const [result] = await Promise.allSettled([work()]);
@@ -25,7 +31,7 @@ export async function whileReleased<T>(context: Context, release: Release, work:
  * Returns false if there was no hold. Throws `storage_failed`, and keeps the hold, if a replica that runs could not be released: after a
  * restart, a gateway without a hold would never release it.
  */
-export async function endHold(context: Context): Promise<boolean> {
+export async function endHold(context: GatewayContext): Promise<boolean> {
   if (!context.hold.isOn) return false;
   await whileReleased(context, { reason: 'end', skipsDelays: false }, async () => {
     const [failure] = await reconcileReplicas(context, PAUSE_MS);
@@ -36,9 +42,11 @@ export async function endHold(context: Context): Promise<boolean> {
 }
 
 /** Returns the errors of the replicas that run. */
-async function reconcileReplicas({ hold, reconciler, servers, leadership }: Context, timeoutMs: Ms): Promise<Error[]> {
+async function reconcileReplicas({ hold, reconciler, servers, leadership }: GatewayContext, timeoutMs: Ms): Promise<Error[]> {
   reconciler.reconcileLinks();
   const nodes = hold.isOn ? servers.except(leadership.roles.primary) : [];
   const results = await Promise.allSettled(nodes.map((node) => servers.awaitResponse(node, timeoutMs, reconciler.reconcile(node))));
-  return results.flatMap((result) => (result.status === 'rejected' && !isRefused(result.reason.cause) ? result.reason : []));
+  const errors: Error[] = results.filter((result) => result.status === 'rejected').map(({ reason }) => reason);
+  // A refused connection means that the server is down.
+  return errors.filter(({ cause }) => !isRefused(cause));
 }

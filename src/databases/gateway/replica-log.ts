@@ -1,7 +1,7 @@
 /** Logs each change of a replica's state once, with its reason. No decision depends on it. */
 import type { Ms } from '../../lib/units.ts';
 import { isRefused } from '../engine.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import type { Opening } from './opening.ts';
 
 /** How often a server is asked for the faults that only it can report. More calls would distort measurements. */
@@ -12,7 +12,7 @@ interface ReplicaState {
   readonly reason: string;
 }
 
-interface Entry {
+interface LoggedReplica {
   /** The incarnation, or why the server accepts no connection; null before the first attempt. */
   contact: string | Error | null;
   /** What the last probe of this incarnation has found. */
@@ -22,12 +22,12 @@ interface Entry {
 }
 
 export class ReplicaLog {
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   readonly #opening: Opening;
-  readonly #entries: readonly Entry[];
+  readonly #entries: readonly LoggedReplica[];
   #isStopped = false;
 
-  constructor(context: Context, opening: Opening) {
+  constructor(context: GatewayContext, opening: Opening) {
     this.#context = context;
     this.#opening = opening;
     this.#entries = context.servers.all.map(() => ({ contact: null, fault: null, logged: null }));
@@ -42,14 +42,14 @@ export class ReplicaLog {
   }
 
   contacted(node: number, contact: string | Error): void {
-    const entry = this.#entries[node] as Entry;
+    const entry = this.#entries[node] as LoggedReplica;
     if (contact !== entry.contact) Object.assign(entry, { contact, fault: null });
   }
 
   /** Calls no server. */
   update(node: number): void {
     const { log, servers } = this.#context;
-    const entry = this.#entries[node] as Entry;
+    const entry = this.#entries[node] as LoggedReplica;
     const state = this.#stateOf(node, entry);
     if (state === null) return;
     const { name, reason } = state;
@@ -59,7 +59,7 @@ export class ReplicaLog {
     log[name === 'stuck' || name === 'blocked' ? 'warn' : 'info']({ reason }, `${servers.idOf(node)} is ${name}`);
   }
 
-  #stateOf(node: number, { contact, fault }: Entry): ReplicaState | null {
+  #stateOf(node: number, { contact, fault }: LoggedReplica): ReplicaState | null {
     const { leadership, replicas, servers, network } = this.#context;
     const { primary, epoch } = leadership.roles;
     if (node === primary) return { name: 'the primary', reason: `it leads in epoch ${epoch}` };
@@ -92,7 +92,7 @@ export class ReplicaLog {
   }
 
   async #probe(node: number): Promise<void> {
-    const entry = this.#entries[node] as Entry;
+    const entry = this.#entries[node] as LoggedReplica;
     const { contact } = entry;
     if (typeof contact !== 'string') return;
     // `contacted` reports a server that has ended.

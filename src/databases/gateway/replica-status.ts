@@ -6,11 +6,11 @@ import type { ReplicaStatus } from '../../store/api/api.ts';
 import { lagMembers } from '../../store/api/lag.ts';
 import { type LeaderLog, lagOf, writesBetween } from '../../store/core/progress.ts';
 import { type EngineStatus, formatSeq, UNKNOWN_POSITION, versionOf } from '../engine.ts';
-import type { Context, Member } from './context.ts';
+import type { GatewayContext, GatewayNode } from './context.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 
 /** @param primary its status, which was read just before */
-export async function replicaStatuses(context: Context, primary: EngineStatus): Promise<ReplicaStatus[]> {
+export async function replicaStatuses(context: GatewayContext, primary: EngineStatus): Promise<ReplicaStatus[]> {
   const { servers, leadership, time } = context;
   const { epoch } = leadership.roles;
   const isPromotedButClosed = leadership.promotedAtPosition !== null;
@@ -27,14 +27,15 @@ function withUnknownLag({ is_behind: _, ...status }: ReplicaStatus): ReplicaStat
   return { ...status, lag_records: null };
 }
 
-interface Primary extends EngineStatus {
+interface PrimaryStatus extends EngineStatus {
   /** True if its history has every write up to this status. */
   readonly isSampled: boolean;
 }
 
-async function replicaStatus(context: Context, node: number, primary: Primary): Promise<ReplicaStatus> {
+async function replicaStatus(context: GatewayContext, node: number, primary: PrimaryStatus): Promise<ReplicaStatus> {
   const { servers, config, network, leadership, tracker, replicas, time } = context;
   const seen = await servers.tryObserve(node);
+  // A stranded replica runs, but accepts no queries, because it waits for a log that the primary lacks.
   const stranded = servers.whyNeverOpens(node);
   if (stranded !== null) tracker.contacted(node, time.now());
   const record = tracker.of(node);
@@ -44,9 +45,9 @@ async function replicaStatus(context: Context, node: number, primary: Primary): 
   const isReached = (seen !== null || stuck !== null) && !network.isCut(node, leadership.roles.primary);
   // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
   const isConnected = isReached && (record.isConnected || stuck !== null);
-  const log = logOf(context, primary, { head: record.head, positionCounts: sharesLog && !seen?.mayHideCommits }, now);
+  const log = leaderLogFor(context, primary, { head: record.head, positionCounts: sharesLog && !seen?.mayHideCommits }, now);
   const whileReached = stuck === null && isSettled(context, node, seen) ? 'stream' : 'catch-up';
-  const { id, url } = config.members[node] as Member;
+  const { id, url } = config.members[node] as GatewayNode;
   return {
     node: id,
     url,
@@ -61,17 +62,19 @@ async function replicaStatus(context: Context, node: number, primary: Primary): 
   };
 }
 
-interface ReplicaReading {
+interface ReplicaPosition {
   readonly head: number | null;
   /** False if its position does not show that readers see any write, because it is in another log or the replica hides commits. */
   readonly positionCounts: boolean;
 }
 
-function logOf({ tracker }: Context, primary: Primary, replica: ReplicaReading, now: Ms): LeaderLog<number> {
+/** Returns the primary's log as `lagOf` needs it for one replica: when its oldest missing write was made, and how many it lacks. */
+function leaderLogFor({ tracker }: GatewayContext, primary: PrimaryStatus, replica: ReplicaPosition, now: Ms): LeaderLog<number> {
   const { history } = tracker;
   const knownSince = Math.min(now, history.firstWriteAfter(UNKNOWN_POSITION) ?? now);
   const firstWriteAfter = (position: number): Ms | null => {
     const sampledAt = history.firstWriteAfter(position);
+    // Without comparable positions, the replica counts as behind, at worst since the first write that was sampled.
     if (!replica.positionCounts || primary.position === UNKNOWN_POSITION) return Math.min(now, sampledAt ?? knownSince);
     if (position >= primary.position || (sampledAt === null && primary.isSampled)) return null;
     return Math.min(now, sampledAt ?? now);
@@ -87,7 +90,7 @@ function countWrites(head: number, primaryHead: number): number | null {
 }
 
 /** Returns true if a replica has caught up, and its delay and hold are in force, so that `up` and `restart` do not return before. */
-function isSettled({ replicas, leadership, hold, reconciler }: Context, node: number, seen: Observation | null): boolean {
+function isSettled({ replicas, leadership, hold, reconciler }: GatewayContext, node: number, seen: Observation | null): boolean {
   if (!seen?.isStreaming || !seen.isComplete || !replicas.isStreaming(node, leadership.linkGeneration)) return false;
   const role = reconciler.roleOf(node);
   return !hold.isOn || hold.isReleased || (role?.name === 'replica' && role.isHeld === true);

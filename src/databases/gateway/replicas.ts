@@ -1,6 +1,10 @@
 /**
  * What the gateway has found out about the replicas: how their logs relate to that of the primary, and whether they stream.
  *
+ * A replica is *ahead* if it has records that the primary lacks. While the primary is still closed, that makes the primary *outdated*, and
+ * a promotion can recover the records. Once the primary has taken new writes, the replica has *diverged*: no log has all writes, and the
+ * user must choose one. Divergences are kept in a file.
+ *
  * Invariant: the record of a divergence ends only by a conclusive comparison, by new data, or by the promotion that chooses one log.
  */
 
@@ -72,7 +76,10 @@ export class Replicas {
     return this.#stranded.get(node) ?? null;
   }
 
-  /** False for a replica that was not compared. The primary would overwrite the data of the others, or count their acknowledgements. */
+  /**
+   * Returns true if a comparison has shown that the replica can follow the primary. One that is ahead may not, and neither may one with
+   * writes that a promotion has replaced, unless it rolls them back. The primary would overwrite its data, or count its acknowledgements.
+   */
   mayFollow(node: number): boolean {
     const relation = this.#relations.get(node);
     return relation !== undefined && relation !== 'ahead' && (relation !== 'replaced' || this.#rollsBack);
@@ -98,7 +105,7 @@ export class Replicas {
 
   /** @param hasPrimaryOpened true if the primary may have taken writes since its start */
   compared(node: number, incarnation: string | null, found: LogRelation, hasPrimaryOpened: boolean): void {
-    // The primary has removed the part of its log that showed the divergence.
+    // A known divergence stays, even if the primary has since removed the part of its log that showed it.
     const relation = found === 'unknown' && this.mayHaveDiverged(node) ? 'ahead' : found;
     this.#stranded.delete(node);
     this.#relations.set(node, relation);

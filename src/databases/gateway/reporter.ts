@@ -1,4 +1,7 @@
-/** What a node reports about itself and its links. It only reads the servers and the state of the gateway. */
+/**
+ * Builds the responses of `GET /status` and `GET /admin/network` for a node of a database, in the form that kvctl's own nodes use. Fields that
+ * mean nothing for a database have fixed values. It only reads the servers and the state of the gateway.
+ */
 
 import { until } from '../../io/wait.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
@@ -8,7 +11,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { formatSeq, isRefused } from '../engine.ts';
 import { isExternalReplica } from '../external-replicas.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import type { Link } from './link.ts';
 import { type Opening, whyOutdated } from './opening.ts';
 import { encodeAdvice, replicaStatuses } from './replica-status.ts';
@@ -20,16 +23,16 @@ const NOTICEABLE_DELAY_MS = 1_000;
 const REOPEN_MS: Ms = 2_000;
 const POLL_MS: Ms = 10;
 
-type Condition = Pick<
+type RoleStatus = Pick<
   NodeStatus,
   'role' | 'phase' | 'waiting_for' | 'waiting_finding' | 'stuck' | 'is_outdated' | 'is_blocked' | 'replicas'
 >;
 
 export class Reporter {
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   readonly #opening: Opening;
 
-  constructor(context: Context, opening: Opening) {
+  constructor(context: GatewayContext, opening: Opening) {
     this.#context = context;
     this.#opening = opening;
   }
@@ -46,15 +49,16 @@ export class Reporter {
     const { roles, quorum } = leadership;
     const { missedPromotion, needingCopy } = this.#context.replicas;
     const version = seen === null ? '0.0' : formatSeq(seen.head);
-    const { replicas, ...condition } = await (node === roles.primary ? this.#primaryCondition(seen) : this.#replicaCondition(node, seen));
+    const isPrimary = node === roles.primary;
+    const { replicas, ...roleStatus } = await (isPrimary ? this.#primaryStatus(seen) : this.#replicaStatus(node, seen));
     return {
       node: servers.idOf(node),
-      ...condition,
+      ...roleStatus,
       epoch: roles.epoch,
       lineage: config.lineage,
       incarnation: servers.idOf(node),
       is_blank: false,
-      ...(node !== roles.primary && this.#context.tracker.isBehind(node) && { is_behind: true }),
+      ...(!isPrimary && this.#context.tracker.isBehind(node) && { is_behind: true }),
       ...(seen?.isEmpty && { is_empty: true }),
       ...(this.#context.hold.isOn && { is_held: true }),
       ...(seen?.isFull && { is_full: true }),
@@ -127,7 +131,7 @@ export class Reporter {
     return servers.observe(node, NODE_STATUS_TIMEOUT_MS);
   }
 
-  async #primaryCondition(seen: Observation | null): Promise<Condition> {
+  async #primaryStatus(seen: Observation | null): Promise<RoleStatus> {
     const { leadership, servers } = this.#context;
     const { name, incarnation } = leadership.phase;
     if (name === 'outdated' && (seen === null || seen.incarnation === incarnation))
@@ -139,10 +143,10 @@ export class Reporter {
     return { role: 'leader', phase: 'installing', waiting_for: waitingFor, replicas };
   }
 
-  async #replicaCondition(node: number, seen: Observation | null): Promise<Condition> {
+  async #replicaStatus(node: number, seen: Observation | null): Promise<RoleStatus> {
     const { leadership, servers } = this.#context;
     const blocked = seen !== null && seen.received > seen.position ? await servers.whyReplayIsBlocked(node) : null;
-    const following = { role: 'follower', phase: 'following', waiting_for: blocked, replicas: [] } satisfies Condition;
+    const following = { role: 'follower', phase: 'following', waiting_for: blocked, replicas: [] } satisfies RoleStatus;
     if (blocked !== null) return { ...following, is_blocked: true };
     const stuck = leadership.phase.name === 'outdated' ? null : await servers.whyReplicaIsStuck(node);
     if (stuck === null) return following;

@@ -18,7 +18,7 @@ export class RewindWatch {
   /** The log that has ended, until the primary opens with the next one. */
   #ended: WatchedLog | null = null;
   #isRecorded = false;
-  /** By node. */
+  /** The number of rewinds of each node. It becomes part of the node's incarnation, as in `START+1`. */
   readonly #counts = new Map<number, number>();
 
   constructor(leadership: Leadership) {
@@ -40,7 +40,10 @@ export class RewindWatch {
     return this.rewoundFrom !== undefined && !this.#isRecorded;
   }
 
-  /** @param start the result of `PrimaryControl.incarnationOf` */
+  /**
+   * Returns an identifier that changes with each start of the server, and with each rewind.
+   * @param start the result of `PrimaryControl.incarnationOf`
+   */
   incarnationOf(node: number, start: string): string {
     return this.#counts.has(node) ? `${start}+${this.#counts.get(node)}` : start;
   }
@@ -55,7 +58,10 @@ export class RewindWatch {
     if (!this.isUnrecorded) this.#ended = null;
   }
 
-  /** @param before the value of `log` before the primary was asked, because a later response may overtake this one */
+  /**
+   * Records a position of the primary. A position below the highest one is a rewind.
+   * @param before the value of `log` before the primary was asked, because a later response may overtake this one
+   */
   sawPrimary(before: WatchedLog, position: number): void {
     if (!this.#isWatched(before) || position === UNKNOWN_POSITION) return;
     this.reached(before, position);

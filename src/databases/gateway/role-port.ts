@@ -1,5 +1,5 @@
 /**
- * A port that leads each new connection to the node that has a role now, as a DNS name or a load balancer would. A promotion closes
+ * A port for applications that leads each new connection to the node that has a role now (the primary, or a replica), as a DNS name or a load balancer would. A promotion closes
  * no connection, because that would hide the bugs of pools that stay with a demoted primary.
  */
 import { once } from 'node:events';
@@ -47,7 +47,10 @@ export class RolePort {
     await once(this.#server.listen(this.#port, HOST), 'listening');
   }
 
-  /** Call it when a candidate has returned. A pool would otherwise read from the primary for ever, and hide all later stale reads. */
+  /**
+   * Closes the connections that went to the primary while no replica ran. Call it when a replica has returned. An application's pool would
+   * otherwise read from the primary for ever, and hide all later stale reads.
+   */
   endFallbacks(): void {
     for (const client of this.#fallenBack) client.destroy();
   }
@@ -67,7 +70,8 @@ export class RolePort {
 
   async #fallBack(client: Socket): Promise<Socket | null> {
     if (client.destroyed) return null;
-    this.#fallenBack.add(client.once('close', () => this.#fallenBack.delete(client)));
+    this.#fallenBack.add(client);
+    client.once('close', () => this.#fallenBack.delete(client));
     return this.#connect(this.#fallbacks());
   }
 

@@ -39,7 +39,7 @@ const HOST = '127.0.0.1';
 /** A node refuses invalid values of these parameters, but released gateways accepted them. */
 const TOLERATED = { dump: ['tombstones', 'rows'], getTrace: ['limit'] } satisfies RequestRules['tolerated'];
 
-interface ServerOptions {
+interface GatewayServerOptions {
   readonly token: string;
   readonly log: Log;
   readonly cluster?: string | null;
@@ -48,7 +48,7 @@ interface ServerOptions {
 }
 
 /** Returns a server for each node, in their order; none of them listens yet. */
-export function createServers(gateway: Gateway, { token, log, cluster = null, rolePorts = null }: ServerOptions): Server[] {
+export function createServers(gateway: Gateway, { token, log, cluster = null, rolePorts = null }: GatewayServerOptions): Server[] {
   const prover = new Prover(token);
   const authorize = authorizer(token, prover, cluster);
   const checkHost = hostChecker({ publicUrl: `http://${HOST}`, publicUrls: new Map(), members: [], allowedHosts: [] });
@@ -140,7 +140,9 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
       });
     if (!row.isForeign) context.set('etag', entityTag(formatSeq(row.seq)));
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
-    return `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"${warningMembers(silentMs, isPending)}}`;
+    // Only a primary that hides its pending writes shows nothing but committed ones. Otherwise it is unknown.
+    const committed = gateway.engine.hidesPending && node === primary ? true : null;
+    return `${itemWithoutClosingBrace},"committed":${committed},"node":"${id}"${warningFields(silentMs, isPending)}}`;
   }
 
   async function listKeys({ query }: Input<'listKeys'>, context: Koa.Context): Promise<string> {
@@ -148,14 +150,14 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
     const { rows, next } = await listRows(gateway, node, { ...query, isOwnOnly: lacksToken(context) });
     const isPending = hiddenKeys.some((key) => isInPage(key, query, next));
     const silentMs = lostContactMs(gateway.leaderSilentMs(node));
-    return `{"items":[${rows.map(itemText).join(',')}],"next":${JSON.stringify(next)}${warningMembers(silentMs, isPending)}}`;
+    return `{"items":[${rows.map(itemText).join(',')}],"next":${JSON.stringify(next)}${warningFields(silentMs, isPending)}}`;
   }
 
   return { getKey, listKeys, putKey: writeKey, deleteKey: writeKey };
 }
 
-/** Returns the members that a read and a list have in common, each after a comma. */
-function warningMembers(silentMs: number | null | undefined, isPending: boolean): string {
+/** Returns the JSON fields that a read and a list have in common, each after a comma. */
+function warningFields(silentMs: number | null | undefined, isPending: boolean): string {
   const silence = silentMs === undefined ? '' : `,"leader_silent_ms":${silentMs}`;
   return isPending ? `${silence},"pending_version":null` : silence;
 }

@@ -1,9 +1,12 @@
 /**
- * Keeps the tracker (tracker.ts) current between requests. The primary is sampled ten times a second while it takes writes, and a replica
+ * Polls the positions of the nodes in the background, so that a request for the lag can say since when a replica has lacked a write. The
+ * results go to the tracker (tracker.ts).
+ *
+ * The primary is sampled ten times a second while it takes writes, and a replica
  * is observed only while it lacks some. In an idle cluster that leaves one sample a second, and one after traffic on a link.
  */
 import type { Ms } from '../../lib/units.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 
 const SAMPLE_MS: Ms = 100;
 const IDLE_MS: Ms = 1_000;
@@ -13,12 +16,12 @@ const PAUSE_PER_RESPONSE_TIME = 20;
 const LONGEST_PAUSE_MS: Ms = 5_000;
 
 export class Sampler {
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   /** By node; Infinity while a call is under way, so that none pile up at a frozen server. */
   readonly #dueAt = new Map<number, Ms>();
   #traffic = 0;
 
-  constructor(context: Context) {
+  constructor(context: GatewayContext) {
     this.#context = context;
   }
 
@@ -43,6 +46,7 @@ export class Sampler {
     this.#dueAt.set(node, this.#context.time.now() + pauseMs);
   }
 
+  /** Returns true if a write has passed the gateway, or data have passed a link, since the last call. */
   #hasNewTraffic(): boolean {
     const { links, network } = this.#context;
     const before = this.#traffic;

@@ -1,4 +1,8 @@
-/** Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. It changes no server and no file. */
+/**
+ * Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. An *observation* is the status of a server, together
+ * with its *incarnation*, which changes with each of its starts. Each observation also updates what the gateway keeps in memory, such as
+ * the positions for the lag. This file changes no server and no file.
+ */
 
 import { type Time, tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -9,7 +13,7 @@ import { asKvctlError } from '../../store/node/response.ts';
 import { type Engine, type EngineStatus, hasErrantTransaction } from '../engine.ts';
 import { byReseeding } from '../stuck-replica.ts';
 import { ConnectWatch } from './connect-watch.ts';
-import type { Processes } from './owners.ts';
+import type { ServerProcesses } from './owners.ts';
 import type { GatewayState } from './state.ts';
 
 /** The timeout for polling one node among many. A frozen node never responds. */
@@ -27,7 +31,7 @@ interface ServersOptions {
   readonly state: GatewayState;
   readonly engine: Engine;
   readonly time: Time;
-  readonly processes: Processes;
+  readonly processes: ServerProcesses;
   /** The ids of all nodes, n1 first. */
   readonly ids: readonly string[];
   /** The name of the database. */
@@ -77,7 +81,7 @@ export class Servers {
   }
 
   async observeWithoutLimit(node: number): Promise<Observation> {
-    const { engine, state, time } = this.#options;
+    const { engine, state } = this.#options;
     const incarnation = await this.incarnationOf(node);
     const isComplete = (): boolean => {
       const { phase, roles } = state.leadership;
@@ -92,21 +96,32 @@ export class Servers {
     const { phase, roles } = state.leadership;
     if (node === roles.primary && log?.incarnation === incarnation) {
       state.rewinds.sawPrimary(log, status.position);
+      // The position has gone backwards, so the primary has a new incarnation, under which it is observed again.
       if (state.rewinds.isUnrecorded) return this.observeWithoutLimit(node);
     }
+    // The primary's log has reached at least the position of a replica that follows it, which helps to detect a later rewind.
     const isFollowing =
       node !== roles.primary && phase.name === 'open' && wasComplete && status.isStreaming && state.replicas.mayFollow(node);
     if (isFollowing && log?.incarnation === phase.incarnation) state.rewinds.reached(log, status.position);
-    state.tracker.observed(node, status, time.now());
-    if (node === roles.primary && engine.sampleLog === undefined)
-      state.tracker.history.record(`${node} ${incarnation}`, status, time.now());
-    if (node !== roles.primary && !state.network.isCut(node, roles.primary)) state.tracker.linked(node, roles.primary);
-    if (status.isStreaming || state.network.isCut(node, roles.primary)) this.#connects.forget(node);
-    else this.#connects.waits(node, { phase, incarnation, position: status.position }, time.now());
+    this.#recordProgress(node, incarnation, status);
+    // etcd protects the logs of its members itself. Any other node must have been complete before and after the call.
     const hasAllWrites = engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites);
     const seen = { ...status, incarnation, isComplete: hasAllWrites };
     this.#lastSeen.set(node, seen);
     return seen;
+  }
+
+  /** Records the positions of a node, and whether it is connected to the primary. */
+  #recordProgress(node: number, incarnation: string, status: EngineStatus): void {
+    const { engine, state, time } = this.#options;
+    const { phase, roles } = state.leadership;
+    const isPrimary = node === roles.primary;
+    const isCutOff = state.network.isCut(node, roles.primary);
+    state.tracker.observed(node, status, time.now());
+    if (isPrimary && engine.sampleLog === undefined) state.tracker.history.record(`${node} ${incarnation}`, status, time.now());
+    if (!isPrimary && !isCutOff) state.tracker.linked(node, roles.primary);
+    if (status.isStreaming || isCutOff) this.#connects.forget(node);
+    else this.#connects.waits(node, { phase, incarnation, position: status.position }, time.now());
   }
 
   /** Only for advice: the node may have changed since. */
@@ -132,7 +147,8 @@ export class Servers {
   /** Looks for a rewind, if the engine can do that at little cost. Waits for a frozen primary without limit. */
   async watchPrimary(): Promise<void> {
     const { engine, state } = this.#options;
-    const [{ log }, { primary }] = [state.rewinds, state.leadership.roles];
+    const { log } = state.rewinds;
+    const { primary } = state.leadership.roles;
     if (log === null || engine.control?.positionOf === undefined) return;
     const position = await engine.control.positionOf(primary);
     if ((await this.incarnationOf(primary)) === log.incarnation) state.rewinds.sawPrimary(log, position);

@@ -4,7 +4,7 @@ import type { Hold } from './hold.ts';
 import type { Leadership } from './leadership.ts';
 import type { GatewayNetwork } from './network.ts';
 import type { EarlierQuorums } from './quorum.ts';
-import type { Readings } from './readings.ts';
+import type { SettingsReadings } from './readings.ts';
 import type { RefillWatch } from './refill-watch.ts';
 import type { Replicas } from './replicas.ts';
 import type { RewindWatch } from './rewind-watch.ts';
@@ -17,7 +17,7 @@ export interface GatewayState {
   readonly refills: RefillWatch;
   readonly rewinds: RewindWatch;
   readonly quorums: EarlierQuorums;
-  readonly readings: Readings;
+  readonly readings: SettingsReadings;
   readonly network: GatewayNetwork;
   readonly hold: Hold;
 }

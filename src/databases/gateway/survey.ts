@@ -1,39 +1,48 @@
-/** Collects the observations on which a promotion is assessed (assessment.ts). It only reads. */
+/**
+ * Asks the nodes for their positions before a promotion, and returns the assessment of whether the promotion is lossless (assessment.ts).
+ * It only reads. The *source* is the node from which the candidate catches up.
+ */
 import { tryWithin, within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
-import { type Assessment, assess, type Candidacy, notLosslessError } from './assessment.ts';
-import type { Context } from './context.ts';
+import { type Assessment, assess, notLosslessError, type PromotionChoice } from './assessment.ts';
+import type { GatewayContext } from './context.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 
-/** The share of its timeout for which a request waits for a silent node, if the promotion is safe without that node. */
-const OPTIONAL_SHARE = 1 / 8;
+/** The fraction of its timeout for which a request waits for a silent node, if the promotion is safe without that node. */
+const OPTIONAL_WAIT = 1 / 8;
 
-export interface SurveyOrder extends Candidacy {
+export interface SurveyOrder extends PromotionChoice {
   readonly force: boolean;
   /** The timeout of the request. */
   readonly timeoutMs: Ms;
 }
 
 /** Throws `not_lossless` if acknowledged writes could be lost, unless that is forced; `storage_failed` if the candidate does not respond. */
-export async function survey(context: Context, order: SurveyOrder, asked: readonly number[]): Promise<Assessment> {
+export async function survey(context: GatewayContext, order: SurveyOrder, asked: readonly number[]): Promise<Assessment> {
   const { servers, network, replicas, rewinds, leadership, time } = context;
   const { candidate, gather, timeoutMs, force } = order;
   const observe = (node: number): Promise<Observation | null> | null => {
     if (node === candidate) return servers.observe(node, NODE_STATUS_TIMEOUT_MS);
     return asked.includes(node) && !network.isCut(candidate, node) ? servers.tryObserve(node, responseMs(timeoutMs)) : null;
   };
-  const early: (Observation | null)[] = servers.all.map(() => null);
+  const received: (Observation | null)[] = servers.all.map(() => null);
   const responses = servers.all.map(async (node) => {
-    early[node] = await observe(node);
+    received[node] = await observe(node);
   });
-  const all = Promise.all(responses);
-  await Promise.all([responses[candidate], within(responseMs(timeoutMs * OPTIONAL_SHARE), all, time)]);
-  if (gather === 'all' && !assess(context, order, early, []).isLossless) await all;
-  const seen = [...early];
+  const allResponses = Promise.all(responses);
+  // A silent node gets only a short time at first. It gets the full timeout only if the promotion would not be lossless without it.
+  await Promise.all([responses[candidate], within(responseMs(timeoutMs * OPTIONAL_WAIT), allResponses, time)]);
+  if (gather === 'all' && !assess(context, order, received, []).isLossless) await allResponses;
+  // A copy, because late responses still arrive.
+  const seen = [...received];
+
+  // The first assessment chooses the source. The logs that are not known to fit are then compared with that source.
   const hasDiverged = (node: number): boolean => (rewinds.isUnrecorded || replicas.mayHaveDiverged(node)) && !seen[node]?.isEmpty;
-  const first = assess(context, order, seen, servers.except(leadership.roles.primary).filter(hasDiverged));
-  const assessment = assess(context, order, seen, [...first.diverged, ...(await findDiverged(context, order, first))]);
+  const knownDiverged = servers.except(leadership.roles.primary).filter(hasDiverged);
+  const first = assess(context, order, seen, knownDiverged);
+  const newlyDiverged = await findDiverged(context, order, first);
+  const assessment = assess(context, order, seen, [...knownDiverged, ...newlyDiverged]);
   if (assessment.isLossless) return assessment;
   if (force) return { ...assessment, source: await sourceOfForced(context, order, assessment) };
   throw notLosslessError(context, order, assessment);
@@ -43,7 +52,11 @@ export async function survey(context: Context, order: SurveyOrder, asked: readon
  * Returns the nodes whose logs differ from that of the source at the same positions. That happens if a primary lost the end of its log
  * and went on while they were away, so it is possible only if one of the two is not known to fit the primary.
  */
-async function findDiverged(context: Context, order: SurveyOrder, { observations, source, isLossless }: Assessment): Promise<number[]> {
+async function findDiverged(
+  context: GatewayContext,
+  order: SurveyOrder,
+  { observations, source, isLossless }: Assessment,
+): Promise<number[]> {
   const { servers, replicas, leadership } = context;
   const { primary } = leadership.roles;
   const fits = (node: number): boolean => node === primary || replicas.mayFollow(node);
@@ -54,7 +67,7 @@ async function findDiverged(context: Context, order: SurveyOrder, { observations
 }
 
 /** A node without a position may still have the most, and a forced promotion should keep that. */
-async function sourceOfForced(context: Context, order: SurveyOrder, assessment: Assessment): Promise<number> {
+async function sourceOfForced(context: GatewayContext, order: SurveyOrder, assessment: Assessment): Promise<number> {
   const { observations, diverged } = assessment;
   const { primary } = context.leadership.roles;
   let { source } = assessment;
@@ -62,14 +75,17 @@ async function sourceOfForced(context: Context, order: SurveyOrder, assessment: 
   for (const [node, seen] of observations.entries()) {
     if (seen?.received !== UNKNOWN_POSITION || [source, primary, ...diverged].includes(node)) continue;
     const relation = await compare(context, order, node, source);
+    // If the logs cannot be compared, the newest write of kvctl decides, and the candidate wins among equals.
     const lead = seen.head - (observations[source]?.head ?? 0);
-    if (relation === 'ahead' || (relation === 'unknown' && (lead > 0 || (lead === 0 && node === order.candidate)))) source = node;
+    const hasNewerWrite = lead > 0 || (lead === 0 && node === order.candidate);
+    if (relation === 'ahead' || (relation === 'unknown' && hasNewerWrite)) source = node;
   }
   return source;
 }
 
-async function compare({ engine, time }: Context, { timeoutMs }: SurveyOrder, node: number, other: number): Promise<LogRelation> {
-  return (engine.control && (await tryWithin(responseMs(timeoutMs), engine.control.compareLog(node, other), time))) ?? 'unknown';
+async function compare({ engine, time }: GatewayContext, { timeoutMs }: SurveyOrder, node: number, other: number): Promise<LogRelation> {
+  if (engine.control === null) return 'unknown';
+  return (await tryWithin(responseMs(timeoutMs), engine.control.compareLog(node, other), time)) ?? 'unknown';
 }
 
 function responseMs(availableMs: Ms): Ms {

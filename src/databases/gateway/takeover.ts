@@ -1,6 +1,10 @@
 /**
  * Takes the steps of a promotion (leadership.ts) up to its commit. Each step changes only the leadership, and waits for the reconciler.
  *
+ * It stops the writes of the old primary, lets the candidate catch up from the *source* (the node with the longest log), waits until the
+ * candidate has applied that log, and commits. A *planned* promotion has an old primary that still works, and is itself the source.
+ * `engine.control` is null for etcd, which hands the leadership over by itself.
+ *
  * Invariant: no write is acknowledged after the positions were read that the candidate has to reach.
  */
 
@@ -8,9 +12,9 @@ import { type PollOptions, retryUntilSuccess, tryWithin, until } from '../../io/
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Assessment, nodeWithLongestLog, type Observations } from './assessment.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import type { Transfer } from './leadership.ts';
-import { renewed } from './log-status.ts';
+import { renewGoal } from './log-status.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 import { type SurveyOrder, survey } from './survey.ts';
 import { isReplayed, whyNotReplaying } from './verdict.ts';
@@ -33,11 +37,11 @@ export interface TakeoverResult {
 }
 
 export class Takeover {
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   readonly #order: TakeoverOrder;
   readonly #oldPrimary: number;
 
-  constructor(context: Context, order: TakeoverOrder) {
+  constructor(context: GatewayContext, order: TakeoverOrder) {
     this.#context = context;
     this.#order = order;
     this.#oldPrimary = context.leadership.roles.primary;
@@ -76,7 +80,11 @@ export class Takeover {
     }
     if (engine.control === null) return before;
     leadership.advancePromotion({ name: isPlanned ? 'fencing' : 'detaching' });
-    if (isPlanned) return this.#reconcile(primary).then(() => before);
+    if (isPlanned) {
+      await this.#reconcile(primary);
+      return before;
+    }
+    // The old primary may not respond, and may have replicated further writes since the assessment. So the nodes are asked again.
     await tryWithin(POLL_TIMEOUT_MS, reconciler.reconcile(primary), time);
     const responders = servers.all.filter((node) => !before.unreachable.includes(node));
     return gather === 'none' ? before : survey(this.#context, this.#order, responders);
@@ -101,7 +109,7 @@ export class Takeover {
     // The assessment has counted only what such a source has applied.
     if (observations[source]?.hasReplayFailed) goal = { ...goal, received: goal.position };
     const isCaughtUp = async (): Promise<boolean> => {
-      goal = await renewed(servers, source, goal).catch(() => goal);
+      goal = await renewGoal(servers, source, goal).catch(() => goal);
       const seen = await servers.tryObserve(candidate);
       // After a crash of the primary, the received log can end within a record, and that end is never applied.
       const toApply = engine.appliesLogOnPromotion ? goal.position : goal.received;

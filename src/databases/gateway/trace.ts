@@ -19,7 +19,7 @@ export interface TracedFollower {
 /** Notes the result of a write; `seq` is null if it has none. */
 export type EndOfWrite = (seq: number | null, isAcknowledged: boolean) => void;
 
-interface TracedWrite {
+interface EndedWrite {
   readonly seq: number;
   readonly atMs: Ms;
   readonly endMs: Ms;
@@ -29,7 +29,7 @@ interface TracedWrite {
 }
 
 /** When a follower was first seen with this head. */
-interface Sighting {
+interface HeadSighting {
   readonly head: number;
   readonly atMs: Ms;
 }
@@ -43,10 +43,10 @@ const KEPT_MS = 10_000;
 const APPLY_MS = 500;
 
 export class GatewayTrace {
-  #writes: TracedWrite[] = [];
+  #writes: EndedWrite[] = [];
   /** The writes that are under way, the oldest first. */
   readonly #open = new Set<{ readonly atMs: Ms }>();
-  readonly #sightings = new Map<string, Sighting[]>();
+  readonly #sightings = new Map<string, HeadSighting[]>();
   readonly #polled = new Set<string>();
   #askedMs = Number.NEGATIVE_INFINITY;
   #newest = 0;
@@ -90,7 +90,7 @@ export class GatewayTrace {
   }
 
   /** Returns Infinity if the follower was not seen with the write. */
-  #ackOf(id: string, { seq, atMs }: TracedWrite): Ms {
+  #ackOf(id: string, { seq, atMs }: EndedWrite): Ms {
     const first = this.#sightings.get(id)?.find(({ head }) => head >= seq);
     // A follower with writes of a later epoch may have given this one up.
     const isSameEpoch = first !== undefined && Math.floor(first.head / EPOCH_SIZE) === Math.floor(seq / EPOCH_SIZE);
@@ -119,7 +119,7 @@ export class GatewayTrace {
  * Polls see an acknowledgement late, so two facts correct their times. The `need` fastest followers acknowledged before the write ended,
  * and the leader stored the write at least one delay before any follower acknowledged it.
  */
-function estimateTimes({ seq, atMs, endMs, need, isAcknowledged, followers }: TracedWrite, acks: readonly Ms[]): TraceItem {
+function estimateTimes({ seq, atMs, endMs, need, isAcknowledged, followers }: EndedWrite, acks: readonly Ms[]): TraceItem {
   const endedMs = endMs - atMs;
   const lastNeededMs = isAcknowledged ? (acks.toSorted((a, b) => a - b)[need - 1] ?? 0) : 0;
   const times = followers.map(({ id, delayMs }, index) => {

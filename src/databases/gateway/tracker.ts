@@ -1,4 +1,7 @@
-/** The record of each node (store/core/progress.ts), which every observation updates, and the history of the primary. */
+/**
+ * The last known positions of each node (store/core/progress.ts), and the history of the primary's positions. Every observation of a server
+ * updates them, and the lag of a replica is computed from them.
+ */
 import type { Ms } from '../../lib/units.ts';
 import type { Progress } from '../../store/core/progress.ts';
 import type { EngineStatus } from '../engine.ts';
@@ -36,7 +39,7 @@ export class Tracker {
     this.#update(node, { contactAt: at });
   }
 
-  /** The link between the two is not cut. */
+  /** Call it if the link is not cut. A connected replica has then been in contact with the primary when that last responded. */
   linked(replica: number, primary: number): void {
     if (this.of(replica).isConnected) this.#update(replica, { linkedAt: this.of(primary).contactAt });
   }

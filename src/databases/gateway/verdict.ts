@@ -1,4 +1,7 @@
-/** Gives a promotion and its dry run their verdict, before anything changes. It only reads. */
+/**
+ * Decides whether a promotion or its dry run may go ahead, before anything changes: the assessment of the logs (survey.ts), plus the doubts
+ * about settings that can skip writes (doubts.ts). It also explains why a candidate cannot catch up. It only reads.
+ */
 import { tryWithin } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -7,7 +10,7 @@ import { formatAdvice } from '../../lib/next-step-text.ts';
 import { currentCluster } from '../../lib/suggested-command.ts';
 import type { Doubt } from '../../store/api/api.ts';
 import type { Assessment } from './assessment.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import { findDoubts, findHolderOfSkippedWrite } from './doubts.ts';
 import { notOpenError } from './refusals.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
@@ -21,7 +24,7 @@ export interface PromotionVerdict extends Assessment {
 }
 
 /** Throws if the promotion is refused. Otherwise `isLossless` says whether the logs make it safe. */
-export async function judge(context: Context, order: SurveyOrder): Promise<PromotionVerdict> {
+export async function judge(context: GatewayContext, order: SurveyOrder): Promise<PromotionVerdict> {
   const { leadership, servers, engine } = context;
   const { candidate, gather } = order;
   const assessment = await survey(context, order, servers.all);
@@ -41,7 +44,7 @@ function skippedWriteError(candidate: string, holder: string): KvctlError {
 }
 
 /** Members that elect their leader change it only by a handover, which force cannot replace. */
-function requireElectedLeader({ servers }: Context, candidate: number, { observations, unreachable }: Assessment): void {
+function requireElectedLeader({ servers }: GatewayContext, candidate: number, { observations, unreachable }: Assessment): void {
   const reached = observations.filter((seen) => seen !== null);
   if (reached.length >= majorityOf(observations.length) && reached.some(({ electedIn }) => electedIn !== undefined)) return;
   const finding = `${servers.idOf(candidate)} does not reach a leader with a majority, and ${servers.title} elects the next leader by itself`;
@@ -52,42 +55,53 @@ function requireElectedLeader({ servers }: Context, candidate: number, { observa
  * Returns what keeps the candidate from applying the log that it needs; null if no obstacle is known. A promotion waits until its
  * deadline for the obstacle to end, and a dry run reports it at once.
  */
-export async function whyCannotCatchUp(context: Context, candidate: number, { source, observations }: Assessment): Promise<string | null> {
+export async function whyCannotCatchUp(
+  context: GatewayContext,
+  candidate: number,
+  { source, observations }: Assessment,
+): Promise<string | null> {
   const { leadership, network, servers, engine, time } = context;
-  const own = observations[candidate] as Observation;
+  const ofCandidate = observations[candidate] as Observation;
   const goal = observations[source] as Observation;
-  if (source === candidate || own.received >= goal.received) {
-    const isReady = own.hasReplayFailed || (await isReplayed(context, candidate, own));
+  if (source === candidate || ofCandidate.received >= goal.received) {
+    const isReady = ofCandidate.hasReplayFailed || (await isReplayed(context, candidate, ofCandidate));
     return isReady ? null : whyNotReplaying(context, candidate);
   }
   if (network.lossOf(candidate) === 1) return `the simulated network loses every message to ${servers.idOf(candidate)}`;
   if (await hasOtherLog(context, candidate, source)) return `it has writes that ${servers.idOf(source)} lacks, and cannot follow that node`;
-  const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(candidate, goal.received - own.position, source), time);
+  const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(candidate, goal.received - ofCandidate.position, source), time);
   if (stuck !== null) return stuck.finding;
   const hasSourceApplied = source === leadership.roles.primary || goal.position >= goal.received;
   return (await whyNotReplaying(context, candidate)) ?? (hasSourceApplied ? null : whyNotReplaying(context, source));
 }
 
 /** An engine with `keepData` replaces any log by that of the source, and one that rolls back replaces a log of an earlier epoch. */
-async function hasOtherLog({ engine: { control, rollsBack }, time }: Context, node: number, source: number): Promise<boolean> {
+async function hasOtherLog({ engine: { control, rollsBack }, time }: GatewayContext, node: number, source: number): Promise<boolean> {
   if (control === null || control.keepData !== undefined) return false;
   const relation = await tryWithin(POLL_TIMEOUT_MS, control.compareLog(node, source), time);
   return relation === 'ahead' || (relation === 'replaced' && !rollsBack);
 }
 
 /** Returns true if the node has applied what it has received, or will when it is promoted. */
-export async function isReplayed({ engine, servers, time }: Context, node: number, { position, received }: Observation): Promise<boolean> {
-  if (position >= received || !engine.appliesLogOnPromotion) return position >= received;
+export async function isReplayed(
+  { engine, servers, time }: GatewayContext,
+  node: number,
+  { position, received }: Observation,
+): Promise<boolean> {
+  if (position >= received) return true;
+  if (!engine.appliesLogOnPromotion) return false;
   const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(node, received - position, node), time);
   return stuck === null && (await servers.whyReplayIsBlocked(node)) === null;
 }
 
-export async function whyNotReplaying({ servers, replicas, engine }: Context, node: number): Promise<string | null> {
+export async function whyNotReplaying({ servers, replicas, engine }: GatewayContext, node: number): Promise<string | null> {
   const blocked = await servers.whyReplayIsBlocked(node);
+  if (blocked !== null) return blocked;
   // A diverged replica is stuck only as a follower: it still applies what it has received, at the latest when its hold ends.
   const appliesOwnLog = replicas.diverged.includes(node) && !engine.appliesLogOnPromotion;
-  const stuck = blocked !== null || replicas.isPrimaryOutdated || appliesOwnLog ? null : await servers.whyReplicaIsStuck(node);
-  if (stuck === null) return blocked;
+  if (replicas.isPrimaryOutdated || appliesOwnLog) return null;
+  const stuck = await servers.whyReplicaIsStuck(node);
+  if (stuck === null) return null;
   // A new copy needs a primary that runs.
   const next = stuck.next.filter((steps) => steps.every(({ kind }) => kind !== 'reseed'));
   return formatAdvice({ ...stuck, next: next.length > 0 ? next : [[{ kind: 'status' }]] }, currentCluster());

@@ -4,19 +4,19 @@ import type { EtcdEngine } from '../etcd/engine.ts';
 import { ProxyLink } from './link.ts';
 import type { OwnsPort } from './owners.ts';
 
-interface Ports extends Pick<EngineOptions, 'ports' | 'linkPorts'> {
+interface LinkPorts extends Pick<EngineOptions, 'ports' | 'linkPorts'> {
   /** The ports at which the members of etcd take the connections of the others. */
   readonly peerPorts: readonly number[];
 }
 
 /** Returns one link per node. `roles` is called for each new connection, because a promotion changes them. */
-export function createLinks(engine: Engine, ports: Ports, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
+export function createLinks(engine: Engine, ports: LinkPorts, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
   if (engine.control === null) return linksToMembers(engine as EtcdEngine, ports, roles, owns);
   return linksToSource(engine.control, ports, roles, owns);
 }
 
 /** A replica connects only to the source, through a link of its own. */
-function linksToSource(control: PrimaryControl, { ports, linkPorts }: Ports, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
+function linksToSource(control: PrimaryControl, { ports, linkPorts }: LinkPorts, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
   const portOfSource = (): number => ports[roles().source] as number;
   const isManagedServer = (port: number): boolean => owns(ports.indexOf(port), port);
   return linkPorts.map((linkPort) => {
@@ -30,7 +30,7 @@ function linksToSource(control: PrimaryControl, { ports, linkPorts }: Ports, rol
  * The members of etcd all connect to each other, so each has a link in front of it. The leader sends its log on connections that the
  * followers have made to it. Such a connection arrives at the leader's link, but needs the delay of the follower's link.
  */
-function linksToMembers(engine: EtcdEngine, { linkPorts, peerPorts }: Ports, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
+function linksToMembers(engine: EtcdEngine, { linkPorts, peerPorts }: LinkPorts, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
   const links: ProxyLink[] = [];
   for (const [node, linkPort] of linkPorts.entries()) {
     const portOfMember = (): number => peerPorts[node] as number;

@@ -1,4 +1,9 @@
-/** Sends a write of kvctl's HTTP API to the primary. */
+/**
+ * Sends a write of kvctl's HTTP API to the primary, and acknowledges it only if it certainly has its quorum.
+ *
+ * Usually the server's success shows that. It does not if a promotion came in between, or if the quorum is *weakened*: an administrator has
+ * changed a setting (a *drift*), or has attached an external replica that the server counts, too.
+ */
 
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
@@ -7,7 +12,7 @@ import type { Version } from '../../store/core/version.ts';
 import type { AcceptedWrite, RequestedWrite } from '../../store/node/routes/write.ts';
 import { type EngineWrite, formatSeq, type SettingDrift, seqOf, versionOf, type WriteOutcome } from '../engine.ts';
 import { isExternalReplica } from '../external-replicas.ts';
-import type { Context } from './context.ts';
+import type { GatewayContext } from './context.ts';
 import { CopyCounter } from './copies.ts';
 import type { Opening } from './opening.ts';
 import type { PendingWrite } from './quorum.ts';
@@ -29,12 +34,12 @@ interface HiddenWrite {
 
 export class Writer {
   readonly trace: GatewayTrace;
-  readonly #context: Context;
+  readonly #context: GatewayContext;
   readonly #opening: Opening;
   readonly #copies: CopyCounter;
   readonly #hidden = new Set<HiddenWrite>();
 
-  constructor(context: Context, opening: Opening) {
+  constructor(context: GatewayContext, opening: Opening) {
     this.#context = context;
     this.#opening = opening;
     this.#copies = new CopyCounter(context);
