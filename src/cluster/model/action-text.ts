@@ -1,4 +1,7 @@
-/** What a person does on a page as a command of kvctl. The page shows it, sends it to the dashboard, and puts it into links and lessons. */
+/**
+ * Converts between an action on the dashboard or in the playground and its text, which is a command of kvctl such as `kill n1`. The page
+ * shows that text, sends it to the dashboard's server, and puts it into links and lessons.
+ */
 import { unreachable } from '../../lib/assert.ts';
 import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -15,7 +18,9 @@ export function formatAction(action: PageAction, option = ''): string {
       return `promote${option} ${action.nodes}${action.isForced ? ' --force' : ''}`;
     case 'network': {
       const { nodes, delay } = action.change;
-      return `network${option} --delay ${delay === null ? 0 : formatDelays(delay)}${nodes === 'followers' ? '' : ` --node ${nodes}`}`;
+      const delayText = delay === null ? '0' : formatDelays(delay);
+      const nodeOption = nodes === 'followers' ? '' : ` --node ${nodes}`;
+      return `network${option} --delay ${delayText}${nodeOption}`;
     }
     case 'rate':
       return `dashboard${option} --rate ${action.rate}`;
@@ -43,7 +48,7 @@ function wordsOf(text: string): string[] {
     .split(/ +/);
 }
 
-/** The longest forms of the actions after which `parseAction` accepts further words, because releases did. */
+/** `parseAction` ignores further words after these forms, because released versions did: `put a 1` is read as `put`. */
 const OPEN_FORMS = ['put', 'network --delay DELAY --node NODE'];
 
 /** Returns a warning if the last words of a valid action have no effect; otherwise null. */
@@ -58,6 +63,7 @@ export function leftoverWarning(text: string): string | null {
 /** Reads what `formatAction` writes, with or without `kvctl` before it. */
 export function parseAction(text: string): Result<PageAction> {
   const [kind = '', first = '', ...more] = wordsOf(text);
+  const hasOneArgument = first !== '' && more.length === 0;
   const wrong = fail(`${EXAMPLE}, got ${JSON.stringify(text.slice(0, 100))}`);
   switch (kind) {
     case 'put':
@@ -66,25 +72,30 @@ export function parseAction(text: string): Result<PageAction> {
       if (first === '--node' && more.length === 1) return ok({ kind: 'read', nodes: more.join('') });
       return fail(`expected a node and no key, like \`get --node n2\`, got ${JSON.stringify(text.slice(0, 100))}`);
     case 'quorum':
-      return /^\d+$/.test(first) && more.length === 0 ? ok({ kind, quorum: Number(first) }) : wrong;
+      if (!hasOneArgument || !/^\d+$/.test(first)) return wrong;
+      return ok({ kind, quorum: Number(first) });
     case 'dashboard':
-      return first === '--rate' && /^\d{1,5}(\.\d+)?$/.test(more.join(' ')) ? ok({ kind: 'rate', rate: Number(more[0]) }) : wrong;
+      if (first !== '--rate' || !/^\d{1,5}(\.\d+)?$/.test(more.join(' '))) return wrong;
+      return ok({ kind: 'rate', rate: Number(more[0]) });
     case 'network': {
-      const [delay, option = '--node', node = 'followers'] = more;
-      return first === '--delay' && delay !== undefined && option === '--node' && more.length !== 2 ? delayAction(delay, node) : wrong;
+      const [delay, option, node] = more;
+      if (first !== '--delay' || delay === undefined) return wrong;
+      if (option === undefined) return delayAction(delay, 'followers');
+      return option === '--node' && node !== undefined ? delayAction(delay, node) : wrong;
     }
     case 'promote': {
-      const isForced = more.join(' ') === '--force';
-      return first !== '' && (isForced || more.length === 0) ? ok({ kind, nodes: first, ...(isForced ? { isForced } : {}) }) : wrong;
+      if (hasOneArgument) return ok({ kind, nodes: first });
+      const isForced = first !== '' && more.join(' ') === '--force';
+      return isForced ? ok({ kind, nodes: first, isForced }) : wrong;
     }
     case 'kill':
     case 'pause':
     case 'resume':
     case 'restart':
-      return first !== '' && more.length === 0 ? ok({ kind, nodes: first }) : wrong;
+      return hasOneArgument ? ok({ kind, nodes: first }) : wrong;
     case 'partition':
     case 'heal':
-      return first !== '' && more.length === 0 ? ok({ kind, groups: [first] }) : wrong;
+      return hasOneArgument ? ok({ kind, groups: [first] }) : wrong;
     default:
       return wrong;
   }

@@ -43,13 +43,13 @@ export type PageAction =
   /** Reads the key of the last acknowledged write from the store of one node. Only a simulation does this. */
   | { readonly kind: 'read'; readonly nodes: string };
 
-/** What is marked in a run: an action, or that a node took over by itself. */
+/** The kind of a mark, which is an event on the timeline of a run: an action, or `takeover` for an automatic failover. */
 export type MarkKind = Action['kind'] | 'takeover';
 
 interface ActionTraits {
   /** The actions that end this one: `restart` ends `kill`. Empty if it is over at once, as `quorum`. */
   readonly endedBy: readonly MarkKind[];
-  /** The node answers no client and no node until then. A partitioned node still answers its own side. */
+  /** True if the node responds to no client and no node while the fault lasts. A partitioned node still responds to its own side. */
   readonly isSilent?: true;
   /**
    * True if it needs nodes of kvctl that were started with FAULT_INJECTION=on, because it calls /admin/faults. Real databases
@@ -60,13 +60,16 @@ interface ActionTraits {
   readonly tint?: string;
   /** The word on the button of a page that does it to one node. */
   readonly button?: string;
-  /** How long it lasts as a fault of chaos: as nodes are away, as settings differ, or no time. Absent if chaos only ends faults by it. */
+  /**
+   * How long the action lasts as a fault of `kvctl chaos`: `away` for as long as nodes are taken away, `setting` for as long as a setting
+   * is changed, and `once` for no time. Absent if chaos uses the action only to end a fault.
+   */
   readonly chaos?: 'away' | 'setting' | 'once';
-  /** The node without which chaos cannot begin it. */
+  /** The node that must be available before chaos can begin the fault: the leader, or the node that the fault affects. */
   readonly needs?: 'leader' | 'its node';
-  /** Nodes are told of it, and behave as if it were so: `clock` changes the time that a node sees, and not that of the machine. */
+  /** True if the nodes only simulate the fault: `clock` changes the time that a node reads, and not that of the machine. */
   readonly isSimulatedByNode?: true;
-  /** Only its end shows whether it had an effect. */
+  /** True if the effect is known only when the fault ends: a heal counts the messages that the partition has dropped. */
   readonly isSeenLate?: true;
   /** Chaos has one of this kind at a time. */
   readonly isSingle?: true;
@@ -80,7 +83,7 @@ const TABLE = {
   'one-way': { endedBy: ['heal'], tint: '#AA3377', chaos: 'away', needs: 'leader', isSeenLate: true },
   restart: { endedBy: [], button: 'Restart', chaos: 'once' },
   disk: { endedBy: ['restart'], needsInjection: true, tint: '#8A6D00', chaos: 'away' },
-  // Slowed down again, it is another fault.
+  // A second slow-disk on the same node ends the first, and begins a new fault.
   'slow-disk': {
     endedBy: ['mend-disk', 'slow-disk'],
     needsInjection: true,
@@ -158,6 +161,9 @@ export function describeAction(action: Action): string {
 }
 
 function describeNetwork({ nodes, delay, loss }: NetworkChange): string {
-  const parts = [...(delay === null ? [] : [`delay ${formatDelays(delay)}`]), ...(loss === null ? [] : [`loss ${loss}`])];
-  return `${parts.join(', ')}${nodes === 'followers' ? '' : ` of ${nodes}`}`;
+  const parts: string[] = [];
+  if (delay !== null) parts.push(`delay ${formatDelays(delay)}`);
+  if (loss !== null) parts.push(`loss ${loss}`);
+  const change = parts.join(', ');
+  return nodes === 'followers' ? change : `${change} of ${nodes}`;
 }

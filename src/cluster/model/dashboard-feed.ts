@@ -15,6 +15,7 @@ import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceRespon
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
 import type { ClusterLine, DashboardLine, MarkLine, RefusedWrite, ShownCluster, ShownNode, ShownWrite } from './dashboard-protocol.ts';
 import { conditionOf, type NodeCondition, type NodeSignals, withPartitions } from './diagnosis.ts';
+import { omitUndefined, trueOrAbsent } from './omit-undefined.ts';
 import { toWriteTrace } from './write-trace.ts';
 
 /** One node, as far as it can be told from outside. */
@@ -107,11 +108,12 @@ export class DashboardFeed {
       this.#headSamples = [];
     }
     const before = isReplaced ? null : last;
-    const cluster = snapshot === null ? null : this.#toShownCluster(snapshot, before?.name === snapshot.name ? before : null);
+    const beforeIfSameName = before?.name === snapshot?.name ? before : null;
+    const cluster = snapshot === null ? null : this.#toShownCluster(snapshot, beforeIfSameName);
     if (this.#last !== null && JSON.stringify(cluster) === JSON.stringify(before)) return [];
     const line: ClusterLine = { kind: 'cluster', atMs, cluster };
-    const marks =
-      before === null || cluster === null ? [] : marksBetween(before, cluster).map((mark) => ({ kind: 'mark', atMs, ...mark }) as const);
+    const events = before === null || cluster === null ? [] : marksBetween(before, cluster);
+    const marks = events.map((mark): MarkLine => ({ kind: 'mark', atMs, ...mark }));
     if (this.#last === null || stableFingerprint(cluster) !== stableFingerprint(before)) this.#clusters.push(line);
     this.#last = line;
     this.#marks.push(...marks);
@@ -122,8 +124,8 @@ export class DashboardFeed {
   traceQuery({ head }: Pick<LeaderSnapshot, 'head'>, atMs: Ms): { readonly since: string; readonly stride: number } {
     const { stride = 1, nodes = [] } = this.#last?.cluster ?? {};
     const { epoch, seq: headSeq } = versionOf(head);
-    const delays = nodes.flatMap(({ delay }) => delay ?? []);
-    const running = new Set(nodes.flatMap(({ id, condition }) => (condition === 'running' ? [id] : [])));
+    const delays = nodes.map(({ delay }) => delay).filter((delay) => delay !== null);
+    const running = new Set(nodes.filter(({ condition }) => condition === 'running').map(({ id }) => id));
     const ackedMs = ACK_MARGIN_MS + Math.max(0, ...delays.map((delay) => quantileOf(delay, MAX_DELAY_QUANTILE)));
     const mayChange = ({ atMs: admittedMs, ended, followers }: ShownWrite): boolean => {
       const ageMs = atMs - admittedMs;
@@ -134,7 +136,7 @@ export class DashboardFeed {
       return ageMs < Math.max(WRITE_TIMEOUT_MS, ackedMs) && Object.entries(followers).some(isAwaited);
     };
     for (const { write } of this.#writes.values()) {
-      // Most are too old to change, and these are looked through several times a second.
+      // The age is tested first, because most writes are too old to change, and this loop runs several times a second.
       if (atMs - write.atMs > Math.max(WRITE_TIMEOUT_MS, ackedMs) || !mayChange(write)) continue;
       const { epoch: writeEpoch, seq } = versionOf(write.version);
       if (writeEpoch === epoch) return { since: `${epoch}.${seq - 1}`, stride };
@@ -145,8 +147,9 @@ export class DashboardFeed {
 
   /** Merges a page of the leader's trace. `process` identifies the process that responded, because each has a separate clock. */
   mergeTrace({ now_ms, items }: TraceResponse, process: string, atMs: Ms): DashboardLine[] {
-    // The response took some time, so the true offset is at most this.
-    const offsetMs = Math.min(atMs - now_ms, this.#clock?.process === process ? this.#clock.offsetMs : Number.POSITIVE_INFINITY);
+    // A response takes some time, so each one overestimates the offset between the clocks. The smallest estimate is the best.
+    const knownOffsetMs = this.#clock?.process === process ? this.#clock.offsetMs : Number.POSITIVE_INFINITY;
+    const offsetMs = Math.min(atMs - now_ms, knownOffsetMs);
     this.#clock = { process, offsetMs };
     const changed: ShownWrite[] = [];
     for (const item of items) {
@@ -165,13 +168,14 @@ export class DashboardFeed {
 
   /** Records that the current leader does not have these writes, although they were acknowledged. */
   markLost(versions: readonly string[], atMs: Ms): DashboardLine[] {
-    const writes = versions.flatMap((version) => {
+    const writes: ShownWrite[] = [];
+    for (const version of versions) {
       const kept = this.#writes.get(version);
-      if (kept === undefined) return [];
+      if (kept === undefined) continue;
       const write = { ...kept.write, lostMs: round(atMs - kept.write.atMs) };
       this.#writes.set(version, { write, changedMs: atMs });
-      return [write];
-    });
+      writes.push(write);
+    }
     return writes.length === 0 ? [] : [{ kind: 'writes', atMs, writes, refused: [] }];
   }
 
@@ -196,34 +200,15 @@ export class DashboardFeed {
 
   #toShownCluster(snapshot: ClusterSnapshot, before: ShownCluster | null): ShownCluster {
     const { leader, network, reported, ...others } = snapshot;
-    const known = before?.lastLeader == null ? (reported ?? before) : before;
+    // Without a leader, the last leader and its epoch and quorum come from the previous line, or else from the other nodes.
+    const hasShownLeader = before !== null && before.lastLeader !== null;
+    const known = hasShownLeader ? before : (reported ?? before);
     const lastLeader = leader?.node ?? known?.lastLeader ?? null;
     if (leader === null) this.#headSamples = [];
     else this.#recordHead(leader.head, leader.answeredMs);
     const writesPerSecond = this.#writesPerSecond();
     const stride = before?.stride ?? 1;
-    const isLeaderCut = isCutFromAll(leader, network);
-    const nodes = snapshot.nodes.map((node): ShownNode => {
-      const link = node.id === lastLeader ? undefined : network?.nodes[node.id];
-      const delay = link === undefined ? null : parseDistribution(link.delay);
-      const replica = leader?.replicas.find((each) => each.node === node.id);
-      const behind = replica === undefined ? 0 : replica.lag_records;
-      const signals = isLeaderCut
-        ? { ...signalsOf(node, undefined, undefined), isCut: node.id === leader?.node }
-        : signalsOf(node, leader === null ? undefined : link, replica);
-      return {
-        id: node.id,
-        condition: conditionOf(signals),
-        ...((replica?.is_blank ?? node.isBlank) && { isBlank: true }),
-        behind: leader === null ? null : behind,
-        ...(replica?.is_behind && { isBehind: true }),
-        isEqual: node.isEqual,
-        delay: delay?.ok ? delay.value : null,
-        loss: link?.loss ?? 0,
-        candidacy: node.candidacy,
-        lacks: leader !== null || node.watermark === null ? null : this.#countMissingWrites(node.id, versionOf(node.watermark)),
-      };
-    });
+    const nodes = snapshot.nodes.map((node) => this.#toShownNode(node, snapshot, lastLeader));
     const quorum = leader?.write_quorum ?? known?.quorum ?? 0;
     const kMin = leader === null ? before?.kMin : (leader.k_min ?? undefined);
     return {
@@ -239,6 +224,35 @@ export class DashboardFeed {
       stride: writesPerSecond === null ? stride : strideFor(writesPerSecond, stride),
       nodes: withCuts(nodes, snapshot),
     };
+  }
+
+  #toShownNode(node: NodeSnapshot, { leader, network }: ClusterSnapshot, lastLeader: string | null): ShownNode {
+    const link = node.id === lastLeader ? undefined : network?.nodes[node.id];
+    const delay = link === undefined ? null : parseDistribution(link.delay);
+    const replica = leader?.replicas.find((candidate) => candidate.node === node.id);
+
+    let signals: NodeSignals;
+    if (isCutFromAll(leader, network)) signals = { ...signalsOf(node, undefined, undefined), isCut: node.id === leader?.node };
+    else signals = signalsOf(node, leader === null ? undefined : link, replica);
+
+    // A leader reports the lag of each follower. Without one, the writes that a node lacks are counted here.
+    let behind: number | null = null;
+    let lacks: number | null = null;
+    if (leader !== null) behind = replica === undefined ? 0 : replica.lag_records;
+    else if (node.watermark !== null) lacks = this.#countMissingWrites(node.id, versionOf(node.watermark));
+
+    return omitUndefined<ShownNode>({
+      id: node.id,
+      condition: conditionOf(signals),
+      isBlank: trueOrAbsent(replica?.is_blank ?? node.isBlank),
+      behind,
+      isBehind: trueOrAbsent(replica?.is_behind),
+      isEqual: node.isEqual,
+      delay: delay?.ok ? delay.value : null,
+      loss: link?.loss ?? 0,
+      candidacy: node.candidacy,
+      lacks,
+    });
   }
 
   /** Counts the acknowledged writes that a follower lacks. A missing ack is not enough, because acks can be late or cumulative. */
@@ -283,8 +297,8 @@ export class DashboardFeed {
 }
 
 /**
- * Returns 1, 2, 4, … Keeps the previous one while it shows neither too many nor too few writes, because pages show which one is
- * in force.
+ * Returns the stride: 1, 2, 4, … At 700 writes per second it is 8, so that at most 100 are shown. The previous stride stays while it shows
+ * 25 to 100 writes per second, because pages display the stride, and it should not flicker.
  */
 function strideFor(writesPerSecond: number, before: number): number {
   const shown = writesPerSecond / before;
@@ -298,7 +312,8 @@ function withCuts(nodes: readonly ShownNode[], snapshot: ClusterSnapshot): Shown
   const partitioned = withPartitions(nodes, snapshot.leader?.node ?? null, cuts);
   return nodes.map((node, index) => {
     const { condition, cutFrom } = partitioned[index] ?? node;
-    return { ...node, ...(snapshot.leader === null && { condition }), ...(cutFrom && { cutFrom }) };
+    const shown = snapshot.leader === null ? { ...node, condition } : node;
+    return cutFrom === undefined ? shown : { ...shown, cutFrom };
   });
 }
 
@@ -340,24 +355,27 @@ type FeedMark = Pick<MarkLine, 'text' | 'nodes'>;
 
 /** Returns a mark for each change between two snapshots of the cluster. */
 function marksBetween(before: ShownCluster, after: ShownCluster): FeedMark[] {
-  const marks = new Map<string, string[]>();
+  const nodesByLabel = new Map<string, string[]>();
   // "Cut off" is relative to the leader. After a change of leader, the same partition affects other nodes, which is not an event.
-  const isCut = (what: string) => what === 'cut off' || what === RECOVERY_LABELS['cut off'];
+  const isAboutCut = (label: string) => label === 'cut off' || label === RECOVERY_LABELS['cut off'];
   const hasLeaderChanged = before.lastLeader !== after.lastLeader;
   for (const node of after.nodes) {
     const was = before.nodes.find(({ id }) => id === node.id)?.condition ?? node.condition;
     if (was === node.condition) continue;
-    const what = node.condition in RECOVERY_LABELS ? node.condition : RECOVERY_LABELS[was];
-    if (what !== undefined && !(hasLeaderChanged && isCut(what))) marks.set(what, [...(marks.get(what) ?? []), node.id]);
+    // A fault is labelled with the new condition, like "paused", and its end by the old one, like "resumed".
+    const isFault = node.condition in RECOVERY_LABELS;
+    const label = isFault ? node.condition : RECOVERY_LABELS[was];
+    if (label === undefined || (hasLeaderChanged && isAboutCut(label))) continue;
+    nodesByLabel.set(label, [...(nodesByLabel.get(label) ?? []), node.id]);
   }
-  const done: FeedMark[] = [...marks].map(([what, nodes]) => ({ text: `${nodes.join(', ')} ${what}`, nodes }));
+  const marks: FeedMark[] = [...nodesByLabel].map(([label, nodes]) => ({ text: `${nodes.join(', ')} ${label}`, nodes }));
   // Only a leader tells the quorum and the delays, so before the first one there is nothing that could have changed.
-  if (before.lastLeader === null) return done;
-  if (after.quorum !== before.quorum) done.push({ text: `quorum ${before.quorum} → ${after.quorum}`, nodes: [] });
+  if (before.lastLeader === null) return marks;
+  if (after.quorum !== before.quorum) marks.push({ text: `quorum ${before.quorum} → ${after.quorum}`, nodes: [] });
   if (after.leader !== null && after.epoch !== before.epoch && before.epoch > 0)
-    done.push({ text: `${after.leader} leads`, nodes: [after.leader] });
-  else if (before.nodes.some(({ delay }) => delay !== null)) done.push(...delayMarks(before, after));
-  return done;
+    marks.push({ text: `${after.leader} leads`, nodes: [after.leader] });
+  else if (before.nodes.some(({ delay }) => delay !== null)) marks.push(...delayMarks(before, after));
+  return marks;
 }
 
 /** Returns marks for changed delays. Not called after a change of leader, which changes the set of followers that have a delay. */
@@ -411,8 +429,9 @@ export interface Acknowledged {
  * @param newest the version of each key at the new leader, null if it does not have the key; keys that it was not asked for are absent
  */
 export function lostAmong(acknowledged: readonly Acknowledged[], newest: ReadonlyMap<string, string | null>): string[] {
-  return acknowledged.flatMap(({ key, version }) => {
+  const isLost = ({ key, version }: Acknowledged): boolean => {
     const found = newest.get(key);
-    return found !== undefined && isNewer(versionOf(version), versionOf(found ?? '')) ? [version] : [];
-  });
+    return found !== undefined && isNewer(versionOf(version), versionOf(found ?? ''));
+  };
+  return acknowledged.filter(isLost).map(({ version }) => version);
 }

@@ -1,7 +1,7 @@
 /**
  * The protocol between `kvctl dashboard` and its page, as plain data.
  *
- * The page reads `GET /stream`, which never ends: one JSON document per line (a `Line`). It begins with the last minute or, with
+ * The page reads `GET /stream`, which never ends: one JSON document per line (a `DashboardLine`). It begins with the last minute or, with
  * `?since=<atMs>`, with what has changed since then, so that a page that reconnects lacks nothing. Each action of the user is a
  * `POST /actions` with the command as JSON, like `{"command": "kill n6"}`. The response is always an `ActionResponse`. Both calls
  * need the header `Authorization: Bearer <token>`; the token stands behind the `#` of the address that the page was opened with.
@@ -64,7 +64,7 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
   readonly epoch: number;
   /** True if this epoch began with a forced promotion, although acknowledged writes could be lost. */
   readonly isForced: boolean;
-  /** Acknowledged writes that were lost with the last leader, as far as the one who looks has sent them; null if that is unknown. */
+  /** Acknowledged writes that were lost with the last leader, of those that the dashboard has sent itself; null if that is unknown. */
   readonly lost: number | null;
   /** Writes that the leader accepted in the last second, from all clients. */
   readonly writesPerSecond: number;
@@ -106,7 +106,7 @@ export interface WritesLine {
   readonly refused: readonly RefusedWrite[];
 }
 
-/** What src/bench/analysis computes of a `WriteTrace` can be computed of it, too. */
+/** It extends `WriteTrace`, so that the functions of src/bench/analysis accept it. */
 export interface ShownWrite extends WriteTrace {
   /** When the leader accepted the write; its other times count from here. */
   readonly atMs: Ms;
@@ -127,11 +127,11 @@ export interface RefusedWrite {
   readonly error: string;
 }
 
-/** An action on the cluster, by this page or by another user. Lasting effects are in the cluster's lines. */
+/** A mark is an event on the timeline: an action by this page or by another user. Lasting effects are in the cluster's lines. */
 export interface MarkLine {
   readonly kind: 'mark';
   readonly atMs: Ms;
-  /** What was seen of it, in a few words: `quorum 3 → 5`, `n6 stopped`, `n3 leads`. */
+  /** The observed change, in a few words: `quorum 3 → 5`, `n6 stopped`, `n3 leads`. */
   readonly text: string;
   /** The nodes that it was done to; empty if it concerns all. */
   readonly nodes: readonly string[];

@@ -1,6 +1,9 @@
 /**
- * Decides what keeps a cluster from taking writes, and what helps. `status`, `promote`, `put`, `doctor` and the dashboard all use
- * it, so that none of them recommends a command that would be refused. It gets all facts from its caller (advice.ts).
+ * Decides why a cluster accepts no writes, and which next steps help. `status`, `promote`, `put`, `doctor` and the dashboard all use it, so
+ * that none of them recommends a command that would be refused. The caller (inspect/advice.ts) collects the facts as a `SeenCluster`.
+ *
+ * Begin at `diagnose`. Its result has alternative plans, each a list of next steps that is enough by itself, such as "restart n2" or "lower
+ * the quorum to 2". A node is blank if it has lost its data, and to refill it is to send it the data of a leader.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -11,6 +14,7 @@ import type { CommandsFor } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
+import { omitUndefined, trueOrAbsent } from './omit-undefined.ts';
 
 /**
  * `cut off`: a partition separates the node from the leader, in one direction or both.
@@ -91,7 +95,7 @@ export interface SeenNode {
   readonly cutFrom?: readonly string[];
   /** Set if the node cannot run with its files, so that a plain restart does not help. */
   readonly damage?: SeenDamage;
-  /** What repairs a node that is stuck. Without this member, a restart does. */
+  /** What repairs a node that is stuck. Without this field, a restart does. */
   readonly repair?: Plans;
 }
 
@@ -155,8 +159,11 @@ export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'cutFro
  * @param cuts the directions that are cut, like `n1 n2`
  */
 export function withPartitions(nodes: readonly Availability[], leader: string | null, cuts: ReadonlySet<string>): Availability[] {
-  const cutFrom = (node: string): string[] => nodes.flatMap(({ id }) => (cuts.has(`${id} ${node}`) || cuts.has(`${node} ${id}`) ? id : []));
-  const centre = leader ?? nodes.filter(isAvailable).sort((a, b) => cutFrom(a.id).length - cutFrom(b.id).length)[0]?.id ?? '';
+  const ids = nodes.map(({ id }) => id);
+  const cutFrom = (node: string): string[] => ids.filter((id) => cuts.has(`${id} ${node}`) || cuts.has(`${node} ${id}`));
+  const [bestConnected] = nodes.filter(isAvailable).sort((a, b) => cutFrom(a.id).length - cutFrom(b.id).length);
+  // A node counts as cut off if a partition separates it from this one.
+  const centre = leader ?? bestConnected?.id ?? '';
   const marked = nodes.map(({ id, condition, isBlank }): Availability => {
     // A node without data also needs its links to the other followers; see `canRefillBlankNodes`.
     if (isBlank && cutFrom(id).length > 0) return { id, condition: 'cut off', isCut: true };
@@ -234,16 +241,19 @@ export function whyNoFailover(cluster: SeenCluster): string | null {
 /** Returns null if the cluster needs no repair to take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, lastLeader, isStarting } = cluster;
-  const seen = ignoringStuck(cluster);
-  const diagnosis =
-    leader === null
-      ? markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(seen), seen), lastLeader)
-      : diagnoseQuorum(withOverdueUnreachable(cluster), leader);
+  let diagnosis: Diagnosis | null;
+  if (leader === null) {
+    const leaderless = ignoringStuck(cluster);
+    const cautious = withoutPrematurePromotion(diagnoseNoLeader(leaderless), leaderless);
+    diagnosis = markLastLeader(cautious, lastLeader);
+  } else {
+    diagnosis = diagnoseQuorum(withOverdueUnreachable(cluster), leader);
+  }
   return diagnosis !== null && isStarting ? { ...diagnosis, plans: [[{ kind: 'status' }]] } : diagnosis;
 }
 
 /**
- * The same after a command that `undo` reverses. With n3 and n4 down, `kill n5` may stop the writes. A restart of any of the three
+ * Like `diagnose`, after a command that `undo` reverses. With n3 and n4 down, `kill n5` may stop the writes. A restart of any of the three
  * helps, but the user expects that of n5. So the first plan is `undo` if that is enough.
  */
 export function diagnoseAfterFault(cluster: SeenCluster, undo: Recovery): Diagnosis | null {
@@ -273,6 +283,7 @@ export function diagnoseConnecting(cluster: SeenCluster): Diagnosis | null {
   return cluster.quorum <= available ? null : { kind: 'connecting', available, unresponsiveLeader: null, plans: [[{ kind: 'status' }]] };
 }
 
+/** Diagnoses a cluster that has a leader. Returns null if enough followers can store a write. */
 function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null {
   const { nodes, quorum, store } = cluster;
   const followers = nodes.filter(({ id }) => id !== leader);
@@ -293,17 +304,32 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const mayBeReplaced = unavailable.some(({ isNotedLeader, isCut }) => isNotedLeader && isCut);
   const mayElect = hasFailover(cluster) && canElect(cluster);
   const needed = needsAll || mayBeReplaced || mayElect ? unavailable : unavailable.slice(0, quorum - available);
-  const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !isDamaged(node) && !isStuck(node)));
-  recoverySteps.push(...needed.filter(needsRepair).flatMap((node) => (node.repair ?? [bringBack([node])])[0] ?? []));
-  if (needed.some(isDamaged)) recoverySteps.push(...purgeSteps(nodes, true));
+  const recoverySteps = recoverFollowers(needed, nodes);
   // The new epoch of a refill needs a majority, too.
   const mayRefill = areBlanksBlocked && nodes.filter(isAvailable).length >= majorityOf(nodes.length);
   const refill: readonly NextStep[] = mayRefill
     ? [{ kind: 'refill', nodes: [leader] }, ...lowerQuorumSteps(cluster, followers.length - unavailable.length)]
     : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
-  const stuck = followers.some(isStuck) && { hasStuckFollower: true as const };
-  return { kind: 'too few', available, unresponsiveLeader: null, ...stuck, ...replacement, plans: plans.filter((plan) => plan.length > 0) };
+  return omitUndefined<Diagnosis>({
+    kind: 'too few',
+    available,
+    unresponsiveLeader: null,
+    hasStuckFollower: trueOrAbsent(followers.some(isStuck)),
+    ...replacement,
+    plans: plans.filter((plan) => plan.length > 0),
+  });
+}
+
+/** Returns the steps that let these followers store writes again: those that bring them back, then repairs, and then purges. */
+function recoverFollowers(needed: readonly SeenNode[], allNodes: readonly SeenNode[]): NextStep[] {
+  const steps: NextStep[] = bringBack(needed.filter((node) => !isDamaged(node) && !isStuck(node)));
+  for (const node of needed.filter(needsRepair)) {
+    const [firstRepair = []] = node.repair ?? [bringBack([node])];
+    steps.push(...firstRepair);
+  }
+  if (needed.some(isDamaged)) steps.push(...purgeSteps(allNodes, true));
+  return steps;
 }
 
 /** Tells how the followers that are cut off from the leader can go on without it. Their leader needs enough followers, too. */
@@ -334,7 +360,9 @@ function ignoringStuck(cluster: SeenCluster): SeenCluster {
 
 /** A leader that is paused or does not respond may still have every write, so force is advised only once it is known to be gone. */
 function withoutPrematurePromotion(diagnosis: Diagnosis, { nodes, lastLeader, isFirstStart }: SeenCluster): Diagnosis {
-  const mayReturn = nodes.some(({ id, condition }) => id === (lastLeader ?? id) && (condition === 'unreachable' || condition === 'paused'));
+  // If the last leader is unknown, it may be any node.
+  const possibleLeaders = lastLeader === null ? nodes : nodes.filter(({ id }) => id === lastLeader);
+  const mayReturn = possibleLeaders.some(({ condition }) => condition === 'unreachable' || condition === 'paused');
   if (!isFirstStart && !mayReturn) return diagnosis;
   const plans = isFirstStart ? [] : withoutForcedPromotion(diagnosis.plans);
   if (plans.length > 0) return { ...diagnosis, plans };
@@ -353,7 +381,7 @@ function markLastLeader(diagnosis: Diagnosis, lastLeader: string | null): Diagno
 }
 
 function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
-  const { nodes, lastLeader, quorum, store, hasSuccessor = false } = cluster;
+  const { nodes, lastLeader, quorum, hasSuccessor = false } = cluster;
   const available = intactNodes(nodes).length;
   const unavailable = nodes.filter((node) => !isAvailable(node));
   if (hasSuccessor && canElect(cluster)) {
@@ -367,7 +395,16 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   if (nodes.some(isDamaged)) return { kind: 'no leader', available, unresponsiveLeader: null, plans: plansForDamage(cluster) };
   const last = unavailable.find(({ id }) => id === lastLeader);
   const unresponsiveLeader = last?.condition === 'unreachable' ? last.id : null;
-  const noLeader = (plans: Plans): Diagnosis => ({ kind: 'no leader', available, unresponsiveLeader, plans });
+  return { kind: 'no leader', available, unresponsiveLeader, plans: plansForNewLeader(cluster) };
+}
+
+/** Returns the plans for a cluster that has no leader and no damaged node, and in which no failover is under way. */
+function plansForNewLeader(cluster: SeenCluster): Plans {
+  const { nodes, lastLeader, quorum, store, hasSuccessor = false } = cluster;
+  const available = intactNodes(nodes).length;
+  const unavailable = nodes.filter((node) => !isAvailable(node));
+  const last = unavailable.find(({ id }) => id === lastLeader);
+  // The unavailable nodes that will still have their data when they are back.
   const returning = unavailable.filter((node) => returnsWithData(node, store));
   // A leader without its data must not lead those that have some.
   const isEmptied = last !== undefined && !returning.includes(last);
@@ -380,32 +417,48 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   const neededNodes = Math.max(missingVotes, Math.min(quorum + 1 - available, unavailable.length));
   if (successor === 'elected') {
     const steps: readonly NextStep[] = missingVotes === 0 ? [{ kind: 'wait' }] : bringBack(unavailable.slice(0, missingVotes));
-    return noLeader([steps]);
+    return [steps];
   }
-  if (needsVotes && available + returning.length < majorityOf(nodes.length)) return noLeader([forcedRefillSteps(cluster, returning)]);
-  const hasLostLeader = isEmptied || nodes.some(({ id, isBlank, isOutdated }) => id === lastLeader && (isBlank || isOutdated));
-  if (missingVotes > 0 && hasLostLeader && !hasSuccessor) return noLeader([promotionAfterReturn(cluster, returning)]);
+
+  const lacksMajorityWithData = needsVotes && available + returning.length < majorityOf(nodes.length);
+  if (lacksMajorityWithData) return [forcedRefillSteps(cluster, returning)];
+  const hasLeaderLostData = isEmptied || nodes.some(({ id, isBlank, isOutdated }) => id === lastLeader && (isBlank || isOutdated));
+  if (missingVotes > 0 && hasLeaderLostData && !hasSuccessor) return [promotionAfterReturn(cluster, returning)];
+
   const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(cluster);
-  // A dry run would only report that nodes are missing.
-  const haveAllDeclined = nodes.filter(isAvailable).every(({ candidacy, isEmpty }) => isEmpty || candidacy?.kind === 'impossible');
-  if (promotionSteps[0]?.kind === 'ask' && haveAllDeclined && returning.length > 0) return noLeader([bringBack(returning)]);
-  const returned = last === undefined || isEmptied ? null : [last, ...others].slice(0, Math.max(1, neededNodes));
   const [step] = promotionSteps;
-  if (step?.kind !== 'promote') {
-    const withoutLast = [...bringBack(others.slice(0, neededNodes)), ...promotionSteps];
-    const plans = returned === null ? [withoutLast] : [bringBack(returned), ...(step === undefined ? [] : [withoutLast])];
-    // Without any step, only empty nodes run.
-    const fallback: readonly NextStep[] = returning.length > 0 ? bringBack(returning) : [{ kind: 'status' }];
-    return noLeader(plans.flat().length > 0 ? plans : [fallback]);
-  }
-  const holders = returning.filter((node) => node !== last);
-  const refilled = unavailable.filter((node) => !returning.includes(node));
+  // The step `ask` advises a dry run, which would only report that nodes are missing.
+  const haveAllDeclined = nodes.filter(isAvailable).every(({ candidacy, isEmpty }) => isEmpty || candidacy?.kind === 'impossible');
+  if (step?.kind === 'ask' && haveAllDeclined && returning.length > 0) return [bringBack(returning)];
+
+  // The best plan brings back the last leader, because that node has every write.
+  const canLastLeaderReturn = last !== undefined && !isEmptied;
+  const lastLeaderPlans = canLastLeaderReturn ? [bringBack([last, ...others].slice(0, Math.max(1, neededNodes)))] : [];
+  if (step?.kind === 'promote') return plansWithPromotion(cluster, step, lastLeaderPlans);
+
+  const plans: (readonly NextStep[])[] = [...lastLeaderPlans];
+  if (!canLastLeaderReturn || step !== undefined) plans.push([...bringBack(others.slice(0, neededNodes)), ...promotionSteps]);
+  if (plans.flat().length > 0) return plans;
+  // Without any step, only empty nodes run.
+  return returning.length > 0 ? [bringBack(returning)] : [[{ kind: 'status' }]];
+}
+
+/**
+ * Returns the plans if a node can be promoted now. A plan that loses no writes comes before a forced promotion.
+ * @param lastLeaderPlans the plan that brings back the last leader; empty if there is none
+ */
+function plansWithPromotion(cluster: SeenCluster, step: Promotion, lastLeaderPlans: Plans): Plans {
+  const { nodes, lastLeader, store } = cluster;
+  const unavailable = nodes.filter((node) => !isAvailable(node));
+  const holders = unavailable.filter((node) => returnsWithData(node, store) && node.id !== lastLeader);
+  const refilled = unavailable.filter((node) => !returnsWithData(node, store));
   const byPromotion = promotionPlan(cluster, step, holders, refilled);
-  if (returned !== null) return noLeader([bringBack(returned), byPromotion]);
-  if (!step.isForced || holders.length === 0) return noLeader([byPromotion]);
+  if (lastLeaderPlans.length > 0) return [...lastLeaderPlans, byPromotion];
+  if (!step.isForced || holders.length === 0) return [byPromotion];
   // A replica of a database counts for a safe promotion only after it has caught up, so its return may not make force unnecessary.
+  const needsVotes = traitsOf(store).successor !== 'any';
   const withHolders = needsVotes ? promotionAfterReturn(cluster, holders) : byPromotion;
-  return noLeader([withHolders, promotionPlan(cluster, step, [], refilled)]);
+  return [withHolders, promotionPlan(cluster, step, [], refilled)];
 }
 
 function returnsWithData(node: SeenNode, store: StoreName): boolean {
@@ -421,7 +474,9 @@ function returnsWithData(node: SeenNode, store: StoreName): boolean {
 function promotionPlan(cluster: SeenCluster, step: Promotion, holders: readonly SeenNode[], refilled: readonly SeenNode[]): NextStep[] {
   const retired = traitsOf(cluster.store).copiesOldLeader ? cluster.lastLeader : null;
   const others = cluster.nodes.filter((node) => isAvailable(node) && !step.nodes.includes(node.id));
-  const stuck = others.flatMap((node): SeenNode[] => (node.id === retired || needsRepair(node) ? [{ ...node, condition: 'stuck' }] : []));
+  // The old primary of PostgreSQL follows the new one only after a restart, like a replica that is stuck.
+  const unableToFollow = others.filter((node) => node.id === retired || needsRepair(node));
+  const stuck = unableToFollow.map((node): SeenNode => ({ ...node, condition: 'stuck' }));
   const followers = others.length - stuck.length;
   const needed = [...holders, ...refilled, ...stuck].slice(0, Math.max(0, cluster.quorum - followers));
   const isRunning = ({ condition }: SeenNode): boolean => condition === 'paused' || condition === 'cut off';
@@ -479,7 +534,7 @@ function plansForDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluste
 function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly NextStep[] {
   const kept = nodes.filter((node) => !isDamaged(node) && !node.isBlank).length;
   const isForced = !hasLeader || (kept < majorityOf(nodes.length) && nodes.length > 2);
-  return [{ kind: 'purge', nodes: nodes.flatMap((node) => (isDamaged(node) ? node.id : [])), isForced }];
+  return [{ kind: 'purge', nodes: nodes.filter(isDamaged).map(({ id }) => id), isForced }];
 }
 
 /** Too few nodes have data to elect a leader. They all return, and one is forced as soon as a majority runs and can be refilled from it. */
@@ -530,7 +585,7 @@ function lowerQuorumSteps({ nodes, store, quorum }: SeenCluster, available: numb
 /** Returns the steps that make these nodes available, in this order: a paused node would miss a heal, and a restart waits for the links. */
 export function bringBack(unavailable: readonly Availability[]): Recovery[] {
   const select = (...conditions: readonly NodeCondition[]) =>
-    unavailable.flatMap((node) => (conditions.includes(node.needsCopy ? 'stopped' : node.condition) ? node.id : []));
+    unavailable.filter((node) => conditions.includes(node.needsCopy ? 'stopped' : node.condition)).map(({ id }) => id);
   const healsAll = unavailable.some(({ isCut }) => isCut);
   const steps: readonly Recovery[] = [
     { kind: 'resume', nodes: select('paused') },
@@ -569,17 +624,17 @@ export function unreplicatedFinding(store: StoreName): string {
   return `writes are unreplicated (${traitsOf(store).title} commits them without their copies, so kvctl counts them as failed)`;
 }
 
-type DescribedCluster = Pick<SeenCluster, 'quorum' | 'store' | 'isUnreplicated'>;
+type QuorumSetting = Pick<SeenCluster, 'quorum' | 'store' | 'isUnreplicated'>;
 
 /** Returns the diagnosis as text for a terminal. */
-export function formatDiagnosis(cluster: DescribedCluster, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
+export function formatDiagnosis(cluster: QuorumSetting, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
   const { kind, available, plans } = diagnosis;
   const text = { finding: describeDiagnosis(cluster, diagnosis), next: plans, advice: formatPlans(plans, target) };
   return kind === 'too few' && !cluster.isUnreplicated ? { ...text, shortage: describeShortage(cluster.quorum, available) } : text;
 }
 
 /** Returns what happens to writes, and why. */
-export function describeDiagnosis({ quorum, store, isUnreplicated }: DescribedCluster, diagnosis: Diagnosis): string {
+export function describeDiagnosis({ quorum, store, isUnreplicated }: QuorumSetting, diagnosis: Diagnosis): string {
   const { kind, available, unresponsiveLeader, hasStuckFollower, mayFailOver, followersAfterFailover } = diagnosis;
   if (kind === 'connecting') {
     const connected = `${available === 0 ? 'none' : `only ${available}`} ${available > 1 ? 'have' : 'has'} connected so far`;
@@ -599,8 +654,8 @@ function describeShortage(quorum: number, available: number): string {
   return `${count(quorum, 'follower')} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
 }
 
-/** The same for a write with the option `--quorum`. Other writes may succeed, and lowering the cluster's quorum would not help it. */
-export function formatForOwnQuorum(cluster: DescribedCluster, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
+/** Like `formatDiagnosis`, for a write with --quorum. Other writes may succeed, and a lower quorum of the cluster would not help it. */
+export function formatForOwnQuorum(cluster: QuorumSetting, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
   const { kind, available, plans } = diagnosis;
   if (kind !== 'too few') return formatDiagnosis(cluster, diagnosis, target);
   const next = plans.filter((steps) => steps.every((step) => step.kind !== 'quorum'));

@@ -73,14 +73,21 @@ export type KeyVerdict =
   | 'unverified'
   /** No lag and no write explains the follower's row. */
   | 'wrong'
-  /** The same, unless a native client changed or removed the row, and it was written again between the readings. */
+  /** Wrong, unless a native client (such as psql) changed or removed the row, and it was written again between the readings. */
   | 'wrong unless restored';
 
-export function judgeKey({ first, second, wasWrittenInPlace, wasAbsent }: KeyReadings, circumstances: Circumstances): KeyVerdict {
+export function judgeKey(readings: KeyReadings, circumstances: Circumstances): KeyVerdict {
+  const { first, second } = readings;
   if (isSameRow(first.follower, first.leader)) return 'verified';
   if (contradictsWatermark(first, circumstances)) return 'wrong';
   if (second === null) return isWrittenSinceStart(first, circumstances) ? 'unverified' : 'lag';
 
+  return judgeSecondReading({ ...readings, second }, circumstances);
+}
+
+/** Judges a key that differed in the first reading, by the row that the follower has in the second. */
+function judgeSecondReading(readings: KeyReadings & { readonly second: RowPair }, circumstances: Circumstances): KeyVerdict {
+  const { first, second, wasWrittenInPlace, wasAbsent } = readings;
   const row = second.follower;
   if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
   if (row === undefined && wasAbsent) return 'unverified';

@@ -1,4 +1,7 @@
-/** What a comparison of replicas found, as documents and `kvctl parity` have it. replica-diff.ts makes the rows. */
+/**
+ * The result of comparing the followers with their leader, as `kvctl parity` prints it and a run stores it: one row for each follower.
+ * replica-diff.ts makes the rows.
+ */
 import { z } from 'zod';
 import type { Document } from '../../lib/document.ts';
 

@@ -1,3 +1,4 @@
+/** The limits on changing the write quorum of an existing cluster. */
 import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { count } from '../../lib/text.ts';

@@ -2,6 +2,7 @@
 
 import type { DumpHeader } from '../../store/api/api.ts';
 import { type ComparedRow, compareRowVersions, isSameRow, type KeyVerdict, type RowPair } from './key-verdict.ts';
+import { omitUndefined } from './omit-undefined.ts';
 import type { ParityReason, ParityRow, ParityTotals } from './parity-schema.ts';
 
 type DifferenceKind = 'missing' | 'stale' | 'extra' | 'corrupt';
@@ -69,36 +70,44 @@ export function judgedRow({ node, url, altered, leaderKeys, judged }: JudgedFoll
   const unverified = judged.filter(({ verdict }) => verdict === 'unverified');
   const differing = [...wrong, ...lagging];
   const counts = { missing: 0, stale: 0, extra: 0, corrupt: 0 };
-  for (const pair of differing) counts[kindOf(pair)] += 1;
-  const withoutFault = lagging.length > 0 ? 'lag' : 'match';
-  return {
+  for (const pair of differing) counts[differenceKind(pair)] += 1;
+  let status: ParityRow['status'] = 'match';
+  if (wrong.length > 0 || altered.length > 0) status = 'mismatch';
+  else if (lagging.length > 0) status = 'lag';
+  const unverifiedValues = unverified.filter(({ leader }) => leader !== undefined && leader.content !== null);
+  return omitUndefined<ParityRow>({
     url,
     node,
-    status: wrong.length + altered.length > 0 ? 'mismatch' : withoutFault,
+    status,
     ...counts,
-    ...namedKeys(differing.map(reasonOf)),
-    ...(unverified.length > 0 && { unverified_keys: unverified.length }),
+    ...namedKeys(differing.map(toParityReason)),
+    unverified_keys: unverified.length > 0 ? unverified.length : undefined,
     compared_by: 'rows',
     altered,
-    compared_keys: leaderKeys - unverified.filter(({ leader }) => leader !== undefined && leader.content !== null).length,
-  };
+    compared_keys: leaderKeys - unverifiedValues.length,
+  });
 }
 
-/** Returns the members of a row that name the first of its differing keys. */
+/** Returns the fields of a row that name the first of its differing keys. */
 export function namedKeys(reasons: readonly ParityReason[]): Pick<ParityRow, 'keys' | 'reasons'> {
   return { keys: reasons.slice(0, MAX_KEYS).map(({ key }) => key), reasons: reasons.slice(0, MAX_REASONS) };
 }
 
-function kindOf({ leader, follower }: RowPair): DifferenceKind {
+function differenceKind({ leader, follower }: RowPair): DifferenceKind {
   if (follower === undefined) return 'missing';
   const order = compareRowVersions(follower, leader);
   if (order === 0) return 'corrupt';
   return order < 0 ? 'stale' : 'extra';
 }
 
-function reasonOf(judged: JudgedKey): ParityReason {
+function toParityReason(judged: JudgedKey): ParityReason {
   const { key, verdict, leader, follower } = judged;
-  return { key, reason: verdict === 'lag' ? 'lag' : FAULTS[kindOf(judged)], leader: versionText(leader), replica: versionText(follower) };
+  return {
+    key,
+    reason: verdict === 'lag' ? 'lag' : FAULTS[differenceKind(judged)],
+    leader: versionText(leader),
+    replica: versionText(follower),
+  };
 }
 
 function versionText(row: ComparedRow | undefined): string | null {

@@ -1,3 +1,7 @@
+/**
+ * The trace of a write: when the leader stored it, and when each follower acknowledged it. Benchmarks and the dashboard compute replication
+ * times from traces, and the latency that a write would have had with another quorum.
+ */
 import type { TraceItem } from '../../store/api/api.ts';
 
 /**
